@@ -1,7 +1,7 @@
 //! A Kafka API is complete if three conditions are true: the protocol's table says that it is served, the routes of
 //! each listener for which the protocol defines it send it to its handler, and its handler has its own file. A part
 //! without the others is wrong or dead code. A broker may forward requests for the controller. Milena's own APIs are
-//! handled in the same way by brokers, but are never advertised.
+//! handled in the same way by one side, but are never advertised.
 
 use crate::tree;
 
@@ -43,8 +43,11 @@ fn an_api_is_advertised_exactly_where_it_is_routed_to_its_handler_file() {
 fn a_private_api_is_routed_to_its_handler_file() {
     for name in private_apis() {
         let module = module(&name);
-        let routed = calls(&text("broker/mod"), &format!("{module}::handle("));
-        assert!(routed && handler("broker", &module).is_some(), "{name}: routed {routed}");
+        let serves = |side: &&str| {
+            calls(&text(&format!("{side}/mod")), &format!("{module}::handle("))
+                && handler(side, &module).is_some()
+        };
+        assert_eq!(SIDES.into_iter().filter(serves).count(), 1, "the sides that serve {name}");
     }
 }
 
@@ -60,6 +63,8 @@ fn every_handler_but_those_before_authentication_asks_the_authorizer() {
         ("cluster_view::operations(", "common/cluster_view"),
         ("elections::serve::<", "controller/common/elections"),
         ("admit(partitions, authorizer,", "broker/fetch/admission"),
+        ("handlers.diskless_for_broker(", "broker/mod"),
+        ("handlers.is_from_broker(", "broker/mod"),
         ("call.member(", "broker/common/share_members"),
         ("share_state::answer(", "broker/common/share_state"),
     ];

@@ -2,6 +2,7 @@
 
 use clap::{Parser, Subcommand};
 use commands::acl::AclVerb;
+use commands::backup::BackupArguments;
 use commands::balance::BalanceArguments;
 use commands::bus::BusVerb;
 use commands::cluster::ClusterVerb;
@@ -16,6 +17,7 @@ use commands::partition::PartitionVerb;
 use commands::perf::PerfVerb;
 use commands::produce::ProduceArguments;
 use commands::quota::QuotaVerb;
+use commands::restore::RestoreArguments;
 use commands::rule::RuleVerb;
 use commands::schema::SchemaVerb;
 use commands::security::SecurityVerb;
@@ -130,6 +132,10 @@ pub enum Command {
     },
     /// Move replicas and leaderships until the brokers have an even load
     Balance(BalanceArguments),
+    /// Save tiered and diskless topics, settings, ACLs and the offsets of groups in remote storage now
+    Backup(BackupArguments),
+    /// Bring back a cluster or a topic from remote storage
+    Restore(RestoreArguments),
     /// Features of a cluster, such as metadata.version
     Feature {
         /// The verb.

@@ -3,8 +3,8 @@
 use clap::CommandFactory;
 use commands::caller::Caller;
 use commands::{
-    acl, balance, bus, cluster, config, connector, consume, ctx, feature, group, node, partition, perf,
-    produce, quota, rule, schema, security, top, topic, txn, user, why,
+    acl, backup, balance, bus, cluster, config, connector, consume, ctx, feature, group, node, partition,
+    perf, produce, quota, restore, rule, schema, security, top, topic, txn, user, why,
 };
 use terminal::failure::Failure;
 
@@ -27,6 +27,8 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Config { verb } => config::perform(&verb, &Caller::Shell),
         Command::Partition { verb } => partition::perform(&verb, &Caller::Shell),
         Command::Balance(arguments) => balance::balance(&arguments, &Caller::Shell),
+        Command::Backup(arguments) => backup::backup(&arguments, &Caller::Shell),
+        Command::Restore(arguments) => restore::restore(&arguments, &Caller::Shell),
         Command::Feature { verb } => feature::perform(&verb, &Caller::Shell),
         Command::Schema { verb } => schema::perform(&verb, &Caller::Shell),
         Command::Connector { verb } => connector::perform(&verb, &Caller::Shell),

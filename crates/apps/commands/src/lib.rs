@@ -12,6 +12,7 @@
 pub mod acl;
 pub mod any_group;
 pub mod arguments;
+pub mod backup;
 pub mod balance;
 pub mod bus;
 mod by_broker;
@@ -46,6 +47,7 @@ pub mod reached;
 pub mod refusals;
 pub mod registry;
 mod replicas;
+pub mod restore;
 mod rights;
 pub mod rule;
 pub mod schema;

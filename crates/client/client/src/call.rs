@@ -65,6 +65,8 @@ use protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
 use protocol::messages::unregister_controller_request::UnregisterControllerRequest;
 use protocol::messages::update_features_request::UpdateFeaturesRequest;
 use protocol::messages::write_txn_markers_request::WriteTxnMarkersRequest;
+use protocol::private_messages::backup_request::BackupRequest;
+use protocol::private_messages::restore_request::RestoreRequest;
 use protocol::private_messages::why_request::WhyRequest;
 use protocol::{AnyRequest, AnyResponse, Request};
 
@@ -172,6 +174,8 @@ calls! {
     StreamsGroupDescribeRequest throttled since 0,
     StreamsGroupHeartbeatRequest by without_early_task_offsets throttled since 0,
     StreamsGroupTopologyDescriptionUpdateRequest throttled since 0,
+    BackupRequest,
+    RestoreRequest,
     WhyRequest,
 }
 

@@ -26,6 +26,7 @@ pub mod partitions;
 mod placement;
 pub mod producer_ids;
 mod protection;
+pub mod restore;
 pub mod scram;
 pub mod scram_users;
 pub mod topics;

@@ -10,6 +10,10 @@ const PRICE: Valid = BetweenDoubles(0.0, 1e9);
 /// Every key, by name.
 #[rustfmt::skip]
 pub(crate) const KEYS: &[NodeKey] = &[
+    implemented("milena.backup.interval.ms", Long, Some("0"), AtLeast(0)).with(&[Dynamic])
+        .meaning("How often a broker writes the catalog for milena restore into remote storage: topics, settings, ACLs, quotas and the offsets of groups. With 0, only milena backup writes it. Set it for all brokers."),
+    implemented("milena.backup.tail.interval.ms", Long, Some("5000"), AtLeast(0)).with(&[Dynamic])
+        .meaning("How often a broker writes the newest pointers of diskless topics into remote storage. A restore loses the records of about this time. With 0, it loses all that are not in a copied segment."),
     implemented("milena.balance.enable", Boolean, Some("false"), Any).with(&[Dynamic])
         .meaning("Whether the active controller moves replicas and leaderships by itself, so that the brokers have an even load. Set it for all brokers, or in the files of the controllers."),
     implemented("milena.balance.interval.ms", Int, Some("300000"), AtLeast(1000)).with(&[Dynamic])
@@ -62,6 +66,8 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("Further host names under which clients reach the HTTP API, or * for any. Without logins, requests for unknown names are refused, so that web pages cannot reach the HTTP API under a name of their own."),
     implemented("milena.rest.listener", Text, None, Any)
         .meaning("Where the node serves the HTTP API: host:port, or :port for every interface. If not set, the HTTP API runs only with milena start --rest, at the address in the file of milena.rest.config, or else at 127.0.0.1:8082."),
+    implemented("milena.restore.sources", List, Some(""), Any)
+        .meaning("The stores that milena restore may read besides the broker's own, such as s3://bucket/prefix or file:///mnt/tier. The broker reads them with the endpoint, credentials and encryption keys of its own store."),
     implemented("milena.schema.validation.topic", Text, Some("_schemas"), Any)
         .meaning("The topic of the schema registry (its kafkastore.topic), in which the broker looks up ids for topics with confluent.key.schema.validation or confluent.value.schema.validation."),
     implemented("milena.tiering.price.disk", Double, Some("0.08"), PRICE).with(&[Dynamic])

@@ -44,6 +44,10 @@ pub struct TieringConfig {
     pub diskless_linger: Duration,
     /// `milena.diskless.fallback.enable`.
     pub diskless_fallback: bool,
+    /// `milena.backup.interval.ms`; zero means never.
+    pub catalog_interval: Duration,
+    /// `milena.backup.tail.interval.ms`; zero means never.
+    pub tail_interval: Duration,
     /// How `__remote_log_metadata` is created.
     pub ledger_topic: LedgerTopicConfig,
     /// `milena.tiering.price.…`.
@@ -105,6 +109,8 @@ pub(crate) fn tiering(
         follows_from_tiers_end: values.boolean("follower.fetch.last.tiered.offset.enable"),
         diskless_linger: Duration::from_millis(count("milena.diskless.linger.ms").into()),
         diskless_fallback: values.boolean("milena.diskless.fallback.enable"),
+        catalog_interval: millis("milena.backup.interval.ms"),
+        tail_interval: millis("milena.backup.tail.interval.ms"),
         ledger_topic: ledger_topic(values, properties)?,
         prices: Prices {
             storage: values.double("milena.tiering.price.storage"),

@@ -100,6 +100,13 @@ impl ProducerIds {
         }
     }
 
+    /// Gives up the blocks that this broker has, because the producers of a restored cluster may have their ids.
+    #[io::boxed]
+    pub async fn renew(&self) {
+        *self.blocks.lock().await = Blocks::default();
+        self.request_first_block().await;
+    }
+
     /// The next id.
     ///
     /// # Errors

@@ -13,6 +13,7 @@ use protocol::messages::describe_quorum_request::DescribeQuorumRequest;
 use protocol::messages::elect_leaders_request::ElectLeadersRequest;
 use protocol::messages::envelope_request::EnvelopeRequest;
 use protocol::private_messages::finish_switch_request::FinishSwitchRequest;
+use protocol::private_messages::restore_metadata_request::RestoreMetadataRequest;
 use types::ErrorCode;
 
 /// A request to the active controller, whose response shows whether another controller is active.
@@ -51,6 +52,7 @@ controller_requests! {
     ElectLeadersRequest,
     EnvelopeRequest,
     FinishSwitchRequest,
+    RestoreMetadataRequest,
 }
 
 /// Each topic has its own error.

@@ -16,6 +16,7 @@ use controller::partitions::assign_directories::DirectoryAssignment;
 use controller::partitions::elect_leaders::{ElectionKind, ElectionOutcome, TopicPartitions};
 use controller::partitions::reassign::Reassignment;
 use controller::producer_ids::ProducerIdsBlock;
+use controller::restore::RestoreStep;
 use controller::scram_users::{ScramAlteration, ScramOutcome};
 use controller::topics::create::{NewTopic, TopicOutcome};
 use controller::topics::create_partitions::{PartitionsOutcome, PartitionsToAdd};
@@ -466,6 +467,19 @@ impl ControllerHandle {
     ) -> Result<(), CallError> {
         self.decide(move |context| context.controller().decide_finish_switch(topic_id, &partition_epochs))
             .await
+    }
+
+    /// Takes a step of the restore `job`. Returns the settings and quotas that are refused.
+    ///
+    /// # Errors
+    /// If the step is refused as a whole.
+    #[io::boxed]
+    pub async fn restore(&self, job: types::Uuid, step: RestoreStep) -> Result<Vec<String>, CallError> {
+        self.decide(move |context| {
+            let entropy = context.entropy().clone();
+            context.controller().decide_restore(job, &step, &mut || entropy.next_u64())
+        })
+        .await
     }
 
     /// Elections of a leader that may lack records, since this controller was loaded.

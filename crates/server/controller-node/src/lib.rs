@@ -54,6 +54,7 @@ pub use controller::partitions::alter_partitions::{
 pub use controller::partitions::assign_directories::DirectoryAssignment;
 pub use controller::partitions::elect_leaders::{ElectionKind, ElectionOutcome, TopicPartitions};
 pub use controller::partitions::reassign::Reassignment;
+pub use controller::restore::RestoreStep;
 pub use controller::scram;
 pub use controller::scram_users::{SaltedPassword, ScramAlteration, ScramOutcome};
 pub use controller::topics::create::{NewTopic, TopicDescription, TopicOutcome};

@@ -178,6 +178,7 @@ impl Node {
         if let Some(tier) = broker.tiered_storage() {
             self.tasks.spawn(tiered_storage::run(tier.clone(), broker.topic_creation().clone()));
             self.tasks.spawn(tiered_storage::run_reads(tier.clone()));
+            self.tasks.spawn(tiered_storage::run_backups(tier.clone(), broker.topic_creation().clone()));
         }
         self.directory_watch = Some(io::spawn(directory_watch_driver::run(broker.clone())));
         Ok(report)

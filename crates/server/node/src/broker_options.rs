@@ -61,10 +61,17 @@ pub(crate) fn remote_segments(
         tracing::warn!(key, "this setting of the plug-in for tiered storage has no effect");
     }
     let Environment { disk, blocking, clock, remote_store, .. } = environment;
-    let store = remote_store
-        .clone()
-        .map_or_else(|| cloud_storage::open_store(&settings, disk, *blocking, clock), Ok)?;
-    cloud_storage::open_segments(&settings, store, disk, *blocking).map(Some)
+    let open = |settings: &StoreSettings| {
+        let store = remote_store
+            .clone()
+            .map_or_else(|| cloud_storage::open_store(settings, disk, *blocking, clock), Ok)?;
+        cloud_storage::open_segments(settings, store, disk, *blocking)
+    };
+    let mut segments = open(&settings)?;
+    for source in StoreSettings::read_sources(&config.properties, &|name| std::env::var(name).ok())? {
+        segments.add_source(open(&source)?);
+    }
+    Ok(Some(segments))
 }
 
 /// Where a listener is reached, as others are told.

@@ -28,7 +28,8 @@ pub use directory::Directory;
 pub use error::{Cause, StoreError};
 pub use key::Key;
 pub use segments::{
-    Index, Keyring, Listed, Meter, NewSegment, OpenSegment, PackedObject, RemoteSegments, SharedObjects,
+    Index, Keyring, Listed, ListedParcel, Meter, NewSegment, OpenSegment, PackedObject, ParcelId, ParcelKind,
+    ParcelPart, RemoteSegments, SharedObjects, StoredSegment,
 };
 pub use settings::{SettingError, StoreSettings};
 pub use simulated::{Fault, Operation, SimulatedStore};

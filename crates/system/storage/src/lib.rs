@@ -56,8 +56,8 @@ pub use read::{ReadError, ReadRequest, ReadSlice, ReadUpTo};
 pub use replication::producer_state::{AppendOrigin, ProducerEntry, ProducerStateError, VerificationGuard};
 pub use switch::Switch;
 pub use tier::{
-    ClosedSegment, Fills, ScratchUse, SegmentCopy, SegmentIndexes, SparseIndex, TierStart, Unfilled, Window,
-    WindowFile, copied,
+    ClosedSegment, Fills, ScratchUse, SegmentCopy, SegmentIndexes, SparseIndex, TailBuilder, TailSegment,
+    TierStart, Unfilled, Window, WindowFile, copied, only_open_transactions,
 };
 pub use timestamps::{FoundOffset, OffsetQuery};
 pub use view::LogOffsets;

@@ -22,6 +22,7 @@ mod policy;
 mod record_rows;
 mod row;
 mod share_rows;
+mod storage_rows;
 mod streams_rows;
 mod topic_rows;
 mod transaction_rows;
@@ -54,6 +55,7 @@ fn rows() -> Vec<Row> {
         group_rows::rows(),
         older_rows::rows(),
         share_rows::rows(),
+        storage_rows::rows(),
         streams_rows::rows(),
         transaction_rows::rows(),
     ];

@@ -86,7 +86,13 @@ fn every_block_says_what_it_is() {
                 let is_cluster = of_cluster.iter().any(|word| fence.text.contains(word))
                     || ["docs/schemas.md", "docs/security.md", "docs/tiered-storage.md"]
                         .contains(&fence.page.as_str());
-                let is_not_run = |name: &str| NOT_RUN.contains(&name) || is_cluster && name == "milena";
+                // Conformance suites run these with a server of S3.
+                let has_bucket = ["docs/diskless.md", "docs/recovery.md"].contains(&fence.page.as_str());
+                let is_not_run = |name: &str| {
+                    NOT_RUN.contains(&name)
+                        || is_cluster && name == "milena"
+                        || has_bucket && ["milena", "echo", "kill"].contains(&name)
+                };
                 let foreign: Vec<String> = called.filter(|name| !is_not_run(name)).collect();
                 foreign.is_empty()
             }

@@ -32,6 +32,7 @@
 pub mod acls;
 mod alter_log_dirs;
 mod ask;
+pub mod backup;
 mod cluster;
 mod concurrently;
 pub mod configs;
@@ -43,6 +44,7 @@ mod metadata_listing;
 pub mod partitions;
 mod quorum;
 mod quotas;
+pub mod restore;
 mod scram;
 pub mod topics;
 pub mod transactions;

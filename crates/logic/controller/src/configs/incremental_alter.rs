@@ -143,6 +143,9 @@ impl Controller {
         after: &TopicOverrides,
         before: &TopicOverrides,
     ) -> Result<(), ControllerError> {
+        if backup::restore_of(self.image(), name).is_some() {
+            return Err(invalid_request("the topic is being restored; `milena restore` completes it"));
+        }
         self.topic_layers().validate_change(name, after, before)?;
         self.check_schema_validation(after, before)?;
         self.check_storage_mode(name, after, before)?;

@@ -42,7 +42,7 @@ pub(super) fn host(
 ) -> Option<Followed> {
     let id = TopicIdPartition { topic_id: topic.id, partition: index };
     if let Some(hosted) = broker.partitions().get(&id) {
-        return match hosted.try_apply_leadership(change(partition)) {
+        return match hosted.try_apply_leadership(change(image, topic, partition)) {
             Ok(progress) => Some(follow(broker, hosted, partition, progress)),
             Err(change) => {
                 follow_later(broker.clone(), hosted, change);
@@ -53,7 +53,7 @@ pub(super) fn host(
     let name = TopicPartition { topic: topic.name.clone(), partition: index };
     // A directory that has failed since has taken its new logs with it.
     if let Some(log) = made.get(&id).and_then(|_| broker.partitions().log_dirs().get(&name)) {
-        serve(broker, topic, index, partition, log);
+        serve(broker, image, topic, index, partition, log);
         return None;
     }
     if broker.partitions().log_dirs().has_log_of(&name) || broker.partitions().unopened_logs().is_offline(&id)
@@ -63,7 +63,7 @@ pub(super) fn host(
     let config = broker.config().topic(image, &topic.name);
     match broker.partitions().log_dirs().create(&name, topic.id, config, broker.partitions().clock().now_ms())
     {
-        Ok(log) => serve(broker, topic, index, partition, log),
+        Ok(log) => serve(broker, image, topic, index, partition, log),
         Err(error) => {
             if broker.partitions().unopened_logs().note(id, Unopened::NotMade(error.to_string())) {
                 tracing::error!(code = "log-not-served", partition = %name, %error, "log not created, its partition is not served yet");
@@ -76,6 +76,7 @@ pub(super) fn host(
 /// Starts to serve a partition whose log is open.
 pub(super) fn serve(
     broker: &Arc<Broker>,
+    metadata: &MetadataImage,
     topic: &TopicImage,
     index: PartitionIndex,
     image: &PartitionImage,
@@ -84,7 +85,7 @@ pub(super) fn serve(
     let id = TopicIdPartition { topic_id: topic.id, partition: index };
     let name = TopicPartition { topic: topic.name.clone(), partition: index };
     let partition = Partition::new(broker.partitions().context().clone(), id, name, log);
-    let progress = partition.apply_leadership(change(image));
+    let progress = partition.apply_leadership(change(metadata, topic, image));
     follow(broker, partition.clone(), image, progress).notify(broker);
     broker.directory_assignments().note(broker.partitions(), &partition, image);
     broker.partitions().insert(partition);
@@ -98,7 +99,7 @@ fn follow(
     image: &PartitionImage,
     progress: ReplicationProgress,
 ) -> Followed {
-    match image.leader {
+    match image.leader.filter(|_| partition.leadership().leader() != NodeId::NONE) {
         Some(leader) if leader != broker.metadata().node_id() => {
             broker.replica_fetchers().fetchers().follow(&partition, leader, image.leader_epoch);
         }
@@ -125,9 +126,13 @@ fn follow_later(broker: Arc<Broker>, partition: Arc<Partition>, change: Leadersh
     });
 }
 
-fn change(image: &PartitionImage) -> LeadershipChange {
+/// A topic that is being restored has no leader here, so that no client and no replica uses its logs.
+fn change(metadata: &MetadataImage, topic: &TopicImage, image: &PartitionImage) -> LeadershipChange {
     LeadershipChange {
-        leader: image.leader.unwrap_or(NodeId::NONE),
+        leader: image
+            .leader
+            .filter(|_| backup::restore_of(metadata, &topic.name).is_none())
+            .unwrap_or(NodeId::NONE),
         leader_epoch: image.leader_epoch,
         partition_epoch: image.partition_epoch,
         replicas: image.replicas.clone(),

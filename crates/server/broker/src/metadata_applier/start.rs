@@ -220,7 +220,7 @@ pub(super) fn open(broker: &Arc<Broker>, found: &FoundLog) -> bool {
                     .note(id, Unopened::Unreadable { reason, found: found.clone() });
                 return false;
             }
-            serve(broker, topic, name.partition, partition, log);
+            serve(broker, &image, topic, name.partition, partition, log);
         }
         None => {
             if let Err(error) =

@@ -5,6 +5,7 @@
 //! up, only this partition waits ([`Partition::try_apply_leadership`]). `leadership` is held for
 //! moments only, never while the disk or a lock of the log is waited for: no fetch waits for the disk write of an append.
 
+mod activity;
 mod append;
 mod context;
 mod delete_records;
@@ -17,6 +18,7 @@ mod list_offsets;
 mod nearest;
 mod read;
 mod refusal;
+mod restored;
 mod synced;
 mod throttled;
 mod tier;
@@ -38,6 +40,7 @@ pub use ::record::validate::{RejectionKind, ValidateError};
 pub use ::replication::LeadershipChange;
 pub use ::replication::leadership::{FollowerError, IsrAnswer, IsrProposal};
 pub use ::replication::producer_state::{ProducerEntry, ProducerStateError};
+pub(crate) use activity::Distance;
 pub use append::{Appended, CheckedAppend, TransactionTerms};
 pub use context::{IsrChanges, PartitionContext};
 pub use delete_records::DeleteRecordsError;

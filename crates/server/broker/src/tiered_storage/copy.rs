@@ -50,7 +50,11 @@ impl TieredStorage {
                 update_tiered_end(&inspected, &read, now_ms);
                 inspected.log().segments_to_copy()
             });
-            let next = next.await?.first().copied().filter(|first| is_due(partition.log(), first, now_ms));
+            let next = next
+                .await?
+                .first()
+                .copied()
+                .filter(|first| is_due(partition.log(), first, now_ms) || self.is_copy_wanted(partition));
             let Some(closed) = next.filter(|_| may_copy(partition, epoch)) else { return Ok(()) };
             if last.replace(closed).is_some_and(|last| last.start == closed.start) {
                 return Err(TierError::Ledger(format!(
@@ -103,6 +107,9 @@ impl TieredStorage {
         cleaned: Option<Cleaned>,
         may_copy: &(dyn Fn() -> bool + Sync),
     ) -> Result<bool, TierError> {
+        // A store that takes objects but gives none must not fill the disks.
+        _ = self.check_not_adopted().await;
+        self.known_adoption()?;
         let topic = &partition.name().topic;
         let SegmentCopy { offsets, max_timestamp_ms, batches, is_compressed, epochs, indexes } = copy;
         let segment = Arc::new(RemoteSegment {
@@ -160,7 +167,7 @@ impl TieredStorage {
     }
 }
 
-fn by_kind(
+pub(super) fn by_kind(
     SegmentIndexes { offsets, times, producers, epochs, transactions }: SegmentIndexes,
 ) -> BTreeMap<Index, Vec<u8>> {
     let always = [

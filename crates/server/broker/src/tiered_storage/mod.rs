@@ -9,6 +9,7 @@
 //! | `cleaning`, `recall` | compacts the segments in the store, and brings them back to the local disks |
 //! | `ledger_head` | deletes the first records of the ledger |
 //! | `shared` | reads the batches of diskless topics from shared objects |
+//! | `backups`, `restore` | writes catalogs and tails; restores topics from a store |
 //! | `cold` | Fetch and ListOffsets below the local log start offset |
 //! | `follower` | finds the offset at which a follower continues if the leader no longer has the follower's next records on disk |
 //! | `limits`, `backoff` | concurrency, byte rates, and the backoff after a failure |
@@ -20,6 +21,7 @@
 //! partition's leader.
 
 mod backoff;
+mod backups;
 mod cleaning;
 mod cold;
 mod copy;
@@ -31,6 +33,7 @@ mod ledger_topic;
 mod limits;
 mod recall;
 mod removal;
+mod restore;
 mod rounds_driver;
 mod shared;
 mod sweep;
@@ -54,6 +57,7 @@ use counts::Counts;
 pub(crate) use inspection::has_room;
 pub(crate) use ledger_topic::LedgerTopic;
 use limits::Limits;
+pub use restore::{restore_replicas, run as run_backups};
 pub use rounds_driver::run;
 pub(crate) use shared::{memory_budget, run as run_fills};
 
@@ -72,6 +76,8 @@ pub struct TieredStorage {
     reads: Limits,
     cold: ColdReads,
     shared: shared::Shared,
+    backups: backups::Backups,
+    restores: restore::Jobs,
     /// Held during a cleaning, which takes the memory of `log.cleaner.dedupe.buffer.size`.
     cleaner_turn: tokio::sync::Mutex<()>,
     round_wanted: tokio::sync::Notify,
@@ -90,6 +96,8 @@ impl TieredStorage {
         let partitions = ledger.partitions().clone();
         Self {
             shared: shared::Shared::new(ledger.leaders.peers.apart(), ports.blocking),
+            backups: backups::Backups::new(ledger.leaders.peers.apart()),
+            restores: restore::Jobs::default(),
             cleaner_turn: tokio::sync::Mutex::default(),
             round_wanted: tokio::sync::Notify::new(),
             segments,

@@ -101,6 +101,7 @@ impl TieredStorage {
         self.removals.backoff.wait(first.id.partition, config.backoff_max).await;
         let _permit = self.removals.acquire_permit(config.removals_max, 0).await;
         let deleted = async {
+            self.check_not_adopted().await?;
             for segment in unfinished {
                 self.segments.abort_uploads(segment, meter).await?;
             }

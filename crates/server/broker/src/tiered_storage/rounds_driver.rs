@@ -147,7 +147,7 @@ impl Rounds {
         let id = partition.id();
         let is_switched_off = due.is_switched_off;
         for (work, is_due) in [
-            (TierWork::Copy, due.copies),
+            (TierWork::Copy, due.copies || self.tier.is_copy_wanted(&partition)),
             (TierWork::Removal, !due.removals.is_empty()),
             (TierWork::Cleaning, due.cleans),
             (TierWork::Sweep, sweeps),

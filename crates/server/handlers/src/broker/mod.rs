@@ -5,6 +5,7 @@ pub(crate) mod add_partitions_to_txn;
 pub(crate) mod alter_configs;
 pub(crate) mod alter_replica_log_dirs;
 pub(crate) mod alter_share_group_offsets;
+pub(crate) mod backup;
 pub(crate) mod common;
 pub(crate) mod consumer_group_describe;
 pub(crate) mod consumer_group_heartbeat;
@@ -46,6 +47,8 @@ pub(crate) mod read_object;
 pub(crate) mod read_share_group_state;
 pub(crate) mod read_share_group_state_summary;
 pub(crate) mod relay;
+pub(crate) mod restore;
+pub(crate) mod restore_replicas;
 pub(crate) mod sequence;
 pub(crate) mod share_acknowledge;
 pub(crate) mod share_fetch;
@@ -64,6 +67,7 @@ pub(crate) mod write_txn_markers;
 use std::sync::Arc;
 
 use broker::diskless::Diskless;
+use broker::tiered_storage::TieredStorage;
 use broker::{Broker, loggers};
 use io::BoxFuture;
 use net::{Answer, Request, Service};
@@ -100,11 +104,26 @@ impl Service for Handlers {
 }
 
 impl Handlers {
+    fn is_from_broker(&self, request: &Request) -> bool {
+        self.authorizer.allows(&request.connection, Operation::ClusterAction, Resource::Cluster)
+            && *request.connection.listener == *self.broker.peers().listener()
+    }
+
+    /// The service of tiered storage for an operator's request, or the refusal.
+    fn tier_if(&self, is_allowed: bool) -> Result<Arc<TieredStorage>, (ErrorCode, Option<String>)> {
+        if !is_allowed {
+            return Err((ErrorCode::ClusterAuthorizationFailed, None));
+        }
+        let reason = "the broker has no remote storage (remote.log.storage.system.enable)";
+        self.broker
+            .tiered_storage()
+            .cloned()
+            .ok_or_else(|| (ErrorCode::InvalidConfig, Some(reason.to_owned())))
+    }
+
     /// The service of diskless topics, if another broker has sent the request.
     fn diskless_for_broker(&self, request: &Request) -> Result<&Arc<Diskless>, ErrorCode> {
-        let is_allowed =
-            self.authorizer.allows(&request.connection, Operation::ClusterAction, Resource::Cluster);
-        if !is_allowed || *request.connection.listener != *self.broker.peers().listener() {
+        if !self.is_from_broker(request) {
             return Err(ErrorCode::ClusterAuthorizationFailed);
         }
         let is_on = self.broker.metadata().image().features.level(::metadata::TIERING_FEATURE) > 0;
@@ -293,9 +312,10 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
         api::private::DESCRIBE_REPLICAS => describe_replicas::handle(handlers, request),
         api::private::RELAY => relay::handle(handlers, request).await,
         api::private::SHARE_LOCKS => share_locks::handle(handlers, request),
-        api::private::WHY => {
-            why::handle(controller, partitions, groups, share_groups, transactions, authorizer, request)
-        }
+        api::private::BACKUP => backup::handle(handlers, request),
+        api::private::RESTORE => restore::handle(handlers, request),
+        api::private::RESTORE_REPLICAS => restore_replicas::handle(handlers, request),
+        api::private::WHY => why::handle(broker, authorizer, request),
         key if Api::by_key(key).is_some_and(|api| api.forwarded) => {
             Box::pin(common::forwarding::pass_on(controller, metadata, request)).await
         }

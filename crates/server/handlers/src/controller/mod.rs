@@ -33,6 +33,7 @@ pub(crate) mod list_partition_reassignments;
 #[cfg(test)]
 mod quorum_test;
 pub(crate) mod remove_raft_voter;
+mod restore_metadata;
 pub(crate) mod unregister_broker;
 pub(crate) mod unregister_controller;
 pub(crate) mod update_features;
@@ -150,6 +151,9 @@ async fn route(handlers: &ControllerHandlers, request: &Request) -> Handled {
         api::UNREGISTER_BROKER => Box::pin(unregister_broker::handle(controller, authorizer, request)).await,
         api::ALLOCATE_PRODUCER_IDS => {
             Box::pin(allocate_producer_ids::handle(controller, authorizer, request)).await
+        }
+        api::private::RESTORE_METADATA => {
+            Box::pin(restore_metadata::handle(controller, authorizer, request)).await
         }
         api::private::FINISH_SWITCH => Box::pin(finish_switch::handle(controller, authorizer, request)).await,
         api::CONTROLLER_REGISTRATION => {

@@ -204,7 +204,7 @@ impl RemoteSegments {
 
     /// Tagged fields, as in Kafka's protocol.
     fn custom_metadata(&self, format: &AivenFormat, segment: &RemoteSegment, bytes: u64) -> Option<Bytes> {
-        let (prefix, stem) = (&self.settings.prefix, self.stem(segment));
+        let (prefix, stem) = (&self.settings.prefix, self.stem(&segment.id, segment.start));
         let mut fields = Writer::new();
         fields.unsigned_varint(format.custom_fields.len() as u32);
         for field in &format.custom_fields {

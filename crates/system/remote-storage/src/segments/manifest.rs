@@ -5,8 +5,8 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tiering::RemoteSegment;
-use types::ColdCollect;
+use tiering::{Cleaned, RemoteSegment, SegmentId};
+use types::{ColdCollect, ColdSort, LeaderEpoch, NodeId, Offset};
 
 use super::Index;
 use super::chunks::ChunkIndex;
@@ -20,7 +20,7 @@ pub(super) struct Manifest {
     pub(super) compression: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) encryption: Option<Encryption>,
-    /// With it, the ledger can be made again from the bucket. Brokers do not read it.
+    /// From it, a restore makes the ledger again.
     #[serde(default)]
     pub(super) remote_log_segment_metadata: Value,
 }
@@ -112,4 +112,46 @@ pub(super) fn describe(segment: &RemoteSegment) -> Value {
         described["milenaCleaned"] = json!({ "leaderEpoch": cleaned.leader_epoch.0, "number": cleaned.number, "firstDirtyOffset": cleaned.first_dirty.0 });
     }
     described
+}
+
+impl Manifest {
+    /// The inverse of [`describe`]; `None` unless this is a plausible manifest of the segment `id`.
+    pub(super) fn segment(&self, id: &SegmentId) -> Option<RemoteSegment> {
+        let described = &self.remote_log_segment_metadata;
+        let offset = |value: &Value| value.as_i64().filter(|it| (0..i64::MAX / 4).contains(it)).map(Offset);
+        let number = |value: &Value| i32::try_from(value.as_i64()?).ok();
+        let epochs = described["segmentLeaderEpochs"].as_object()?.iter();
+        let mut epochs = epochs
+            .map(|(epoch, start)| Some((LeaderEpoch(epoch.parse().ok()?), offset(start)?)))
+            .collect::<Option<Vec<_>>>()?;
+        epochs.cold_sort();
+        let cleaned = match &described["milenaCleaned"] {
+            Value::Null => None,
+            it => Some(Cleaned {
+                leader_epoch: LeaderEpoch(number(&it["leaderEpoch"])?),
+                number: number(&it["number"])?,
+                first_dirty: offset(&it["firstDirtyOffset"])?,
+            }),
+        };
+        let (ChunkIndex::Fixed { original_file_size, .. } | ChunkIndex::Variable { original_file_size, .. }) =
+            self.chunk_index;
+        let (start, end) = (offset(&described["startOffset"])?, offset(&described["endOffset"])?.plus(1));
+        let is_plausible = described["remoteLogSegmentId"]["id"] == id.id.to_string()
+            && start < end
+            && i32::try_from(original_file_size).is_ok()
+            && epochs.first()?.0.0 >= 0
+            && epochs.is_sorted_by_key(|(_, start)| *start);
+        is_plausible.then_some(RemoteSegment {
+            id: id.clone(),
+            start,
+            end,
+            bytes: original_file_size.into(),
+            max_timestamp_ms: described["maxTimestampMs"].as_i64()?,
+            epochs,
+            has_no_aborts: self.segment_indexes.transaction.is_none(),
+            broker: NodeId(number(&described["brokerId"])?),
+            started_ms: described["eventTimestampMs"].as_i64()?,
+            cleaned,
+        })
+    }
 }

@@ -7,6 +7,7 @@
 //! | `manifest`, `chunks` | what Aiven's plug-in writes down about them |
 //! | `transform`, `keyring` | its compression and encryption |
 //! | `shared` | the objects of diskless topics, which have batches of many partitions |
+//! | `parcels`, `stored` | catalogs, tails and markers; the segments as a restore finds them |
 //! | `meter` | counts the requests |
 //!
 //! *Invariant:* the object that is written last, and deleted first, tells that the others are complete.
@@ -17,8 +18,10 @@ mod keyring;
 mod manifest;
 mod meter;
 mod names;
+mod parcels;
 mod read;
 mod shared;
+mod stored;
 mod transform;
 
 use std::collections::BTreeMap;
@@ -32,8 +35,10 @@ use crate::{Cause, Key, ObjectStore, StoreError, StoreSettings};
 pub use copy::NewSegment;
 pub use keyring::Keyring;
 pub use meter::Meter;
+pub use parcels::{ListedParcel, ParcelId, ParcelKind, ParcelPart};
 pub use read::OpenSegment;
 pub use shared::{PackedObject, SharedObjects};
+pub use stored::StoredSegment;
 
 /// The segments in a store. Each method fails with the first [`StoreError`] of the store.
 #[derive(Debug)]
@@ -42,6 +47,8 @@ pub struct RemoteSegments {
     settings: StoreSettings,
     keyring: Arc<dyn Keyring>,
     blocking: Blocking,
+    /// The other stores that a restore may read.
+    sources: Vec<RemoteSegments>,
 }
 
 /// The files that belong to a segment, in their order in Aiven's object.
@@ -76,7 +83,7 @@ impl RemoteSegments {
         keyring: Arc<dyn Keyring>,
         blocking: Blocking,
     ) -> Self {
-        Self { store, settings: settings.clone(), keyring, blocking }
+        Self { store, settings: settings.clone(), keyring, blocking, sources: Vec::new() }
     }
 
     /// The settings of the store.

@@ -1,7 +1,7 @@
 //! The keys of the objects of a segment.
 
 use tiering::{RemoteSegment, SegmentId};
-use types::Uuid;
+use types::{Offset, Uuid};
 
 use super::{Index, RemoteSegments};
 use crate::settings::Format;
@@ -41,15 +41,18 @@ impl RemoteSegments {
     }
 
     /// What the keys of a segment begin with.
-    pub(super) fn stem(&self, segment: &RemoteSegment) -> String {
-        format!("{}{:020}-{}", self.directory(&segment.id), segment.start.0, segment.id.id)
+    pub(super) fn stem(&self, id: &SegmentId, start: Offset) -> String {
+        format!("{}{:020}-{}", self.directory(id), start.0, id.id)
+    }
+
+    pub(super) fn key(&self, segment: &RemoteSegment, suffix: &str) -> Result<Key, StoreError> {
+        self.key_at(&segment.id, segment.start, suffix)
     }
 
     /// The name of the topic comes from a record, and must not lead to the objects of others.
-    pub(super) fn key(&self, segment: &RemoteSegment, suffix: &str) -> Result<Key, StoreError> {
-        let key =
-            Key::new(format!("{}.{suffix}", self.stem(segment))).filter(|_| !segment.id.topic.contains('/'));
-        key.ok_or_else(|| Cause::Other.because(format!("{:?} is no name of a topic", segment.id.topic)))
+    pub(super) fn key_at(&self, id: &SegmentId, start: Offset, suffix: &str) -> Result<Key, StoreError> {
+        let key = Key::new(format!("{}.{suffix}", self.stem(id, start))).filter(|_| !id.topic.contains('/'));
+        key.ok_or_else(|| Cause::Other.because(format!("{:?} is no name of a topic", id.topic)))
     }
 }
 

@@ -9,6 +9,7 @@ mod gcs;
 mod s3;
 #[cfg(test)]
 mod settings_test;
+mod sources;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -27,6 +28,7 @@ pub use self::format::KeyFiles;
 pub(crate) use self::format::{AivenFormat, CustomField, Format};
 pub use self::gcs::{GcsCredentials, GcsSettings};
 pub use self::s3::S3Settings;
+pub(crate) use self::sources::SOURCES;
 use crate::Key;
 
 const MANAGER: &str = "remote.log.storage.manager.class.name";

@@ -32,7 +32,7 @@ use crate::view::{LogEnd, View};
 use crate::{Log, LogError};
 
 pub(crate) use leftovers::end_of_copy;
-pub(crate) use producers::{load_producers, replay_segment};
+pub(crate) use producers::{load_producers, replay, replay_segment};
 use segments::Files;
 
 /// The options of opening a log.

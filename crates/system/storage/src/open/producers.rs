@@ -18,7 +18,7 @@ use crate::{IoMode, LogError};
 use replication::producer_state::EndTransactionMarker;
 
 /// Applies an existing batch to the producers' state. Returns the aborted transaction that it ends.
-pub(super) fn replay(
+pub(crate) fn replay(
     producers: &mut ProducerState,
     header: &BatchHeader,
     marker: Option<EndTransactionMarker>,

@@ -7,6 +7,7 @@
 //! | `copied` | the indexes of a copy |
 //! | `pointers`, `fill` | the pointers of a diskless topic, and their batches |
 //! | `rewritten` | the indexes of a copy that differs from the local segment |
+//! | `tail` | the segments that a restore builds |
 //! | `window` | a downloaded part of a copy |
 //!
 //! *Invariant:* a segment above the log start is removed only if remote storage has its records, and all before them on this disk.
@@ -18,6 +19,7 @@ mod fill;
 mod pointers;
 pub(crate) mod rewritten;
 mod start;
+mod tail;
 mod window;
 
 use ::io::disk::VolumeSpace;
@@ -33,6 +35,7 @@ pub use closed::{ClosedSegment, SegmentCopy, SegmentIndexes};
 pub use copied::SparseIndex;
 pub use fill::{Fills, ScratchUse, Unfilled};
 pub use start::TierStart;
+pub use tail::{TailBuilder, TailSegment, only_open_transactions};
 pub use window::{Window, WindowFile};
 
 /// Whether the invariants allow the removal of the segments up to `end`.

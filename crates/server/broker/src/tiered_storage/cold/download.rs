@@ -197,7 +197,11 @@ impl TieredStorage {
             // that is downloaded from that position fails its own verification.
             let is_verified_later = matches!(index, Index::Producers | Index::Offsets);
             let is_sound = is_verified_later || content == self.segments.index(&open, index, meter).await?;
-            decode(&content)
+            // The producers of a restored segment are those of another cluster, whose ids this one may give to others.
+            let is_foreign = index == Index::Producers && segment.broker == types::NodeId::NONE;
+            let content = if is_foreign { storage::only_open_transactions(&content) } else { Some(content) };
+            content
+                .and_then(|content| decode(&content))
                 .filter(|_| is_sound)
                 .ok_or_else(|| damaged(segment, format!("its index of {index:?}")))
         };

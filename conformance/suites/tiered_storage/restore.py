@@ -1,0 +1,316 @@
+"""Clusters are erased, restored from a server of S3, and compared record by record.
+
+MILENA_SEGMENTS is the number of segments in the scene `many`, which prints the time of their restore.
+"""
+
+import contextlib
+import json
+import os
+import re
+import shlex
+import shutil
+import struct
+import subprocess
+import time
+from collections.abc import Iterator
+from typing import Any
+
+from harness import processes, results
+from harness.checks import equal, search, true
+from harness.clients import kcat, wire
+from harness.faults.store_proxy import StoreProxy
+from harness.nodes import brokers, moves
+from harness.nodes.clusters import random_id
+from harness.nodes.diskless import USERS, DisklessCluster, pointers
+from harness.nodes.tiers import SECONDS, Bucket, await_value, records
+from harness.services.seaweed import BUCKET, Seaweed
+from suites.diskless.parts import play
+from suites.diskless.parts.first_steps import block
+from suites.tiered_storage.cluster_tiered_mixed import encryption
+
+MILENA_ONLY = "Kafka cannot restore a cluster from its store"
+SETTINGS = {
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:ANONYMOUS",
+    "milena.backup.tail.interval.ms": 500,
+}
+
+
+class Site(DisklessCluster):
+    """A cluster with a prefix of its own. With `like`, an empty one with the cluster id and the settings of that one."""
+
+    def __init__(self, size: int, store: Bucket, like: "Site | None" = None):
+        super().__init__(size, store, like.overrides if like else {**SETTINGS, "rsm.config.key.prefix": f"{random_id()}/"})
+        self.prefix = str(self.overrides["rsm.config.key.prefix"])
+        self.restoring = f"restore --from s3://{BUCKET}/{self.prefix}"
+        if like:
+            self.id, self.features = like.id, ()
+
+    def do(self, line: str) -> Any:
+        return moves.milena(self, *line.split())
+
+    def restore(self, options: str = "") -> dict[str, dict[str, Any]]:
+        """The report by partition."""
+        return {f"{it['topic']}-{it['partition']}": it for it in self.do(f"{self.restoring} {options}")["partitions"]}
+
+    def keys(self) -> list[str]:
+        return sorted(key for key in self.store.keys() if key.startswith(self.prefix))
+
+    def read(self, topic: str, isolation: str = "committed") -> list[bytes]:
+        options = ("-X", f"isolation.level=read_{isolation}", "-X", "check.crcs=true", "-X", "fetch.wait.max.ms=50")
+        return sorted(kcat.consume(self, topic, *options, format="%p %o %T %k %h %s\\n"))
+
+    def contents(self, *topics: str) -> list[list[bytes]]:
+        return [self.read(topic, isolation) for topic in topics for isolation in ("committed", "uncommitted")]
+
+    def positions(self, group: str, tool: str = "kafka-consumer-groups") -> list[tuple[str, ...]]:
+        return sorted(re.findall(rf"(?m)^{group} +(\S+) +(\d+) +(\d+)", self.tool(tool, "--describe", "--group", group)))
+
+    def erase(self) -> None:
+        self.check_logs()
+        for node in self.nodes:
+            node.kill()
+            shutil.rmtree(node.data)
+
+    @contextlib.contextmanager
+    def in_transaction(self, topic: str) -> Iterator[None]:
+        """A transaction of one record stays open."""
+        (end,) = self.end_offsets(topic, 1)
+        options = ("-X", f"transactional.id={topic}", "-X", "transaction.timeout.ms=600000")
+        producer = kcat.start(self, "-P", "-t", topic, "-p", 0, *options, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        try:
+            # kcat reads whole blocks.
+            producer.stdin.write(b"undecided\n" + b" " * 8192)
+            producer.stdin.flush()
+            await_value(lambda: self.end_offsets(topic, 1), [end + 1], "the end with the open transaction")
+            yield
+        finally:
+            processes.kill(producer)
+
+
+def planned(store: Bucket) -> None:
+    """after `backup`, a new cluster has all records, settings, ACLs, quotas and offsets; so has the one after it"""
+    topics = ("tiered", "compacted", "diskless")
+
+    def state(site: Site) -> list[object]:
+        defaults = site.tool("kafka-configs", "--describe", "--broker-defaults")
+        groups = site.positions("readers"), site.positions("workers", "kafka-share-groups")
+        true(all(groups), "both groups have offsets")
+        described = [(site.do(f"topic describe {it}")[0]["id"], site.storage_keys(it)) for it in topics]
+        return [*site.contents(*topics), site.do("acl list"), site.do("quota describe"), defaults, groups, described]
+
+    def overwrite(site: Site, value: bytes) -> None:
+        kcat.produce(site, "compacted", [b"%d:%s" % (number % 4, value) for number in range(40)], "-K:", "-H", "a=b")
+        true(site.do("backup")["complete"], "the backup is complete")
+        await_value(lambda: kcat.consume(site, "compacted"), [value] * 4, "the compacted records")
+
+    with Site(3, store) as old:
+        old.tiered_topic("tiered", [[1, 2, 3], [2, 3, 1]], retention_ms=86_400_000)
+        old.tiered_topic("compacted", [[2, 3, 1]], cleanup_policy="compact", min_cleanable_dirty_ratio=0.01)
+        old.diskless_topic("diskless", [[3, 1, 2]])
+        old.write("tiered", 0, 5, partition=1)
+        for topic in ("tiered", "diskless"):
+            old.send(topic, 0, 6)
+            old.transact(topic, 5)
+            old.delete_records(topic, 2)
+        old.do("acl allow ann read --topic tiered")
+        old.do("acl deny bob write --topic disk --prefix")
+        old.do("quota set producer_byte_rate=1MB --user ann")
+        old.do("config set broker all log.cleaner.delete.retention.ms=123456")
+        old.do("group reset readers --execute -t tiered -t diskless --to-offset 3")
+        old.do("group reset workers --execute --share -t diskless --to-offset 4")
+        overwrite(old, b"old")
+        expected = state(old)
+        old.erase()
+    with Site(3, store, old) as new:
+        before, foreseen = new.keys(), new.restore("--dry-run")
+        equal((new.keys(), new.do("topic list")), (before, []), "the store and the topics after the dry run")
+        report = new.do(new.restoring)
+        equal(report["partitions"], list(foreseen.values()), "the report and that of the dry run")
+        equal([it["missing"] for it in report["partitions"]], [0] * 4, "the missing records")
+        new.do(search(r"milena (topic alter tiered -c retention\.ms=86400000.*)", "\n".join(report["notes"]))[1])
+        equal(state(new), expected, "the restored cluster")
+
+        new.do("group reset readers --execute -t tiered --to-offset 5")
+        for topic in ("tiered", "diskless"):
+            count = len(new.read(topic))
+            new.send(topic, 0, 6)
+            equal(len(new.read(topic)), count + 6, "the records with those of a new producer")
+        new.await_replicas()
+        overwrite(new, b"new")
+        expected = state(new)
+        equal(new.restore(), {}, "what a repeated restore does")
+        equal(state(new), expected, "the cluster after a repeated restore")
+        new.erase()
+    with Site(2, store, old) as third:
+        third.restore()
+        equal(third.contents(*topics), expected[:6], "the records after the second restore")
+        third.switch("diskless", "local")
+        equal(third.contents(*topics), expected[:6], "the records back on the disks")
+
+
+def disaster(store: Bucket) -> None:
+    """after kill -9 without a backup, encrypted tails come back, an open transaction is aborted, and the losses are reported"""
+    old = Site(3, store)
+    old.overrides |= encryption(old) | {"milena.backup.interval.ms": 1000}
+    with old:
+        old.tiered_topic("tiered", [[1, 2, 3]])
+        old.diskless_topic("diskless", [[2, 3, 1]])
+        old.create_topic("local", [[1, 2, 3]])
+        for topic in ("tiered", "diskless", "local"):
+            old.send(topic, 0, 5)
+        old.move("diskless", [[3, 1, 2]])
+        old.transact("diskless", 5)
+        old.tool("kafka-configs", "--alter", "--user", "ann", "--add-config", "SCRAM-SHA-512=[password=secret]")
+        old.do("group reset readers --execute -t tiered --to-latest")
+        with old.in_transaction("diskless"):
+            expected, tiered, users = old.contents("diskless"), old.read("tiered"), old.do("user list")
+            true(pointers(old.broker(3), "diskless"), "the topic has pointers")
+            losses = lambda report: [(it["missing"], it["aborted_transactions"], it["lowered_groups"]) for it in report.values()]
+            foreseen = [(0, 1, []), (5, 0, []), (1, 0, ["readers"])]
+            await_value(lambda: losses(old.restore("--dry-run")), foreseen, "what a restore would lose")
+            old.erase()
+        readable = [key for key in old.keys() if re.search(b"readers|diskless|0{100}", store.get(key)) and "manifest" not in key]
+        equal(readable, [], "the objects with readable names or values")
+        keyless = Site(1, store, old)
+        keyless.overrides = {key: value for key, value in old.overrides.items() if not re.search("encryption|backup", key)}
+        with keyless:
+            search("is encrypted", keyless.refusal(*old.restoring.split()))
+        with Site(3, store, old) as new:
+            new.do("backup")
+            equal(losses(new.restore()), foreseen, "the losses")
+            equal(new.contents("diskless", "tiered", "local"), [*expected, tiered[:4], tiered[:4], [], []], "the records")
+            equal((new.positions("readers"), new.do("user list")), ([("tiered", "0", "4")], users), "the offsets and users")
+            new.send("diskless", 0, 1)
+            equal(len(new.read("diskless")), len(expected[0]) + 1, "the committed records after the aborted transaction")
+
+
+def running(store: Bucket) -> None:
+    """a source that runs is copied with `--as` but not adopted; one that comes back after its adoption changes no segment"""
+    with Site(1, store) as old, Site(1, store, old) as new:
+        old.diskless_topic("orders", [[1]])
+        old.send("orders", 0, 3)
+        kcat.produce(old, "orders", records(0, 30_000))
+        old.do("acl deny bob read --topic orders")
+        old.do("group reset readers --execute -t orders --to-offset 2")
+        old.do("backup")
+        await_value(lambda: [key for key in old.keys() if "/tails/" in key], [], "the tails after the copy")
+        kcat.produce(old, "orders", records(0, 20_000))
+        await_value(lambda: old.restore("--dry-run")["orders-0"]["end_offset"], 50_003, "the saved end")
+        expected = old.read("orders")
+
+        search("still runs", new.refusal(*old.restoring.split()))
+        search("milena feature set", new.refusal(*old.restoring.split(), "--topic", "orders"))
+        search(r"milena\.restore\.sources", new.refusal("restore", "--from", f"s3://{BUCKET}/other"))
+        equal(list(old.restore("--topic orders --as copy")), ["copy-0"], "the copied partitions")
+        equal(old.restore("--topic orders --as copy"), {}, "what a repeated copy does")
+        true(old.read("copy") == expected, "the copy has the records")
+        equal(old.positions("readers"), [("copy", "0", "2"), ("orders", "0", "2")], "the offsets")
+        search('"copy"', json.dumps(old.do("acl list")))
+        old.delete_topic("copy")
+        old.await_empty("copy")
+
+        with old.down(old.broker(1)):
+            new.restore()
+        objects = old.objects("orders")
+        search("a restore has given", old.refusal("backup", "--wait", "3s"))
+        old.delete_topic("orders")
+        processes.wait_until(lambda: old.broker(1).said("are not deleted yet"), SECONDS, "a refused deletion", pause=0.2)
+        equal(old.objects("orders"), objects, "the objects")
+        true(new.read("orders") == expected, "the new cluster has the records")
+
+
+def interrupted(store: Bucket) -> None:
+    """a restore whose brokers are killed leaves closed topics, and the same command completes it through a store that fails"""
+    with Site(1, store) as old:
+        old.diskless_topic("events", [[1]])
+        old.send("events", 0, 3)
+        old.do("backup")
+        old.send("events", 3, 6)
+        await_value(lambda: old.restore("--dry-run")["events-0"]["end_offset"], 6, "the saved end")
+        old.erase()
+    with StoreProxy(int(store.url.rpartition(":")[2])) as proxy, Site(2, Bucket(store.server, proxy.url), old) as new:
+        with proxy.holding("/shared/"):
+            line, environment = moves.command(new, *new.restoring.split())
+            command = processes.start(line, env=environment, stderr=subprocess.PIPE)
+            true(proxy.holds.wait(SECONDS), "the restore reads the tail")
+            for node in new.nodes:
+                node.kill()
+            search(b"run it again", command.communicate(timeout=SECONDS)[1])
+        new.start()
+        equal((len(new.partitions("events")), new.end_offsets("events", 1)), (1, [-1]), "the closed partition")
+        search("being restored", new.refusal("topic", "alter", "events", "-c", "retention.ms=1"))
+        with proxy.failing("flipped", "/shared/"):
+            search("from offset 3 on cannot be read.*--at-gap", new.refusal(*new.restoring.split()))
+        with proxy.failing("flipped", "events-", times=3):
+            new.restore()
+        for node in new.nodes:
+            node.kill()
+        new.start()
+        new.is_read("events", 0, 6)
+        new.move("events", [[3 - new.partitions("events")[0].leader]])
+        equal(new.tool("kafka-transactions", *"describe-producers --topic events --partition 0".split()).count("\n"), 1, "lines")
+        new.send("events", 6, 8)
+        new.is_read("events", 0, 8)
+        new.check_logs()
+
+
+def page(store: Bucket) -> None:
+    """ten lines of docs/recovery.md save a node, lose it, and restore it"""
+    lines = search(r"(?s)## Backup and restore.*?```sh not-run\n(.*?)```", (brokers.ROOT / "docs/recovery.md").read_text())[1]
+    true(len(lines.splitlines()) <= 10, "there are at most ten")
+    with contextlib.closing(brokers.Node()) as node:
+        settings = re.sub(r"(?<=endpoint\.url=).*", store.url, block("tiered-storage.md", "text"))
+        true(store.url in settings, "the settings name the server of the test")
+        (node.scratch / "server.properties").write_text(f"{settings}listeners=PLAINTEXT://{node.bootstrap}\n")
+        keys = ("AWS_ACCESS_KEY_ID=kafka", f"AWS_SECRET_ACCESS_KEY={store.server.secret}", "AWS_EC2_METADATA_DISABLED=true")
+        milena = f'milena() {{ {shlex.quote(brokers.Milena.binary())} "$@" -b {node.bootstrap}; }}'
+        for line in lines.splitlines():
+            if line.endswith("&"):
+                node.spawn(["env", "-C", str(node.scratch), *keys, brokers.Milena.binary(), *line.split()[1:-1]])
+                processes.wait_until(lambda: wire.brokers_known(node.port), SECONDS, line, alive=node.process, pause=0.1)
+            elif line == "kill -9 $!":
+                node.kill()
+            else:
+                printed = processes.run(["sh", "-c", f"{milena}; {line}"], seconds=SECONDS)
+        equal(printed, b"hello\n", "what the last line prints")
+
+
+def many(_: Bucket) -> None:
+    """manifests in a directory are enough without a catalog, also for many segments"""
+    each = int(os.environ.get("MILENA_SEGMENTS", 2000)) // 100
+    with DisklessCluster(1) as old:
+        old.tiered_topic("many", [[1]])
+        kcat.produce(old, "many", [b"x"])
+        moves.milena(old, "backup")
+        directory = old.objects("many")[0].partition("/")[0]
+        indexes, log, manifest = map(old.store.get, old.objects("many"))
+    with DisklessCluster(1) as new:
+        root, parsed = new.scratch / "store", json.loads(manifest)
+        described = parsed["remoteLogSegmentMetadata"]
+        for partition in range(100):
+            (root / directory / str(partition)).mkdir(parents=True)
+            for offset in range(each):
+                described |= {"startOffset": offset, "endOffset": offset, "segmentLeaderEpochs": {"0": offset}}
+                described["remoteLogSegmentId"]["id"] = name = random_id()[:21] + "A"
+                files = {
+                    "indexes": indexes,
+                    "log": struct.pack(">q", offset) + log[8:],
+                    "rsm-manifest": json.dumps(parsed).encode(),
+                }
+                for suffix, content in files.items():
+                    (root / f"{directory}/{partition}/{offset:020}-{name}.{suffix}").write_bytes(content)
+        (line, environment), began = moves.command(new, "restore", "--from", f"file://{root}"), time.monotonic()
+        processes.run(line, seconds=10 * SECONDS, environment=environment)
+        cpu, megabytes = processes.cpu_seconds(new.broker(1).pid), processes.resident_megabytes(new.broker(1).pid, "VmHWM")
+        print(
+            f"       {100 * each} segments: {time.monotonic() - began:.1f} s, {cpu:.1f} s of CPU, {megabytes:.0f} MB", flush=True
+        )
+        equal(new.end_offsets("many", 100), [each] * 100, "the ends")
+        equal(kcat.consume(new, "many", "-p", 99), [b"x"] * each, "the records of the last partition")
+
+
+def run(world: Any) -> None:
+    results.note_selection("restore", "MILENA_SCENES")
+    with Seaweed(USERS) as server:
+        play([planned, disaster, running, interrupted, page, many], Bucket(server))

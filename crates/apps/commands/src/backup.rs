@@ -1,0 +1,176 @@
+//! `milena backup`.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use clap::Args;
+use client::ClientError;
+use client::admin::backup::{BackupStatus, SavedPartition};
+use client::admin::{Admin, FencedBrokers};
+use record_formats::duration;
+use terminal::failure::Failure;
+use terminal::output::{Column, Report, Value, View, column, words};
+use tokio::time::{Instant, sleep};
+use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
+
+use crate::arguments::AskArguments;
+use crate::caller::Caller;
+use crate::moves::some_of;
+
+const PAUSE: Duration = Duration::from_millis(250);
+const FACTS: &[Column] = &[column("store", "store"), column("complete", "complete")];
+const PARTITIONS: &[Column] = &[
+    column("TOPIC", "topic"),
+    column("PARTITION", "partition"),
+    column("END", "end_offset"),
+    column("NOT SAVED", "unsaved"),
+    column("STATE", "state"),
+];
+
+/// The options.
+#[derive(Args, Clone, Debug)]
+pub struct BackupArguments {
+    /// Stop waiting for copies if none has finished for this long. The catalog is written anyway.
+    #[arg(long, value_name = "DURATION", default_value = "2m", value_parser = duration::parse)]
+    pub wait: Duration,
+
+    /// The cluster, and the format of the report.
+    #[command(flatten)]
+    pub ask: AskArguments,
+}
+
+/// For each partition, its end when its leader first answered, and the latest answer.
+type Seen = BTreeMap<TopicPartition, Option<(Offset, SavedPartition)>>;
+
+/// Runs the command.
+pub fn backup(arguments: &BackupArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    caller.ask(&arguments.ask, async |admin| {
+        let topics = admin.list_topics().await?.into_iter().filter(|it| !config::INTERNAL_TOPICS.contains(&&*it.name));
+        let names = topics.flat_map(|it| (0..it.partitions as i32).map(move |index| TopicPartition::new(it.name.as_str(), index)));
+        let mut seen: Seen = names.map(|name| (name, None)).cold_collect();
+        let status = copy(admin, caller, &mut seen, arguments.wait).await?;
+        write_catalog(admin, &status).await?;
+
+        let in_state = |wanted: fn(&str) -> bool| seen.iter().filter(move |(_, seen)| wanted(state(seen))).map(|(name, _)| name);
+        let unsaved = some_of(in_state(|state| !["saved", "local"].contains(&state)));
+        let mut local: Vec<_> = in_state(|state| state == "local").map(|name| &name.topic).collect();
+        local.dedup();
+        let report = Value::object([
+            ("store", status.store.as_str().into()),
+            ("complete", (unsaved.is_empty() && local.is_empty()).into()),
+            ("partitions", Value::list(seen.iter().map(|(name, seen)| row(name, seen)))),
+        ]);
+        caller.show(&arguments.ask, Report::one(report, View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] }))?;
+        status.failures.values().map(ToString::to_string).chain(status.problems).for_each(|problem| caller.warn(problem));
+        if !local.is_empty() {
+            caller.warn(format!("the records of local topics are not saved: {}; milena topic storage TOPIC tiered changes that", some_of(local)));
+        }
+        match unsaved.is_empty() {
+            true => Ok(()),
+            false => Err(Failure::runtime("backup", format!("the catalog is written, but the store may lack records of {unsaved}; milena why partition says what waits"))),
+        }
+    })
+}
+
+/// Waits until the store has the records that each partition had at the beginning.
+async fn copy(
+    admin: &Admin,
+    caller: &Caller<'_>,
+    seen: &mut Seen,
+    patience: Duration,
+) -> Result<BackupStatus, Failure> {
+    let (mut wanted, mut advanced_at, mut told_at) = (BTreeMap::new(), Instant::now(), Instant::now());
+    loop {
+        let status = admin.begin_copies(&wanted).await?;
+        if let Some(error) = status.failures.values().next().filter(|_| status.store.is_empty()) {
+            return Err(failure(error.clone(), |reason| Failure::runtime("backup", reason)));
+        }
+        for (name, now) in &status.partitions {
+            let (_, before) = seen.entry(name.clone()).or_default().get_or_insert((now.end, *now));
+            if wanted.contains_key(name) && now.copied_end > before.copied_end {
+                advanced_at = Instant::now();
+            }
+            *before = *now;
+        }
+        // An open transaction holds the copy back, but the tail of a diskless partition has its records.
+        let is_awaited = |(end, it): &(Offset, SavedPartition)| {
+            it.is_copying && it.copied_end < *end && (it.saved_end < *end || it.last_stable >= *end)
+        };
+        wanted = seen
+            .iter()
+            .filter_map(|(name, seen)| Some((name.clone(), seen.filter(is_awaited)?.0)))
+            .cold_collect();
+        let awaits_leader =
+            seen.values().any(Option::is_none) && status.failures.values().all(ClientError::is_retriable);
+        if wanted.is_empty() && !awaits_leader || advanced_at.elapsed() > patience {
+            return Ok(status);
+        }
+        if told_at.elapsed().as_secs() >= 5 {
+            told_at = Instant::now();
+            let count = wanted.len() + seen.values().filter(|it| it.is_none()).count();
+            caller.advise(format!("waiting for {}", words::counted(count, "partition")));
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+/// Tries a few times, because a coordinator may just be loading its groups.
+async fn write_catalog(admin: &Admin, status: &BackupStatus) -> Result<(), Failure> {
+    let node = admin
+        .describe_cluster(FencedBrokers::Excluded)
+        .await?
+        .nodes
+        .iter()
+        .map(|node| node.id)
+        .filter(|id| !status.failures.contains_key(id))
+        .min();
+    let (node, began) =
+        (node.ok_or_else(|| Failure::runtime("backup", "no broker can write the catalog"))?, Instant::now());
+    loop {
+        match admin.write_catalog(node).await {
+            Err(ClientError::Topic { code: ErrorCode::UnknownServerError, .. })
+                if began.elapsed() < 20 * PAUSE =>
+            {
+                sleep(PAUSE).await
+            }
+            written => {
+                return written.map_err(|error| {
+                    failure(error, |reason| Failure::runtime("backup", reason)).about("no catalog is written")
+                });
+            }
+        }
+    }
+}
+
+fn state(seen: &Option<(Offset, SavedPartition)>) -> &'static str {
+    match seen {
+        None => "no answer from its leader",
+        Some((end, it)) if it.saved_end >= *end => "saved",
+        Some((_, it)) if !it.is_tiered => "local",
+        Some((_, it)) if !it.is_copying => "copies are off",
+        Some((end, it)) if it.last_stable < *end => "open transaction",
+        Some(_) => "not copied yet",
+    }
+}
+
+fn row(name: &TopicPartition, seen: &Option<(Offset, SavedPartition)>) -> Value {
+    Value::object([
+        ("topic", Value::from(&*name.topic)),
+        ("partition", name.partition.0.into()),
+        ("end_offset", seen.map(|(end, _)| end.0).into()),
+        ("unsaved", seen.map(|(end, it)| (end.0 - it.saved_end.0).max(0)).into()),
+        ("state", state(seen).into()),
+    ])
+}
+
+/// A broker words its reasons against a backup or a restore itself.
+pub(crate) fn failure(error: ClientError, of_reason: fn(String) -> Failure) -> Failure {
+    match error {
+        ClientError::Topic {
+            code: ErrorCode::UnknownServerError | ErrorCode::InvalidConfig,
+            message: Some(reason),
+            ..
+        } => of_reason(reason),
+        error => error.into(),
+    }
+}

@@ -1,0 +1,164 @@
+//! `milena restore`.
+
+use clap::{Args, ValueEnum};
+use client::admin::restore::{AtGap, RestoreOptions, RestoredPartition};
+use terminal::failure::Failure;
+use terminal::log_output;
+use terminal::output::{Column, Report, Value, View, column, wide};
+use types::{Mutex, Uuid};
+
+use crate::arguments::ChangeArguments;
+use crate::backup::failure;
+use crate::caller::Caller;
+use crate::moves::some_of;
+
+const FACTS: &[Column] = &[
+    column("from", "from"),
+    column("objects", "objects"),
+    column("cluster", "cluster_id"),
+    column("catalog", "catalog_ms"),
+    column("settings", "settings"),
+    column("ACLs", "acls"),
+    column("quotas", "quotas"),
+    column("users", "users"),
+    column("groups", "groups"),
+];
+
+const PARTITIONS: &[Column] = &[
+    column("TOPIC", "topic"),
+    column("PARTITION", "partition"),
+    column("STORAGE", "storage"),
+    column("START", "start_offset"),
+    column("END", "end_offset"),
+    column("MISSING", "missing"),
+    column("ABORTED", "aborted_transactions"),
+    column("LOWERED GROUPS", "lowered_groups"),
+    wide("SOURCE START", "source_start_offset"),
+    wide("SOURCE END", "source_end_offset"),
+    wide("SEGMENTS", "segments"),
+];
+
+/// The options.
+#[derive(Args, Clone, Debug)]
+pub struct RestoreArguments {
+    /// The store: s3://BUCKET/PREFIX, gs://BUCKET/PREFIX, azure://CONTAINER/PREFIX or file://DIRECTORY. It is the
+    /// brokers' own, or one of their milena.restore.sources.
+    #[arg(long, value_name = "URL", value_parser = parse_url)]
+    pub from: String,
+
+    /// Copy only this topic, with its ACLs and the offsets of its groups. The source may still run.
+    #[arg(long, value_name = "TOPIC")]
+    pub topic: Option<String>,
+
+    /// Give the topic another name.
+    #[arg(long = "as", value_name = "NAME", requires = "topic")]
+    pub new_name: Option<String>,
+
+    /// Which cluster is restored, if the store has the catalogs of several. The error lists their ids.
+    #[arg(long, value_name = "ID")]
+    pub source: Option<Uuid>,
+
+    /// Go on although objects are missing or damaged, and give up the records on one side of them.
+    #[arg(long, value_name = "RULE")]
+    pub at_gap: Option<GapRule>,
+
+    /// The cluster, the format of the report, and `--dry-run`.
+    #[command(flatten)]
+    pub change: ChangeArguments,
+}
+
+/// The values of `--at-gap`.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum GapRule {
+    /// The partition ends before its first gap
+    KeepOlder,
+    /// The partition starts after its last gap
+    KeepNewer,
+}
+
+fn parse_url(text: &str) -> Result<String, &'static str> {
+    match text.split_once("://") {
+        Some(("s3" | "gs" | "azure" | "file", place)) if (1..2048).contains(&place.len()) => {
+            Ok(text.to_owned())
+        }
+        _ => Err("expected a URL such as s3://bucket/prefix or file:///mnt/tier"),
+    }
+}
+
+/// Runs the command.
+pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let RestoreArguments { from, topic, new_name, source, at_gap, change } = arguments.clone();
+    let at_gap = match at_gap {
+        None => AtGap::Refuse,
+        Some(GapRule::KeepOlder) => AtGap::KeepOlder,
+        Some(GapRule::KeepNewer) => AtGap::KeepNewer,
+    };
+    let options = RestoreOptions { from, source, topic, new_name, at_gap, is_dry_run: change.dry_run };
+    let told = Mutex::<String>::default();
+    let progress = |step: &str| {
+        if std::mem::replace(&mut *told.lock(), step.to_owned()) != step {
+            log_output::print(step);
+        }
+    };
+    let restored = caller.ask(&change.ask, async |admin| match admin.restore(&options, &progress).await {
+        Err(error) if !told.lock().is_empty() && !matches!(error, client::ClientError::Topic { .. }) => {
+            Err(Failure::runtime("restore", format!("{error}; the restore goes on when you run it again")))
+        }
+        restored => restored.map_err(|error| failure(error, |reason| Failure::runtime("restore", reason))),
+    })?;
+    let objects = match (restored.partitions.is_empty(), restored.is_in_place) {
+        (true, _) => "unchanged",
+        (false, true) => "adopted",
+        (false, false) => "copied",
+    };
+    let report = Value::object([
+        ("from", options.from.into()),
+        ("objects", change.done(objects).into()),
+        ("cluster_id", restored.cluster_id.into()),
+        ("catalog_ms", restored.catalog_ms.map(Value::time_ms).into()),
+        ("settings", restored.settings.into()),
+        ("acls", restored.acls.into()),
+        ("quotas", restored.quotas.into()),
+        ("users", restored.users.into()),
+        ("groups", restored.groups.into()),
+        ("partitions", Value::list(restored.partitions.iter().map(row))),
+        ("notes", Value::list(restored.notes.clone())),
+    ]);
+    caller.show(
+        &change.ask,
+        Report::one(report, View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] }),
+    )?;
+    restored.notes.into_iter().for_each(|note| caller.warn(note));
+    let lacking = some_of(restored.partitions.iter().filter(|it| missing(it) > 0).map(|it| &it.name));
+    if !lacking.is_empty() {
+        caller.warn(format!("records are missing in {lacking}"));
+    }
+    if !restored.partitions.is_empty() {
+        caller.advise(
+            "records that the source took after its last catalog may be missing without being counted",
+        );
+    }
+    Ok(())
+}
+
+/// The number of offsets that the source is known to have had, and the partition lacks.
+fn missing(partition: &RestoredPartition) -> i64 {
+    let RestoredPartition { offsets, source_offsets, .. } = partition;
+    (offsets.start - source_offsets.start).max(0) + (source_offsets.end - offsets.end).max(0)
+}
+
+fn row(partition: &RestoredPartition) -> Value {
+    Value::object([
+        ("topic", Value::from(&*partition.name.topic)),
+        ("partition", partition.name.partition.0.into()),
+        ("storage", partition.storage.as_str().into()),
+        ("start_offset", partition.offsets.start.into()),
+        ("end_offset", partition.offsets.end.into()),
+        ("source_start_offset", partition.source_offsets.start.into()),
+        ("source_end_offset", partition.source_offsets.end.into()),
+        ("missing", missing(partition).into()),
+        ("segments", partition.segments.into()),
+        ("aborted_transactions", partition.aborted.into()),
+        ("lowered_groups", Value::list(partition.lowered_groups.clone())),
+    ])
+}

@@ -1,0 +1,102 @@
+//! `milena backup` and `milena restore` with one node and a directory. The suite `restore` has clusters, transactions and faults.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use super::node::{Node, milena};
+use super::tiers::{wait_until, words};
+
+/// A node with its data in `place/name`, and its store in `place/store`. It may read `place/bucket`.
+fn start(place: &Path, name: &str, store: &str) -> Node {
+    fs::create_dir_all(place.join(store)).expect("made");
+    let settings = [
+        "remote.log.storage.system.enable=true",
+        "remote.log.storage.manager.class.name=io.aiven.kafka.tieredstorage.RemoteStorageManager",
+        "rsm.config.storage.backend.class=io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage",
+        &format!("rsm.config.storage.root={}", place.join(store).display()),
+        &format!("milena.restore.sources=file://{}/bucket", place.display()),
+        "rlmm.config.remote.log.metadata.topic.num.partitions=1",
+        "offsets.topic.num.partitions=1",
+        "milena.backup.tail.interval.ms=50",
+    ];
+    let mut command = milena();
+    command.args(["start", "--port", "0", "--data-dir"]).arg(place.join(name));
+    Node::start_by(command.args(settings.iter().flat_map(|it| ["--override", it])))
+}
+
+fn produce(node: &Node, topic: &str, lines: &str) {
+    let told = node.ask_with_input(&["produce", topic], lines.as_bytes());
+    assert_eq!(told.code, Some(0), "{told:?}");
+}
+
+fn first(node: &Node, topic: &str, count: usize) -> String {
+    node.done(&words(&format!("consume {topic} --from-beginning --count {count}")))
+}
+
+/// Topic, start, end and missing offsets of each partition.
+fn extents(node: &Node, line: &str) -> Value {
+    let report = node.answer(&words(line));
+    let partitions = report["partitions"].as_array().expect("a list").iter();
+    partitions.map(|it| json!([it["topic"], it["start_offset"], it["end_offset"], it["missing"]])).collect()
+}
+
+#[test]
+fn a_lost_node_comes_back_with_its_tail_and_its_groups_and_says_what_is_missing() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let restore = format!("restore --from file://{}/bucket", place.path().display());
+    let old = start(place.path(), "old", "bucket");
+    for line in [
+        "feature set milena.tiering=1 milena.diskless=1",
+        "topic create d -p 1 -c remote.storage.enable=true -c milena.diskless.enable=true",
+        "topic create l -p 1",
+    ] {
+        old.done(&words(line));
+    }
+    ["d", "l"].iter().for_each(|topic| produce(&old, topic, "a\nb\n"));
+    old.done(&words("group reset g --execute -t d --to-offset 1"));
+    assert!(old.ask(&["backup"]).err.contains("the records of local topics are not saved: l;"));
+    produce(&old, "d", "c\n");
+    let expected = json!([["d", 0, 3, 0], ["l", 0, 0, 2]]);
+    wait_until("the tail is saved", &|| extents(&old, &format!("{restore} --dry-run")) == expected);
+    old.kill();
+
+    let new = start(place.path(), "new", "bucket");
+    new.done(&["backup"]);
+    assert_eq!(extents(&new, &restore), expected);
+    produce(&new, "d", "d\n");
+    assert_eq!(extents(&new, &restore), json!([]));
+    assert_eq!(first(&new, "d", 4), "a\nb\nc\nd\n");
+    assert_eq!(new.done(&words("consume d --group g --count 1")), "b\n");
+}
+
+#[test]
+fn only_named_stores_are_read_and_a_gap_needs_consent() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let restore = format!("restore --from file://{}/bucket", place.path().display());
+    let old = start(place.path(), "old", "bucket");
+    old.done(&words("topic create t -p 1 -c remote.storage.enable=true -c remote.copy.lag.ms=3600000"));
+    for line in ["a\n", "b\n", "c\n"] {
+        produce(&old, "t", line);
+        assert_eq!(old.answer(&["backup"])["complete"], true);
+    }
+    let id = old.answer(&words("topic describe t"))[0]["id"].take();
+    let directory = place.path().join(format!("bucket/t-{}/0", id.as_str().expect("a text")));
+    let mut objects: Vec<_> =
+        fs::read_dir(directory).expect("listed").map(|it| it.expect("listed").path()).collect();
+    objects.sort();
+    fs::remove_file(&objects[4]).expect("the batches of the second segment are removed");
+
+    let new = start(place.path(), "new", "other");
+    new.refused(&words(&format!("{restore}/../old")), 1, "milena.restore.sources");
+    new.refused(&words(&format!("{restore} --topic u")), 1, "no segment with the topic u");
+    new.refused(&words(&restore), 1, "t-0: the store lacks the offsets 1 to 1");
+    assert_eq!(new.answer(&words("topic list")), json!([]));
+    assert_eq!(extents(&new, &format!("{restore} --at-gap keep-newer")), json!([["t", 2, 3, 2]]));
+    assert_eq!(
+        extents(&new, &format!("{restore} --at-gap keep-older --topic t --as u")),
+        json!([["u", 0, 1, 2]])
+    );
+    assert_eq!([first(&new, "t", 1), first(&new, "u", 1)], ["c\n", "a\n"]);
+}

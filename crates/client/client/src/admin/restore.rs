@@ -1,0 +1,158 @@
+//! Restores a topic or a cluster from remote storage. One broker does the work. Only Milena supports this.
+
+use std::ops::Range;
+
+use protocol::private_messages::restore_request::RestoreRequest;
+use protocol::private_messages::restore_response::RestoreResponse;
+use types::{ErrorCode, TopicPartition, Uuid};
+
+use super::{Admin, outcome};
+use crate::error::ClientError;
+
+/// What to restore. Example: [`Admin::restore`].
+#[derive(Clone, Debug, Default)]
+pub struct RestoreOptions {
+    /// The URL of the store; empty for the brokers' own.
+    pub from: String,
+    /// The source, if the store has the catalogs of several clusters.
+    pub source: Option<Uuid>,
+    /// `None` for the whole cluster.
+    pub topic: Option<String>,
+    /// Another name for `topic`.
+    pub new_name: Option<String>,
+    /// What happens if the store lacks records in the middle of a partition.
+    pub at_gap: AtGap,
+    /// Whether only the report is made.
+    pub is_dry_run: bool,
+}
+
+/// What is restored of a partition with gaps. Example: [`Admin::restore`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum AtGap {
+    /// The restore fails.
+    #[default]
+    Refuse = 0,
+    /// The records before the first gap.
+    KeepOlder = 1,
+    /// The records after the last gap.
+    KeepNewer = 2,
+}
+
+/// What was restored. Example: [`Admin::restore`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct RestoreReport {
+    /// The source's cluster id; `None` without a catalog.
+    pub cluster_id: Option<String>,
+    /// When the catalog was written: milliseconds since 1970.
+    pub catalog_ms: Option<i64>,
+    /// Whether the cluster has adopted the objects, and not copied them.
+    pub is_in_place: bool,
+    /// The number of settings, without those of topics.
+    pub settings: i32,
+    /// The number of ACLs.
+    pub acls: i32,
+    /// The number of quotas.
+    pub quotas: i32,
+    /// The number of SCRAM credentials.
+    pub users: i32,
+    /// The number of groups.
+    pub groups: i32,
+    /// What differs from the source, and what is left to do.
+    pub notes: Vec<String>,
+    /// The partitions, except those of topics that existed.
+    pub partitions: Vec<RestoredPartition>,
+}
+
+/// A partition after a restore. Example: [`Admin::restore`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct RestoredPartition {
+    /// Its name in this cluster.
+    pub name: TopicPartition,
+    /// `local`, `tiered` or `diskless`.
+    pub storage: String,
+    /// The offsets that it has of the source.
+    pub offsets: Range<i64>,
+    /// The offsets that the source is known to have had. The source may have taken more records later.
+    pub source_offsets: Range<i64>,
+    /// The number of its segments in the source's tier.
+    pub segments: i32,
+    /// The number of transactions that were open at its end. Their abort markers follow `offsets`.
+    pub aborted: i32,
+    /// The groups whose offsets were beyond its end.
+    pub lowered_groups: Vec<String>,
+}
+
+impl Admin {
+    /// Restores, and tells `progress` about once a second what the broker is doing. If the call is dropped, the
+    /// broker goes on. After an error, the same call resumes the restore. Needs ALTER on the cluster.
+    ///
+    /// ```
+    /// # use client as milena_client;
+    /// use milena_client::admin::restore::{AtGap, RestoreOptions};
+    ///
+    /// async fn restore(admin: &milena_client::admin::Admin) -> Result<(), milena_client::ClientError> {
+    ///     let options = RestoreOptions { at_gap: AtGap::KeepNewer, ..Default::default() };
+    ///     for partition in admin.restore(&options, &|step| println!("{step}")).await?.partitions {
+    ///         println!("{} has the offsets {:?}", partition.name, partition.offsets);
+    ///     }
+    ///     Ok(())
+    /// }
+    /// ```
+    ///
+    /// # Errors
+    /// [`ClientError::NotMilena`]; [`ClientError::Topic`] with the broker's reason; if the broker is not reached.
+    #[io::boxed]
+    pub async fn restore(
+        &self,
+        options: &RestoreOptions,
+        progress: &(dyn Fn(&str) + Sync),
+    ) -> Result<RestoreReport, ClientError> {
+        // Always the same broker, so that a second call finds the restore that is under way.
+        let node = self.broker_ids().await?.first().copied();
+        let node = node.ok_or(ClientError::Server { api: "Restore", code: ErrorCode::BrokerNotAvailable })?;
+        let mut request = RestoreRequest {
+            from: options.from.clone(),
+            source_id: options.source.unwrap_or_default(),
+            topic: options.topic.clone(),
+            new_name: options.new_name.clone(),
+            at_gap: options.at_gap as i8,
+            is_dry_run: options.is_dry_run,
+            ..Default::default()
+        };
+        loop {
+            let mut answer = self.call_milena(node, &request).await?;
+            outcome(&format!("node {node}"), answer.error_code, answer.error_message.take(), "ALTER")?;
+            if answer.is_done {
+                return Ok(report(answer));
+            }
+            progress(&answer.progress);
+            request.job_id = answer.job_id;
+        }
+    }
+}
+
+fn report(answer: RestoreResponse) -> RestoreReport {
+    let partitions = answer.partitions.into_iter().map(|it| RestoredPartition {
+        name: TopicPartition::new(it.topic, it.partition),
+        storage: it.storage,
+        offsets: it.start_offset..it.end_offset,
+        source_offsets: it.source_start..it.source_end,
+        segments: it.segments,
+        aborted: it.aborted,
+        lowered_groups: it.lowered_groups,
+    });
+    RestoreReport {
+        cluster_id: answer.cluster_id,
+        catalog_ms: Some(answer.catalog_ms).filter(|ms| *ms >= 0),
+        is_in_place: answer.is_in_place,
+        settings: answer.settings,
+        acls: answer.acls,
+        quotas: answer.quotas,
+        users: answer.users,
+        groups: answer.groups,
+        notes: answer.notes,
+        partitions: partitions.collect(),
+    }
+}

@@ -1,0 +1,218 @@
+//! The rules of backup and restore.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use config::TopicOverrides;
+use metadata::{MetadataImage, MetadataRecord};
+use protocol::private_messages::catalog::{Catalog, CatalogSetting, CatalogTopic};
+use protocol::private_messages::tail_index::{TailEpoch, TailPiece};
+use protocol::records::access_control_entry_record::AccessControlEntryRecord;
+use protocol::records::config_record::ConfigRecord;
+use protocol::records::user_scram_credential_record::UserScramCredentialRecord;
+use replication::LeaderEpochs;
+use tiering::{Cleaned, RemoteSegment, SegmentId};
+use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, Uuid};
+
+use crate::*;
+
+type Epochs<'a> = &'a [(i32, i64)];
+
+fn id(number: u64) -> Uuid {
+    Uuid::from_halves(number, number)
+}
+
+fn typed(epochs: Epochs<'_>) -> Vec<(LeaderEpoch, Offset)> {
+    epochs.iter().map(|(epoch, start)| (LeaderEpoch(*epoch), Offset(*start))).collect()
+}
+
+fn segment(number: u64, epochs: Epochs<'_>, end: i64) -> RemoteSegment {
+    let partition = TopicIdPartition { topic_id: id(99), partition: PartitionIndex(0) };
+    RemoteSegment {
+        id: SegmentId { topic: "t".into(), partition, id: id(number) },
+        start: Offset(epochs[0].1),
+        end: Offset(end),
+        bytes: number,
+        max_timestamp_ms: 0,
+        epochs: typed(epochs),
+        has_no_aborts: true,
+        broker: NodeId(1),
+        started_ms: 0,
+        cleaned: None,
+    }
+}
+
+fn history(segments: &[RemoteSegment], epochs: Epochs<'_>, log_start: i64, at_gap: AtGap) -> History {
+    let segments: Vec<_> = segments.iter().cloned().map(Arc::new).collect();
+    History::of(&segments, LeaderEpochs::from_entries(typed(epochs)), Offset(log_start), at_gap)
+}
+
+/// Its offsets, and the numbers of its segments.
+fn outline(history: &History) -> (Range<i64>, Vec<u64>) {
+    (history.offsets.start.0..history.offsets.end.0, history.segments.iter().map(|it| it.bytes).collect())
+}
+
+fn piece(offsets: Range<i64>, epochs: Epochs<'_>) -> TailPiece {
+    TailPiece {
+        start_offset: offsets.start,
+        end_offset: offsets.end,
+        leader_epoch: epochs[epochs.len() - 1].0,
+        epochs: epochs
+            .iter()
+            .map(|&(epoch, offset)| TailEpoch { epoch, offset, ..Default::default() })
+            .collect(),
+        ..Default::default()
+    }
+}
+
+fn settings(text: &str) -> TopicOverrides {
+    text.split(' ')
+        .filter_map(|it| it.split_once('='))
+        .map(|(key, value)| (key.into(), value.into()))
+        .collect()
+}
+
+#[test]
+fn the_log_of_the_highest_epoch_wins_although_it_is_shorter() {
+    let segments = [segment(1, &[(0, 0)], 10), segment(2, &[(0, 10)], 30), segment(3, &[(1, 15)], 20)];
+    assert_eq!(outline(&history(&segments, &[(0, 0), (1, 15)], 0, AtGap::KeepNewer)), (0..20, vec![1, 2, 3]));
+}
+
+#[test]
+fn a_cleaned_segment_takes_the_place_of_its_sources() {
+    let cleaned = Some(Cleaned { leader_epoch: LeaderEpoch(0), number: 0, first_dirty: Offset(20) });
+    let segments = [segment(1, &[(0, 0)], 25), RemoteSegment { cleaned, ..segment(2, &[(0, 0)], 20) }];
+    assert_eq!(outline(&history(&segments, &[(0, 0)], 0, AtGap::KeepNewer)), (0..25, vec![2, 1]));
+}
+
+#[test]
+fn one_side_of_the_gaps_is_kept_and_deleted_records_stay_deleted() {
+    let segments = [segment(1, &[(0, 0)], 10), segment(2, &[(0, 20)], 30), segment(3, &[(1, 40)], 50)];
+    let restored = |log_start, at_gap| history(&segments, &[(0, 0), (1, 40)], log_start, at_gap);
+    let older = restored(5, AtGap::KeepOlder);
+    assert_eq!((outline(&older), older.epochs.latest()), ((5..10, vec![1]), Some(LeaderEpoch(0))));
+    assert_eq!(older.gaps, [Offset(10)..Offset(20), Offset(30)..Offset(40)]);
+    assert_eq!(outline(&restored(5, AtGap::KeepNewer)), (40..50, vec![3]));
+    assert_eq!(restored(30, AtGap::KeepOlder).gaps, []);
+    assert_eq!(outline(&restored(60, AtGap::KeepNewer)), (60..60, vec![]));
+}
+
+#[test]
+fn a_log_does_not_end_within_a_diverged_segment() {
+    let segments = [segment(1, &[(0, 0)], 10), segment(2, &[(0, 10)], 30), segment(3, &[(1, 40)], 50)];
+    assert_eq!(outline(&history(&segments, &[(0, 0), (1, 15)], 0, AtGap::KeepOlder)), (0..10, vec![1]));
+}
+
+#[test]
+fn a_tail_follows_the_latest_leader_and_ends_at_a_hole() {
+    let tier = history(&[segment(1, &[(0, 0)], 10)], &[(0, 0)], 0, AtGap::KeepNewer);
+    let old = [
+        piece(12..30, &[(0, 11)]),
+        piece(5..12, &[(0, 4)]),
+        piece(0..5, &[(0, 0)]),
+        piece(31..40, &[(0, 30)]),
+    ];
+    assert_eq!(tier.tail(&old.each_ref()), [1, 0]);
+    // After an unclean election, the old leader's piece has other records from offset 14 on.
+    let new = piece(10..16, &[(0, 9), (1, 14)]);
+    assert_eq!(tier.tail(&[&old[0], &old[1], &new]), [2]);
+    assert_eq!(History::default().tail(&old.each_ref()), [2, 1, 0]);
+}
+
+#[test]
+fn an_empty_new_cluster_hides_no_catalog_and_equal_sources_need_a_choice() {
+    let source = |number, is_tiered: bool, is_succeeded| {
+        let settings = vec![CatalogSetting {
+            name: "remote.storage.enable".into(),
+            value: is_tiered.to_string(),
+            ..Default::default()
+        }];
+        let topics = vec![CatalogTopic { name: "t".into(), settings, ..Default::default() }];
+        Source {
+            id: id(number),
+            catalog: Catalog { topics, ..Default::default() },
+            modified_ms: number as i64,
+            is_succeeded,
+        }
+    };
+    let chosen = |sources, topic| {
+        choose_source(sources, Some(id(9)), topic)
+            .map(|it| it.map(|it| it.modified_ms))
+            .map_err(|all| all.len())
+    };
+    assert_eq!(
+        chosen(vec![source(1, true, false), source(2, false, false), source(9, true, false)], None),
+        Ok(Some(1))
+    );
+    assert_eq!(chosen(vec![source(1, true, true), source(2, true, false)], None), Ok(Some(2)));
+    assert_eq!(chosen(vec![source(1, true, false), source(2, true, false)], None), Err(2));
+    assert_eq!(chosen(vec![source(1, true, false), source(9, true, false)], Some("t")), Err(2));
+    assert_eq!(chosen(vec![source(1, true, false)], Some("u")), Ok(None));
+}
+
+#[test]
+fn retention_waits_for_the_operator_and_switches_do_not_go_on() {
+    let source = settings(
+        "remote.storage.enable=true retention.ms=5 milena.diskless.enable=false milena.recall.enable=true",
+    );
+    let restored = RestoredSettings::new(source, true, false);
+    assert_eq!(restored.overrides, settings("remote.storage.enable=true retention.ms=-1 retention.bytes=-1"));
+    assert_eq!(restored.retention_options, ["-c retention.ms=5", "--unset retention.bytes"]);
+    assert!(restored.features.is_empty());
+
+    let overrides = settings("remote.storage.enable=true cleanup.policy=compact");
+    let expected = RestoredSettings {
+        overrides: overrides.clone(),
+        retention_options: vec![],
+        features: &["milena.tiering"],
+    };
+    assert_eq!(RestoredSettings::new(overrides, true, false), expected);
+    assert_eq!(
+        RestoredSettings::new(settings("retention.ms=5"), false, false).overrides,
+        settings("retention.ms=5")
+    );
+}
+
+#[test]
+fn a_copy_has_another_id_and_is_known_again() {
+    let copy = id_of_copy(id(1), id(2));
+    assert!(copy != id(1) && is_same_or_copy(id(1), copy) && !is_same_or_copy(id(2), copy));
+}
+
+#[test]
+fn secrets_need_encryption_and_a_single_topic_gets_only_its_own_acls() {
+    let acl = |number, name: &str, pattern_type| {
+        MetadataRecord::from(AccessControlEntryRecord {
+            id: id(number),
+            resource_type: 2,
+            resource_name: name.into(),
+            pattern_type,
+            ..Default::default()
+        })
+    };
+    let setting = |broker: &str, name: &str| {
+        MetadataRecord::from(ConfigRecord {
+            resource_type: 4,
+            resource_name: broker.into(),
+            name: name.into(),
+            value: Some("1".into()),
+            ..Default::default()
+        })
+    };
+    let user = UserScramCredentialRecord { name: "ann".into(), mechanism: 1, ..Default::default() }.into();
+    let mut image = MetadataImage::default();
+    for record in [
+        acl(1, "t", 3),
+        acl(2, "t", 4),
+        setting("", "log.retention.ms"),
+        setting("", "ssl.key.password"),
+        setting("1", "num.io.threads"),
+        user,
+    ] {
+        image.replay(&record).unwrap();
+    }
+    let [plain, encrypted] = [false, true].map(|is_encrypted| catalog_of(&image, is_encrypted).unwrap());
+    assert_eq!([&plain, &encrypted].map(|it| (it.records.len(), it.omitted_secrets)), [(3, 2), (5, 0)]);
+    let read: Catalog = decode(encode(&encrypted).unwrap()).unwrap();
+    assert_eq!(restored_records(&read, Some(("t", "u"))).unwrap(), [acl(1, "u", 3)]);
+}

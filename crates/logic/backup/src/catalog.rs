@@ -1,0 +1,117 @@
+//! What a catalog takes from the metadata, and what a restore takes from a catalog.
+
+use bytes::Bytes;
+use config::{INTERNAL_TOPICS, NodeKey};
+use metadata::{
+    ConfigResource, ConfigResourceType, MetadataImage, MetadataRecord, RecordError, TopicImage,
+    decode_record, encode_record,
+};
+use protocol::private_messages::catalog::{Catalog, CatalogPartition, CatalogSetting, CatalogTopic};
+use protocol::{DecodeError, EncodeError, Message, Reader, Writer};
+
+use crate::topic::restore_of;
+
+/// The codes of the resource type and the pattern type of an ACL for exactly one topic.
+const LITERAL_TOPIC: (i8, i8) = (2, 3);
+
+/// The catalog of a cluster, without its time and all offsets. It has secrets only if it will be encrypted.
+///
+/// # Errors
+/// If a record cannot be encoded.
+pub fn catalog_of(image: &MetadataImage, is_encrypted: bool) -> Result<Catalog, RecordError> {
+    let topics = image
+        .topics
+        .iter()
+        .filter(|it| !INTERNAL_TOPICS.contains(&&*it.name) && restore_of(image, &it.name).is_none());
+    let mut catalog = Catalog {
+        next_producer_id: image.producer_ids.next().map_or(0, |id| id.0),
+        topics: topics.map(|topic| catalog_topic(image, topic)).collect(),
+        ..Default::default()
+    };
+    for record in image.snapshot_records() {
+        let is_secret = match &record {
+            MetadataRecord::AccessControlEntry(_) | MetadataRecord::ClientQuota(_) => false,
+            MetadataRecord::UserScramCredential(_) => true,
+            MetadataRecord::Config(setting) => match ConfigResourceType::from_id(setting.resource_type) {
+                ConfigResourceType::Group | ConfigResourceType::ClientMetrics => false,
+                // The settings of a single broker belong to its machine.
+                ConfigResourceType::Broker if setting.resource_name.is_empty() => {
+                    NodeKey::of_broker(&setting.name).is_none_or(NodeKey::is_sensitive)
+                }
+                _ => continue,
+            },
+            _ => continue,
+        };
+        if is_secret && !is_encrypted {
+            catalog.omitted_secrets += 1;
+        } else {
+            catalog.records.push(encode_record(&record, image.metadata_version())?);
+        }
+    }
+    Ok(catalog)
+}
+
+fn catalog_topic(image: &MetadataImage, topic: &TopicImage) -> CatalogTopic {
+    let settings = image.configs.of(&ConfigResource::topic(&*topic.name)).iter();
+    let factor =
+        topic.partitions.values().map(|it| it.replicas.len().saturating_sub(it.adding_replicas.len())).max();
+    CatalogTopic {
+        name: topic.name.to_string(),
+        topic_id: topic.id,
+        replication_factor: factor.unwrap_or(1) as i16,
+        settings: settings
+            .map(|(name, value)| CatalogSetting {
+                name: name.clone(),
+                value: value.clone(),
+                ..Default::default()
+            })
+            .collect(),
+        partitions: topic
+            .partitions
+            .values()
+            .map(|it| CatalogPartition { leader_epoch: it.leader_epoch.0, ..Default::default() })
+            .collect(),
+        ..Default::default()
+    }
+}
+
+/// All records of a catalog. For one topic, with its old and its new name, only the ACLs that name exactly this topic.
+///
+/// # Errors
+/// If a record cannot be decoded.
+pub fn restored_records(
+    catalog: &Catalog,
+    topic: Option<(&str, &str)>,
+) -> Result<Vec<MetadataRecord>, RecordError> {
+    let mut records = Vec::new();
+    for bytes in &catalog.records {
+        match (decode_record(bytes.clone())?, topic) {
+            (record, None) => records.push(record),
+            (MetadataRecord::AccessControlEntry(mut acl), Some((old, new)))
+                if (acl.resource_type, acl.pattern_type) == LITERAL_TOPIC && acl.resource_name == old =>
+            {
+                new.clone_into(&mut acl.resource_name);
+                records.push(acl.into());
+            }
+            _ => {}
+        }
+    }
+    Ok(records)
+}
+
+/// The bytes of a catalog, a marker, or the index of a tail.
+///
+/// # Errors
+/// If a text is too long.
+pub fn encode<M: Message>(message: &M) -> Result<Bytes, EncodeError> {
+    let mut writer = Writer::new();
+    message.encode(&mut writer, 0).map(|()| writer.into_bytes())
+}
+
+/// The inverse of [`encode`].
+///
+/// # Errors
+/// If the bytes are something else.
+pub fn decode<M: Message>(bytes: Bytes) -> Result<M, DecodeError> {
+    M::decode(&mut Reader::new(bytes), 0)
+}

@@ -1,0 +1,25 @@
+//! The rules of backup and restore: what is written besides the segments, and which of the objects in a store make up a log.
+//!
+//! A *catalog* has a cluster's topics, settings, ACLs, quotas and group offsets. A *tail* has the newest log bytes of diskless partitions. A
+//! cluster's *source id* is the id of its topic `__remote_log_metadata`, which differs even between two clusters with the same cluster id.
+//!
+//! | file | content |
+//! |---|---|
+//! | `catalog` | what a catalog takes from the metadata, and what a restore takes from a catalog |
+//! | `source` | whose catalog is restored |
+//! | `topic` | the id and the settings of a restored topic |
+//! | `history` | which segments and which pieces of tails are the log of a partition |
+//!
+//! *Invariant:* a restored partition has consecutive offsets of one history of its source.
+
+#[cfg(test)]
+mod backup_test;
+mod catalog;
+mod history;
+mod source;
+mod topic;
+
+pub use catalog::{catalog_of, decode, encode, restored_records};
+pub use history::{AtGap, History, newest_segment};
+pub use source::{Source, choose_source};
+pub use topic::{RestoredSettings, id_of_copy, is_same_or_copy, restore_of, settings_of};

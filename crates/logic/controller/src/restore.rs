@@ -1,0 +1,251 @@
+//! The controller's steps of a restore: topics are created closed, settings are added, and the topics open. Each step can be repeated.
+//!
+//! A closed topic has the id of its restore in a setting. Brokers let none of its replicas lead or follow. Each change of that setting raises
+//! all leader epochs, so that brokers apply it like an election, and an earlier restore can no longer change a replica.
+
+use std::collections::BTreeSet;
+
+use backup::{RestoredSettings, restore_of};
+use metadata::{ConfigResourceType, MetadataImage, MetadataRecord, OWN_FEATURES, TopicImage};
+use protocol::records::config_record::ConfigRecord;
+use protocol::records::partition_change_record::PartitionChangeRecord;
+use types::{LeaderEpoch, Uuid};
+
+use crate::client_quotas::{QuotaAlteration, QuotaChange};
+use crate::configs::{ConfigChange, ConfigOperation, ResourceChanges};
+use crate::topics::create::NewTopic;
+use crate::update_features::{FeatureUpdate, UpgradeType};
+use crate::{Controller, ControllerError, Decision, Random};
+
+/// A step of a restore.
+#[derive(Clone, Debug)]
+#[allow(missing_docs, reason = "the names say it")]
+pub enum RestoreStep {
+    /// Creates a closed topic, or takes it over from an earlier restore.
+    Create { topic: NewTopic, id: Uuid, leader_epoch: LeaderEpoch },
+    /// Adds features, settings, ACLs, quotas, users and the next producer id. An existing user keeps its password.
+    Add(Vec<MetadataRecord>),
+    /// Opens a topic whose replicas were ready at these partition epochs.
+    Open { id: Uuid, partition_epochs: Vec<i32> },
+}
+
+impl Controller {
+    /// Decides a step of the restore `job`. The response says which settings and quotas are refused.
+    ///
+    /// # Errors
+    /// If the topic cannot be created, or has changed; if a feature or an ACL is refused.
+    pub fn decide_restore(
+        &self,
+        job: Uuid,
+        step: &RestoreStep,
+        random: Random<'_>,
+    ) -> Result<Decision<Vec<String>>, ControllerError> {
+        let (image, job) = (self.image(), job.to_string());
+        let records = match step {
+            RestoreStep::Add(records) => return self.add_restored(records, random),
+            RestoreStep::Create { topic, id, leader_epoch } => match image.topics.by_id(*id) {
+                None => self.create_closed(topic, *id, *leader_epoch, job, random)?,
+                Some(known) if *known.name == topic.name && restore_of(image, &known.name).is_some() => {
+                    hand_over(known, Some(job))
+                }
+                Some(known) => return Err(ControllerError::TopicExists { name: known.name.to_string() }),
+            },
+            RestoreStep::Open { id, partition_epochs } => {
+                let topic = image.topics.by_id(*id).ok_or(ControllerError::UnknownTopic)?;
+                let is_unchanged =
+                    topic.partitions.values().map(|it| &it.partition_epoch).eq(partition_epochs);
+                match restore_of(image, &topic.name) {
+                    None => Vec::new(),
+                    Some(owner) if owner == job && is_unchanged => hand_over(topic, None),
+                    Some(_) => return Err(invalid("the topic has changed since its replicas were prepared")),
+                }
+            }
+        };
+        Ok(Decision::atomic(records, Vec::new()))
+    }
+
+    fn create_closed(
+        &self,
+        topic: &NewTopic,
+        id: Uuid,
+        epoch: LeaderEpoch,
+        job: String,
+        random: Random<'_>,
+    ) -> Result<Vec<MetadataRecord>, ControllerError> {
+        if id <= Uuid::METADATA_TOPIC || !(0..i32::MAX / 2).contains(&epoch.0) {
+            return Err(invalid("the topic id is reserved, or the leader epoch is out of range"));
+        }
+        let Decision { mut records, response, .. } =
+            self.decide_create_topics(std::slice::from_ref(topic), false, &mut |_| Ok(()), random)?;
+        response.into_iter().try_for_each(|outcome| outcome.result.map(drop))?;
+        for record in &mut records {
+            match record {
+                MetadataRecord::Topic(record) => record.topic_id = id,
+                MetadataRecord::Partition(record) => (record.topic_id, record.leader_epoch) = (id, epoch.0),
+                _ => {}
+            }
+        }
+        records.insert(1, closed_by(&topic.name, Some(job)));
+        Ok(records)
+    }
+
+    /// Everything but users passes the checks of Kafka's requests.
+    fn add_restored(
+        &self,
+        wanted: &[MetadataRecord],
+        random: Random<'_>,
+    ) -> Result<Decision<Vec<String>>, ControllerError> {
+        let (mut source, mut features, mut records, mut refusals) =
+            (MetadataImage::default(), Vec::new(), Vec::new(), Vec::new());
+        for record in wanted {
+            match record {
+                MetadataRecord::FeatureLevel(it) if OWN_FEATURES.contains(&&*it.name) => {
+                    features.push(FeatureUpdate {
+                        name: it.name.clone(),
+                        level: it.feature_level,
+                        upgrade_type: Some(UpgradeType::Upgrade),
+                    });
+                }
+                MetadataRecord::ProducerIds(it) => {
+                    let is_higher =
+                        it.next_producer_id > self.image().producer_ids.next().map_or(0, |id| id.0);
+                    records.extend(is_higher.then(|| record.clone()));
+                }
+                MetadataRecord::UserScramCredential(it) => {
+                    let exists = self.image().scram.users().any(|(_, name)| name == it.name);
+                    records.extend((!exists).then(|| record.clone()));
+                }
+                MetadataRecord::Config(_)
+                | MetadataRecord::ClientQuota(_)
+                | MetadataRecord::AccessControlEntry(_) => {
+                    source.replay(record).map_err(|error| invalid(&error.to_string()))?;
+                }
+                _ => return Err(invalid(&format!("a restore adds no {}", record.name()))),
+            }
+        }
+        records.extend(self.decide_update_features(&features, 0, false)?.records);
+
+        // A topic must not open without an ACL that denies something.
+        let acls =
+            self.decide_create_acls(&source.acls.iter().map(|(_, acl)| acl).collect::<Vec<_>>(), random)?;
+        acls.response.into_iter().collect::<Result<(), _>>()?;
+        records.extend(acls.records);
+
+        for (resource, settings) in source.configs.iter() {
+            let change = |(name, value): (&String, &String)| ConfigChange {
+                name: name.clone(),
+                operation: ConfigOperation::Set,
+                value: Some(value.clone()),
+            };
+            let changes = ResourceChanges {
+                resource: resource.clone(),
+                changes: settings.iter().map(change).collect(),
+            };
+            let altered = self.decide_incremental_alter_configs(&[changes], false)?;
+            let errors = altered.response.into_iter().filter_map(|(_, outcome)| outcome.err());
+            refusals.extend(errors.map(|error| {
+                format!(
+                    "the settings {:?} of {:?} {:?}: {error}",
+                    settings.keys(),
+                    resource.resource_type,
+                    resource.name
+                )
+            }));
+            records.extend(altered.records);
+        }
+        for (entity, quotas) in source.client_quotas.iter() {
+            let changes = quotas
+                .iter()
+                .map(|(key, value)| QuotaChange { key: key.clone(), value: Some(*value) })
+                .collect();
+            let altered = self.decide_alter_client_quotas(
+                &[QuotaAlteration { entity: entity.clone(), changes }],
+                &BTreeSet::new(),
+                false,
+            )?;
+            let errors = altered.response.into_iter().filter_map(|(_, outcome)| outcome.err());
+            refusals.extend(errors.map(|error| format!("the quotas of {entity:?}: {error}")));
+            records.extend(altered.records);
+        }
+        Ok(Decision::atomic(records, refusals))
+    }
+}
+
+/// Gives a closed topic to another restore, or with `None` to the clients.
+fn hand_over(topic: &TopicImage, job: Option<String>) -> Vec<MetadataRecord> {
+    let new_epochs = topic.partitions.iter().map(|(index, partition)| {
+        let leader = partition.leader.map_or(-1, |id| id.0);
+        PartitionChangeRecord { topic_id: topic.id, partition_id: index.0, leader, ..Default::default() }
+            .into()
+    });
+    std::iter::once(closed_by(&topic.name, job)).chain(new_epochs).collect()
+}
+
+fn closed_by(topic: &str, job: Option<String>) -> MetadataRecord {
+    let (resource_type, name) = (ConfigResourceType::Topic.id(), RestoredSettings::CLOSED_KEY.to_owned());
+    ConfigRecord { resource_type, resource_name: topic.to_owned(), name, value: job, ..Default::default() }
+        .into()
+}
+
+fn invalid(reason: &str) -> ControllerError {
+    ControllerError::InvalidRequest { reason: reason.to_owned() }
+}
+
+#[cfg(test)]
+mod tests {
+    use metadata::ConfigResource;
+    use protocol::records::remove_topic_record::RemoveTopicRecord;
+
+    use super::*;
+    use crate::fixture::{Cluster, new_topic};
+
+    const ID: Uuid = Uuid::from_halves(7, 7);
+
+    fn takes(cluster: &mut Cluster, job: u64, step: RestoreStep) -> bool {
+        let decided =
+            cluster.controller.decide_restore(Uuid::from_halves(1, job), &step, &mut cluster.random());
+        decided.map(|decision| cluster.append(&decision.records)).is_ok()
+    }
+
+    fn create() -> RestoreStep {
+        RestoreStep::Create {
+            topic: NewTopic { partitions: 1, ..new_topic("t") },
+            id: ID,
+            leader_epoch: LeaderEpoch(50),
+        }
+    }
+
+    #[test]
+    fn only_the_latest_restore_opens_a_topic_and_none_closes_it_again() {
+        let cluster = &mut Cluster::of(1);
+        let open = |epoch| RestoreStep::Open { id: ID, partition_epochs: vec![epoch] };
+        assert!(takes(cluster, 1, create()) && takes(cluster, 2, create()));
+        assert!(!takes(cluster, 1, open(1)) && !takes(cluster, 2, open(0)));
+        assert!(takes(cluster, 2, open(1)) && takes(cluster, 2, open(1)));
+        assert_eq!(restore_of(cluster.controller.image(), "t"), None);
+        assert_eq!(cluster.partition("t", 0).leader_epoch, LeaderEpoch(52));
+        assert!(!takes(cluster, 3, create()));
+    }
+
+    #[test]
+    fn no_client_opens_a_topic_and_no_catalog_deletes_one() {
+        let cluster = &mut Cluster::of(1);
+        assert!(takes(cluster, 1, create()));
+        let change = ConfigChange {
+            name: RestoredSettings::CLOSED_KEY.into(),
+            operation: ConfigOperation::Delete,
+            value: None,
+        };
+        let changes = ResourceChanges { resource: ConfigResource::topic("t"), changes: vec![change] };
+        assert!(
+            cluster.controller.decide_incremental_alter_configs(&[changes], false).unwrap().response[0]
+                .1
+                .is_err()
+        );
+        assert!(!takes(
+            cluster,
+            1,
+            RestoreStep::Add(vec![RemoveTopicRecord { topic_id: ID, ..Default::default() }.into()])
+        ));
+    }
+}

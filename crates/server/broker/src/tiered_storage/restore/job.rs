@@ -1,0 +1,103 @@
+//! A broker runs one restore at a time, in a task of its own. So a restore goes on if its client goes away.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use protocol::private_messages::restore_request::RestoreRequest;
+use protocol::private_messages::restore_response::RestoreResponse;
+use tokio::sync::{Notify, watch};
+use types::{Mutex, Uuid};
+
+use super::{Failed, Restore};
+use crate::TopicCreation;
+use crate::tiered_storage::TieredStorage;
+
+const ANSWER_WAIT: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Default)]
+pub(in crate::tiered_storage) struct Jobs {
+    latest: Mutex<Option<Arc<Job>>>,
+    begun: Notify,
+}
+
+#[derive(Debug)]
+struct Job {
+    id: Uuid,
+    request: RestoreRequest,
+    report: Mutex<RestoreResponse>,
+    outcome: watch::Sender<Option<Result<(), String>>>,
+}
+
+/// Writes catalogs and tails, and runs restores, until the future is dropped.
+#[io::boxed]
+pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
+    futures_util::future::join(tier.keep_backups(&creation), run_restores(&tier, &creation)).await;
+}
+
+async fn run_restores(tier: &TieredStorage, creation: &TopicCreation) {
+    loop {
+        tier.restores.begun.notified().await;
+        let Some(job) = tier.restores.latest.lock().clone() else { continue };
+        let Job { request, report, .. } = &*job;
+        // The settings of closed topics show this id, so it is not the one that opens the report.
+        let id = tier.ports.new_id();
+        let restore = async {
+            Restore { tier, store: tier.segments.source(&request.from)?, id, request, report }
+                .run(creation)
+                .await
+        };
+        let outcome = restore.await.map_err(|Failed(reason)| reason);
+        if !request.is_dry_run {
+            // The client may be gone.
+            report
+                .lock()
+                .notes
+                .iter()
+                .for_each(|note| tracing::info!(note, "a restore has a note for the operator"));
+            tracing::info!(topic = request.topic, error = outcome.as_ref().err(), "a restore has ended");
+        }
+        job.outcome.send_replace(Some(outcome));
+    }
+}
+
+impl TieredStorage {
+    /// Begins a restore, unless the same one is under way. Returns its report, or after a second its progress.
+    ///
+    /// # Errors
+    /// The reason for the operator.
+    #[io::boxed]
+    pub async fn restore(&self, request: RestoreRequest) -> Result<RestoreResponse, String> {
+        let job = self.job_for(request)?;
+        _ = tokio::time::timeout(ANSWER_WAIT, job.outcome.subscribe().wait_for(Option::is_some)).await;
+        let (outcome, report) = (job.outcome.borrow().clone(), job.report.lock());
+        match outcome {
+            Some(outcome) => outcome.map(|()| RestoreResponse { is_done: true, ..report.clone() }),
+            None => Ok(RestoreResponse {
+                job_id: job.id,
+                progress: report.progress.clone(),
+                ..Default::default()
+            }),
+        }
+    }
+
+    fn job_for(&self, request: RestoreRequest) -> Result<Arc<Job>, &'static str> {
+        let mut latest = self.restores.latest.lock();
+        if !request.job_id.is_zero() {
+            return latest
+                .clone()
+                .filter(|job| job.id == request.job_id)
+                .ok_or("the broker no longer knows this restore; run the command again");
+        }
+        if let Some(job) = latest.clone().filter(|job| job.outcome.borrow().is_none()) {
+            return Some(job).filter(|job| job.request == request).ok_or("another restore is under way");
+        }
+        self.restores.begun.notify_one();
+        let job = Job {
+            id: self.ports.new_id(),
+            request,
+            report: Mutex::default(),
+            outcome: watch::Sender::new(None),
+        };
+        Ok(latest.insert(Arc::new(job)).clone())
+    }
+}

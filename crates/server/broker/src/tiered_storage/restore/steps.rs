@@ -1,0 +1,234 @@
+//! The steps of a restore in their order. The restore keeps no state of its own: a repeated one skips the topics that are open, and does
+//! all else again.
+
+use backup::{Source, restored_records};
+use metadata::{MetadataImage, MetadataRecord, OWN_FEATURES, TIERING_FEATURE};
+use protocol::private_messages::catalog::Catalog;
+use protocol::private_messages::marker::Marker;
+use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
+use protocol::records::feature_level_record::FeatureLevelRecord;
+use protocol::records::producer_ids_record::ProducerIdsRecord;
+
+use super::plan::PlannedTopic;
+use super::{AT_ONCE, Failed, Restore, all, patiently};
+use crate::TopicCreation;
+
+/// Producers of the source may still run, also those that got their ids after the catalog was written.
+const PRODUCER_ID_LEAP: i64 = 1_000_000_000;
+
+impl Restore<'_> {
+    #[io::boxed]
+    pub(super) async fn run(&self, creation: &TopicCreation) -> Result<(), Failed> {
+        let (request, mut image) = (self.request, self.current_image().await?);
+        self.check(&image)?;
+        self.tell("listing the store");
+        let (mut source, found) = (self.find_source().await?, self.find_objects().await?);
+        let is_own = |source: &Source| self.is_in_place() && Some(source.id) == self.tier.source_id();
+        // The catalog of a new cluster must not hide the segments of a source without a catalog.
+        let is_resumed = found
+            .keys()
+            .filter_map(|id| image.topics.by_id(*id))
+            .any(|it| backup::restore_of(&image, &it.name).is_some());
+        source.take_if(|it| is_own(it) && !found.is_empty() && (is_resumed || !it.has_tiered(None)));
+        self.describe_source(source.as_ref())?;
+        if source.as_ref().is_some_and(is_own) {
+            if !request.is_dry_run {
+                self.note("nothing is restored, because the catalog is this cluster's own; --topic T --as U copies a topic");
+                return Ok(());
+            }
+            self.note("the catalog is this cluster's own, so the report shows what a new cluster would get");
+            image = Default::default();
+        }
+        let selected = self.select(source.as_ref(), found)?;
+        let pieces =
+            selected.iter().flat_map(|(_, found)| found.partitions.values()).flat_map(|it| &it.pieces);
+        let writers: Vec<_> =
+            pieces.map(|piece| piece.source).chain(source.as_ref().map(|it| it.id)).collect();
+        let was_restored = selected.iter().any(|(topic, _)| {
+            image
+                .topics
+                .id_of(request.new_name.as_ref().unwrap_or(&topic.name))
+                .is_some_and(|id| backup::is_same_or_copy(topic.topic_id, id))
+        });
+        let plans = selected.into_iter().map(|(topic, found)| self.plan(&image, topic, found)).collect();
+        let topics: Vec<_> = all(plans, AT_ONCE).await?.into_iter().flatten().collect();
+        let features = self.missing_features(&topics)?;
+        // What an operator has changed since a restore stays.
+        let catalog =
+            (!topics.is_empty() || !was_restored).then(|| source.map(|it| it.catalog).unwrap_or_default());
+        if request.is_dry_run {
+            return self.fill(&topics, catalog).await;
+        }
+
+        let own = self.tier.become_source(creation).await?;
+        self.tier.check_not_adopted().await?;
+        let owners = if self.is_in_place() { self.claim(own, writers).await? } else { Vec::new() };
+        patiently(&|| self.check_ledger(&topics)).await?;
+        self.add_records(&features).await?;
+        self.mark(&owners, Marker { id: own, ..Default::default() }).await?;
+        let rest = async {
+            all(topics.iter().map(|topic| self.create(topic)).collect(), AT_ONCE).await?;
+            self.current_image().await?;
+            self.fill(&topics, catalog).await?;
+            if self.is_in_place() {
+                self.tell("writing the catalog of this cluster");
+                patiently(&|| self.tier.write_catalog(creation)).await?;
+            }
+            self.mark(&owners, Marker { id: own, is_complete: true, ..Default::default() }).await
+        };
+        rest.await.map_err(|Failed(reason)| {
+            format!("{reason}; the restore is not complete, and goes on when you run it again").into()
+        })
+    }
+
+    /// Gives closed topics their records, offsets and ACLs, and opens them. `catalog` is `None` if an earlier restore has done all that.
+    #[io::boxed]
+    async fn fill(&self, topics: &[PlannedTopic], catalog: Option<Catalog>) -> Result<(), Failed> {
+        let Some(catalog) = catalog else { return Ok(()) };
+        let builds = topics
+            .iter()
+            .flat_map(|topic| (0..topic.surveys.len()).map(move |index| self.build(topic, index)))
+            .collect();
+        let mut partitions = all(builds, AT_ONCE).await?.into_iter();
+        let mut built: Vec<Vec<_>> =
+            topics.iter().map(|topic| partitions.by_ref().take(topic.surveys.len()).collect()).collect();
+        self.restore_groups(&catalog.groups, topics, &mut built).await?;
+        let records = self.records_of(&catalog)?;
+        if !self.request.is_dry_run {
+            self.add_records(&records).await?;
+            let renews_producer_ids = self.request.topic.is_none();
+            patiently(&|| {
+                self.ask_brokers(RestoreReplicasRequest { renews_producer_ids, ..Default::default() })
+            })
+            .await?;
+            all(topics.iter().zip(&built).map(|(topic, built)| self.open(topic, built)).collect(), AT_ONCE)
+                .await?;
+            // Clients find the topics open at once. A broker that does not answer learns it later.
+            _ = self.ask_brokers(RestoreReplicasRequest::default()).await;
+        }
+        self.report.lock().partitions = built.into_iter().flatten().map(|it| it.report).collect();
+        Ok(())
+    }
+
+    fn check(&self, image: &MetadataImage) -> Result<(), Failed> {
+        let request = self.request;
+        let is_name = |name: &String| {
+            (1..250).contains(&name.len())
+                && name.bytes().all(|it| it.is_ascii_alphanumeric() || b"._-".contains(&it))
+                && !config::INTERNAL_TOPICS.contains(&&**name)
+        };
+        if !request.topic.iter().chain(&request.new_name).all(is_name) {
+            return Err("the name of a topic has 1 to 249 letters, digits, dots, hyphens and underscores, and internal topics are not restored".into());
+        }
+        if request.topic.is_none() && request.new_name.is_some() || !(0..=2).contains(&request.at_gap) {
+            return Err("the request has a new name without a topic, or an unknown rule for gaps".into());
+        }
+        // Any other broker would serve a closed topic.
+        match image.cluster.brokers().find(|it| !it.supported_features.contains_key(TIERING_FEATURE)) {
+            Some(other) => Err(format!(
+                "node {} is Apache Kafka or an older Milena, and cannot take part in a restore",
+                other.id
+            )
+            .into()),
+            None => Ok(()),
+        }
+    }
+
+    fn describe_source(&self, source: Option<&Source>) -> Result<(), Failed> {
+        self.report.lock().is_in_place = self.is_in_place();
+        match source {
+            Some(source) if source.is_succeeded && self.is_in_place() => {
+                return Err(format!(
+                    "a restore has given the objects of the source {} to another cluster; restore that one",
+                    source.id
+                )
+                .into());
+            }
+            Some(Source { catalog, .. }) => {
+                let mut report = self.report.lock();
+                (report.cluster_id, report.catalog_ms) =
+                    (Some(catalog.cluster_id.clone()), catalog.written_ms);
+            }
+            None if self.is_in_place() => {
+                self.note("without a catalog, nothing tells whether the source still runs; it must never run with this store again, or each cluster deletes the other's segments");
+            }
+            None => {}
+        }
+        Ok(())
+    }
+
+    /// A whole cluster gets the features of its source back. A single topic does not change a cluster that much.
+    fn missing_features(&self, topics: &[PlannedTopic]) -> Result<Vec<MetadataRecord>, Failed> {
+        let mut records = Vec::new();
+        for name in OWN_FEATURES.into_iter().filter(|name| self.image().features.level(name) == 0) {
+            let Some(topic) = topics.iter().find(|topic| topic.settings.features.contains(&name)) else {
+                continue;
+            };
+            if self.request.topic.is_some() {
+                let levels: Vec<_> = topic.settings.features.iter().map(|name| format!("{name}=1")).collect();
+                return Err(format!(
+                    "{} needs a feature; run: milena feature set {}",
+                    topic.name,
+                    levels.join(" ")
+                )
+                .into());
+            }
+            self.note(format!("the restore enables the feature {name}, which {} needs", topic.name));
+            records.push(
+                FeatureLevelRecord { name: name.to_owned(), feature_level: 1, ..Default::default() }.into(),
+            );
+        }
+        Ok(records)
+    }
+
+    /// Reads the ledger. A deleted topic must not come back with its id while its segments are being deleted.
+    #[io::boxed]
+    async fn check_ledger(&self, topics: &[PlannedTopic]) -> Result<(), Failed> {
+        let image = self.image();
+        for shard in self.tier.ledger.all_current().await? {
+            for (id, tier) in
+                shard?.state().ledger.tiers().filter(|(id, _)| image.topics.by_id(id.topic_id).is_none())
+            {
+                if let Some(topic) =
+                    topics.iter().find(|topic| topic.id == id.topic_id && tier.entries().next().is_some())
+                {
+                    return Err(format!(
+                        "{} was deleted in this cluster, and its segments are being deleted",
+                        topic.name
+                    )
+                    .into());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// What the controller adds, which is counted in the report.
+    fn records_of(&self, catalog: &Catalog) -> Result<Vec<MetadataRecord>, Failed> {
+        let names =
+            self.request.topic.as_deref().map(|old| (old, self.request.new_name.as_deref().unwrap_or(old)));
+        let (mut records, mut report) = (restored_records(catalog, names)?, self.report.lock());
+        for record in &records {
+            match record {
+                MetadataRecord::AccessControlEntry(_) => report.acls += 1,
+                MetadataRecord::ClientQuota(_) => report.quotas += 1,
+                MetadataRecord::UserScramCredential(_) => report.users += 1,
+                _ => report.settings += 1,
+            }
+        }
+        if names.is_none() {
+            if catalog.omitted_secrets > 0 {
+                report.notes.push(format!(
+                    "passwords and secret settings that the catalog lacks, because it is not encrypted: {}",
+                    catalog.omitted_secrets
+                ));
+            }
+            let next_producer_id = catalog.next_producer_id.clamp(0, i64::MAX / 2) + PRODUCER_ID_LEAP;
+            records.push(
+                ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id, ..Default::default() }
+                    .into(),
+            );
+        }
+        Ok(records)
+    }
+}

@@ -1,0 +1,146 @@
+//! Turns the tail of a partition into ordinary segments, so that the restored cluster needs no shared object of its source.
+
+use std::io::Cursor;
+
+use bytes::Bytes;
+use record::{BatchHeader, Batches, Pointer, RecordBatch};
+use remote_storage::{Cause, Meter, NewSegment, SharedObjects, StoreError};
+use storage::{TailBuilder, TailSegment};
+use tiering::{RemoteSegment, SegmentId};
+
+use super::found::FoundPiece;
+use super::{Failed, READS_AT_ONCE, Restore, is_lost, retried};
+use crate::tiered_storage::copy::by_kind;
+
+/// A new segment is in memory until it is written.
+const SEGMENT_BYTES: usize = 16 << 20;
+/// Neighbours in a shared object are read together up to this size.
+const READ_BYTES: u64 = 1 << 20;
+
+/// Consecutive batches of a log: pointers to neighbours in one shared object, or one other batch.
+type Run = Vec<(RecordBatch, Option<Pointer>)>;
+
+impl Restore<'_> {
+    /// Adds the batches of `pieces` to `log`, up to the first that the store has lost, whose error is returned. A dry run adds pointers.
+    #[io::boxed]
+    pub(super) async fn add_tail(
+        &self,
+        target: &SegmentId,
+        pieces: Vec<&FoundPiece>,
+        log: &mut TailBuilder,
+    ) -> Result<Option<StoreError>, Failed> {
+        for FoundPiece { part, objects, .. } in pieces {
+            self.tell(format!(
+                "reading the newest records of {}-{}: offset {}",
+                target.topic,
+                target.partition.partition,
+                log.end()
+            ));
+            let runs = match retried(|| self.store.parcel_part(part)).await {
+                Err(error) if is_lost(&error) => return Ok(Some(error)),
+                content => self.runs(content?, log)?,
+            };
+            for some in runs.chunks(READS_AT_ONCE) {
+                let reads: Vec<_> = some.iter().map(|run| retried(move || resolve(objects, run))).collect();
+                for resolved in futures_util::future::join_all(reads).await {
+                    let batches = match resolved {
+                        Err(error) if is_lost(&error) => return Ok(Some(error)),
+                        batches => batches?,
+                    };
+                    if !batches.iter().all(|(header, body)| log.add(header, body)) {
+                        return Ok(Some(
+                            Cause::Damaged.because("a batch of a tail does not continue the log"),
+                        ));
+                    }
+                    if log.bytes() >= SEGMENT_BYTES {
+                        self.add_built(target, log).await?;
+                    }
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// The batches of a piece that `log` lacks.
+    fn runs(&self, content: Bytes, log: &TailBuilder) -> Result<Vec<Run>, Failed> {
+        let mut runs = Vec::<Run>::new();
+        for batch in Batches::new(content) {
+            let Some(batch) = Some(batch?).filter(|batch| batch.last_offset() >= log.end()) else { continue };
+            let (batch, pointer) = (RecordBatch::new(batch.bytes().clone())?, Pointer::parse(batch.bytes()));
+            if batch.header().attributes.is_pointer() && pointer.is_none() {
+                return Err("a tail has a pointer of an unknown version".into());
+            }
+            let pointer = pointer.filter(|_| !self.request.is_dry_run);
+            let is_continued = |run: &&mut Run| {
+                let (Some(first), Some(last), Some(next)) = (run[0].1, run[run.len() - 1].1, pointer) else {
+                    return false;
+                };
+                let range = SharedObjects::range_of(&next);
+                next.object == last.object
+                    && range.start == SharedObjects::range_of(&last).end
+                    && range.end <= u64::from(first.position) + READ_BYTES
+            };
+            match runs.last_mut().filter(is_continued) {
+                Some(run) => run.push((batch, pointer)),
+                None => runs.push(vec![(batch, pointer)]),
+            }
+        }
+        Ok(runs)
+    }
+
+    /// Writes the batches that `log` has in memory as a segment.
+    #[io::boxed]
+    pub(super) async fn add_built(&self, target: &SegmentId, log: &mut TailBuilder) -> Result<(), Failed> {
+        let started_ms = self.tier.ports.clock.now_ms();
+        let Some(built) = log.take(started_ms).filter(|_| !self.request.is_dry_run) else { return Ok(()) };
+        let segment = RemoteSegment {
+            id: SegmentId { id: self.tier.ports.new_id(), ..target.clone() },
+            start: built.offsets.start,
+            end: built.offsets.end,
+            bytes: built.batches.len() as u64,
+            max_timestamp_ms: built.max_timestamp_ms,
+            epochs: built.epochs.clone(),
+            has_no_aborts: built.indexes.transactions.is_none(),
+            broker: self.tier.partitions.metadata().node_id(),
+            started_ms,
+            cleaned: None,
+        };
+        Ok(self.add_segment(&segment, retried(|| self.put_built(&segment, &built))).await??)
+    }
+
+    #[io::boxed]
+    async fn put_built(&self, segment: &RemoteSegment, built: &TailSegment) -> Result<(), StoreError> {
+        let new = NewSegment {
+            batches: Box::new(Cursor::new(built.batches.clone())),
+            is_compressed: false,
+            indexes: by_kind(built.indexes.clone()),
+        };
+        self.tier
+            .segments
+            .copy(segment, new, &Meter::default(), |_| std::future::ready(Ok(())))
+            .await
+            .map(drop)
+    }
+}
+
+/// The headers and bodies that consumers get.
+#[io::boxed]
+async fn resolve(objects: &SharedObjects, run: &Run) -> Result<Vec<(BatchHeader, Bytes)>, StoreError> {
+    let (Some(first), Some(last)) = (run[0].1, run[run.len() - 1].1) else {
+        return Ok(vec![(*run[0].0.header(), run[0].0.body_bytes())]);
+    };
+    let failed = |cause: Cause| cause.because(format!("the shared object {}", first.object));
+    let stored =
+        objects.get(first.object, Some(first.position.into()..SharedObjects::range_of(&last).end)).await;
+    let (mut stored, mut batches) =
+        (stored.map_err(|error| if is_lost(&error) { failed(error.cause) } else { error })?, Vec::new());
+    for (logged, pointer) in run {
+        let pointer = pointer.expect("a run with a pointer has only pointers");
+        let range = SharedObjects::range_of(&pointer);
+        let batch = objects
+            .unpack(&pointer, stored.split_to(stored.len().min((range.end - range.start) as usize)))
+            .await?;
+        batches.push(pointer.resolve(logged.header(), batch).ok_or_else(|| failed(Cause::Damaged))?);
+    }
+    Ok(batches)
+}

@@ -1,0 +1,190 @@
+//! The requests of a restore to the controller and to the replicas.
+
+use std::sync::Arc;
+
+use backup::restore_of;
+use metadata::{MetadataRecord, encode_record};
+use protocol::private_messages::restore_metadata_request::{RestoreMetadataRequest, TopicSetting};
+use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
+use replication::LeaderEpochs;
+use storage::TierStart;
+use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition};
+
+use super::plan::PlannedTopic;
+use super::segments::Built;
+use super::{Failed, PATIENCE, Restore, all, patiently};
+use crate::Partitions;
+use crate::leaders::checked;
+
+/// The steps of RestoreMetadata.
+const CREATE: i8 = 0;
+const ADD: i8 = 1;
+const OPEN: i8 = 2;
+/// The source may have had later leaders than the store shows, and clients ignore metadata with an older epoch than they know.
+const EPOCH_LEAP: i32 = 10_000;
+/// Each replica takes several syncs of the disk.
+const REPLICAS_OF_REQUEST: usize = 16;
+const RECORDS_OF_REQUEST: usize = 5_000;
+
+impl Restore<'_> {
+    #[io::boxed]
+    pub(super) async fn create(&self, topic: &PlannedTopic) -> Result<(), Failed> {
+        self.tell(format!("creating {}", topic.name));
+        let request = RestoreMetadataRequest {
+            step: CREATE,
+            topic: topic.name.clone(),
+            topic_id: topic.id,
+            partitions: topic.surveys.len() as i32,
+            replication_factor: topic.replication_factor,
+            leader_epoch: topic
+                .surveys
+                .iter()
+                .map(|it| it.leader_epoch)
+                .fold(0, i32::max)
+                .saturating_add(EPOCH_LEAP),
+            settings: topic
+                .settings
+                .overrides
+                .clone()
+                .into_iter()
+                .map(|(name, value)| TopicSetting { name, value, ..Default::default() })
+                .collect(),
+            ..Default::default()
+        };
+        self.ask_controller(request)
+            .await
+            .map_err(|Failed(reason)| format!("{} cannot be created: {reason}", topic.name).into())
+    }
+
+    #[io::boxed]
+    pub(super) async fn add_records(&self, records: &[MetadataRecord]) -> Result<(), Failed> {
+        let version = self.image().metadata_version();
+        for some in records.chunks(RECORDS_OF_REQUEST) {
+            let records =
+                some.iter().map(|record| encode_record(record, version)).collect::<Result<_, _>>()?;
+            self.ask_controller(RestoreMetadataRequest { step: ADD, records, ..Default::default() }).await?;
+        }
+        Ok(())
+    }
+
+    #[io::boxed]
+    pub(super) async fn open(&self, topic: &PlannedTopic, built: &[Built]) -> Result<(), Failed> {
+        self.tell(format!("opening {}", topic.name));
+        let opened = patiently(&|| self.try_open(topic, built)).await;
+        opened.map_err(|Failed(reason)| format!("{} cannot be opened: {reason}", topic.name).into())
+    }
+
+    /// Prepares all replicas that may lead. The others will follow their leader like any new replica.
+    #[io::boxed]
+    async fn try_open(&self, topic: &PlannedTopic, built: &[Built]) -> Result<(), Failed> {
+        let image = self.current_image().await?;
+        let partitions = &image.topics.by_id(topic.id).ok_or("it was deleted")?.partitions;
+        if restore_of(&image, &topic.name).is_none() {
+            return Ok(());
+        }
+        let states: Vec<_> = partitions.values().zip(built).collect();
+        for some in states.chunks(REPLICAS_OF_REQUEST) {
+            let calls = image
+                .cluster
+                .brokers()
+                .filter_map(|broker| {
+                    let of_broker = some.iter().filter(|(it, _)| {
+                        [&it.isr, &it.eligible_leader_replicas, &it.last_known_eligible]
+                            .iter()
+                            .any(|nodes| nodes.contains(&broker.id))
+                    });
+                    let partitions: Vec<_> = of_broker.map(|(_, built)| built.start.clone()).collect();
+                    (!partitions.is_empty()).then(|| {
+                        self.ask_broker(
+                            broker.id,
+                            RestoreReplicasRequest { topic_id: topic.id, partitions, ..Default::default() },
+                        )
+                    })
+                })
+                .collect();
+            all(calls, usize::MAX).await?;
+        }
+        let partition_epochs = partitions.values().map(|it| it.partition_epoch).collect();
+        self.ask_controller(RestoreMetadataRequest {
+            step: OPEN,
+            topic_id: topic.id,
+            partition_epochs,
+            ..Default::default()
+        })
+        .await
+    }
+
+    /// Sends a request without partitions to the brokers in service. Afterwards, they have all committed metadata.
+    #[io::boxed]
+    pub(super) async fn ask_brokers(&self, request: RestoreReplicasRequest) -> Result<(), Failed> {
+        let image = self.current_image().await?;
+        let calls = image
+            .cluster
+            .unfenced_brokers()
+            .map(|broker| self.ask_broker(broker.id, request.clone()))
+            .collect();
+        all(calls, usize::MAX).await.map(drop)
+    }
+
+    #[io::boxed]
+    async fn ask_broker(&self, node: NodeId, request: RestoreReplicasRequest) -> Result<(), Failed> {
+        let request = RestoreReplicasRequest {
+            job_id: self.id,
+            metadata_offset: self.image().provenance.offset.0,
+            ..request
+        };
+        let response = self.tier.ask(node, &request).await?;
+        Ok(checked(response.error_code)
+            .map_err(|error| format!("node {node}: {}", response.error_message.unwrap_or(error)))?)
+    }
+
+    #[io::boxed]
+    async fn ask_controller(&self, request: RestoreMetadataRequest) -> Result<(), Failed> {
+        let response = self
+            .tier
+            .controller
+            .call(&RestoreMetadataRequest { job_id: self.id, ..request }, PATIENCE)
+            .await?;
+        response.refusals.iter().for_each(|refusal| self.note(format!("this cluster refuses {refusal}")));
+        Ok(checked(response.error_code).map_err(|error| response.error_message.unwrap_or(error))?)
+    }
+}
+
+/// Lets this broker's replicas of a closed topic begin where remote storage ends, without producers.
+///
+/// # Errors
+/// The reason for the operator.
+#[io::boxed]
+pub async fn restore_replicas(
+    partitions: &Arc<Partitions>,
+    request: RestoreReplicasRequest,
+) -> Result<(), String> {
+    partitions.metadata().applied(Offset(request.metadata_offset)).await;
+    let (image, job) = (partitions.metadata().image(), request.job_id.to_string());
+    for it in request.partitions {
+        let id = TopicIdPartition { topic_id: request.topic_id, partition: PartitionIndex(it.partition) };
+        let topic =
+            image.topics.by_id(id.topic_id).filter(|topic| restore_of(&image, &topic.name) == Some(&job));
+        let epoch = topic
+            .and_then(|topic| topic.partition(id.partition))
+            .ok_or("the topic is not closed by this restore")?
+            .leader_epoch;
+        let partition = partitions.get(&id).ok_or("a log is not open")?;
+        if !(0..=it.end_offset).contains(&it.start_offset) || it.end_offset > i64::MAX / 2 {
+            return Err("the offsets are out of range".to_owned());
+        }
+        let epochs =
+            LeaderEpochs::from_entries(it.epochs.iter().map(|it| (LeaderEpoch(it.epoch), Offset(it.offset))));
+        let start = TierStart {
+            log_start: Offset(it.start_offset),
+            local_start: Offset(it.end_offset),
+            epochs,
+            producers: Vec::new(),
+        };
+        let now_ms = partitions.clock().now_ms();
+        let started =
+            partitions.blocking().run(move || partition.start_restored(epoch, &start, now_ms)).await;
+        started.map_err(|error| error.to_string())?.then_some(()).ok_or("the leader epoch has changed")?;
+    }
+    Ok(())
+}

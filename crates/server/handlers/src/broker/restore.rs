@@ -1,0 +1,34 @@
+//! Restore (key 22008), version 0: begins a restore on this broker, or with `JobId` asks how far it is. The answer waits a second for the
+//! end of the restore.
+//!
+//! Milena's own. Needs ALTER on the cluster, with which a client could give itself any other right. The random `JobId` needs no right,
+//! because the restored ACLs may take that of the client away. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_CONFIG (no remote storage),
+//! UNKNOWN_SERVER_ERROR with the reason.
+
+use net::Request;
+use protocol::private_messages::restore_request::RestoreRequest;
+use protocol::private_messages::restore_response::RestoreResponse;
+use types::ErrorCode;
+
+use super::Handlers;
+use super::common::shard_replies;
+use crate::authorizer::{Operation, Resource};
+use crate::exchange::{self, Handled};
+
+pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
+    let body: RestoreRequest = exchange::decode(request)?;
+    let Handlers { authorizer, .. } = handlers;
+    let tier = handlers.tier_if(
+        !body.job_id.is_zero() || authorizer.allows(&request.connection, Operation::Alter, Resource::Cluster),
+    );
+    shard_replies::answer_later(&request.header, async move {
+        let answer = async {
+            tier?.restore(body).await.map_err(|reason| (ErrorCode::UnknownServerError, Some(reason)))
+        };
+        answer.await.unwrap_or_else(|(error, error_message)| RestoreResponse {
+            error_code: error.code(),
+            error_message,
+            ..Default::default()
+        })
+    })
+}
