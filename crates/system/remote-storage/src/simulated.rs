@@ -50,7 +50,7 @@ pub enum Fault {
 /// Clones share objects and faults. The same calls have the same results.
 #[derive(Clone, Debug)]
 pub struct SimulatedStore {
-    objects: Directory,
+    objects: Arc<dyn ObjectStore>,
     clock: Clock,
     entropy: Entropy,
     faults: Arc<Mutex<BTreeMap<Operation, Fault>>>,
@@ -66,11 +66,16 @@ impl SimulatedStore {
         let disk = Disk::Simulated(disk);
         disk.create_directory(root).expect("a new disk has no faults");
         Self {
-            objects: Directory::new(disk, Blocking::Inline, root.to_owned()),
+            objects: Arc::new(Directory::new(disk, Blocking::Inline, root.to_owned())),
             clock,
             entropy: Entropy::from_seed(0),
             faults: Arc::default(),
         }
+    }
+
+    /// A store that shares the faults of this one, and has other objects.
+    pub fn in_front_of(&self, objects: Arc<dyn ObjectStore>) -> Self {
+        Self { objects, ..self.clone() }
     }
 
     /// The fault of later requests of this kind; `None` ends it.

@@ -36,7 +36,10 @@ mod trace;
 mod transactions;
 mod wire;
 
-pub use cluster::{Scenario, run_cluster, run_groups, run_growth, run_quorum, run_scenario, run_tiered};
+pub use cluster::{
+    Measurement, Scenario, measure, run_cluster, run_diskless, run_groups, run_growth, run_quorum,
+    run_scenario, run_tiered,
+};
 pub use invariants::Violation;
 pub use plan::Size;
 pub use run::{Counts, Failure, Report, run};

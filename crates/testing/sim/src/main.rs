@@ -1,9 +1,9 @@
-//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered | --groups]`.
+//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered | --groups | --diskless]`.
 
 use std::process::ExitCode;
 
 use clap::Parser;
-use sim::{Counts, Scenario, Size};
+use sim::{Counts, Measurement, Scenario, Size};
 
 /// Runs a whole node on simulated disk, clock and network.
 #[derive(Parser)]
@@ -33,6 +33,12 @@ struct Options {
     /// Runs a cluster with a share group and a streams group.
     #[arg(long, conflicts_with_all = ["long", "cluster", "quorum", "growth", "tiered"])]
     groups: bool,
+    /// Runs a cluster in three zones, whose topics switch between diskless, tiered and local.
+    #[arg(long, conflicts_with_all = ["long", "cluster", "quorum", "growth", "tiered", "groups", "scenario"])]
+    diskless: bool,
+    /// Measures diskless topics in simulated time, without random faults.
+    #[arg(long, requires = "diskless")]
+    measure: Option<Measurement>,
     /// A scenario of a known failure, such as `last-replica-standing`.
     #[arg(long, value_parser = Scenario::by_name, conflicts_with_all = ["long", "cluster", "quorum", "growth", "tiered", "groups"])]
     scenario: Option<Scenario>,
@@ -65,6 +71,10 @@ fn main() -> ExitCode {
             None if options.growth => sim::run_growth(seed),
             None if options.tiered => sim::run_tiered(seed),
             None if options.groups => sim::run_groups(seed),
+            None if options.diskless => match options.measure {
+                Some(what) => sim::measure(what, seed, |figure| println!("seed {seed}: {figure}")),
+                None => sim::run_diskless(seed),
+            },
             None => sim::run(seed, size),
         };
         match run {

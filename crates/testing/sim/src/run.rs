@@ -25,44 +25,47 @@ pub struct Report {
     pub counts: Counts,
 }
 
-/// The numbers of events of a run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[allow(missing_docs, reason = "each field counts what its name says")]
-pub struct Counts {
-    pub lives: u64,
-    pub requests: u64,
-    pub connections: u64,
-    pub records_acknowledged: u64,
-    pub records_read: u64,
-    pub deaths: u64,
-    pub power_cuts: u64,
-    pub disk_faults: u64,
-    pub disks_with_room_again: u64,
-    pub starts_on_failing_disks: u64,
-    pub connections_cut: u64,
-    pub clock_jumps: u64,
-    pub shares: u64,
-    pub consumer_group_shares: u64,
-    pub commits: u64,
-    pub offset_fetches: u64,
-    pub stable_groups: u64,
-    pub stable_consumer_groups: u64,
-    pub transactions_committed: u64,
-    pub transactions_aborted: u64,
-    pub voter_changes: u64,
-    pub topics_made_and_deleted: u64,
-    pub moves_between_brokers: u64,
-    pub moves_between_directories: u64,
-    pub simulated_ms: u64,
-    pub store_faults: u64,
-    pub segments_copied: u64,
-    pub remote_segments_deleted: u64,
-    pub deliveries: u64,
-    pub deliveries_confirmed: u64,
-    pub dead_letters: u64,
-    pub records_never_delivered: u64,
-    pub tasks_started: u64,
-    pub streams_members_fenced: u64,
+macro_rules! counts {
+    ($($name:ident)*) => {
+        /// The numbers of events of a run.
+        #[derive(Clone, Copy, Default, PartialEq, Eq)]
+        #[allow(missing_docs, reason = "each field counts what its name says")]
+        pub struct Counts {
+            $(pub $name: u64,)*
+        }
+
+        impl Counts {
+            /// Adds those of another run.
+            pub fn add(&mut self, other: &Self) {
+                $(self.$name += other.$name;)*
+            }
+        }
+
+        /// Only the events that have happened.
+        impl fmt::Debug for Counts {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                let mut shown = f.debug_struct("Counts");
+                for (name, count) in [$((stringify!($name), self.$name)),*].iter().filter(|it| it.1 > 0) {
+                    shown.field(name, count);
+                }
+                shown.finish()
+            }
+        }
+    };
+}
+
+counts! {
+    lives requests connections records_acknowledged records_read deaths power_cuts disk_faults
+    disks_with_room_again starts_on_failing_disks connections_cut clock_jumps shares consumer_group_shares
+    commits offset_fetches stable_groups stable_consumer_groups transactions_committed transactions_aborted
+    voter_changes topics_made_and_deleted moves_between_brokers moves_between_directories simulated_ms
+    store_faults segments_copied remote_segments_deleted deliveries deliveries_confirmed dead_letters
+    records_never_delivered tasks_started streams_members_fenced shared_objects_put shared_objects_deleted
+    objects_lost objects_put_again wrong_answers pointers_checked segments_checked batches_compared
+    batches_filled_again searches_by_time batches_at_stand_ins deliveries_at_stand_ins zones_lost long_outages
+    switches_from_local switches_to_diskless drains_finished recalls_finished segments_cleaned table_scans
+    tombstones_removed ledger_heads_deleted
+    partitions_restored records_restored
 }
 
 /// A run that broke a promise.
@@ -85,46 +88,6 @@ impl fmt::Display for Failure {
         }
         writeln!(f, "seed {} broke {}", self.seed, self.violation)?;
         write!(f, "run it again: cargo xtask sim {}{}", self.seed, self.options)
-    }
-}
-
-impl Counts {
-    /// Adds those of another run.
-    pub fn add(&mut self, other: &Self) {
-        self.lives += other.lives;
-        self.requests += other.requests;
-        self.connections += other.connections;
-        self.records_acknowledged += other.records_acknowledged;
-        self.records_read += other.records_read;
-        self.deaths += other.deaths;
-        self.power_cuts += other.power_cuts;
-        self.disk_faults += other.disk_faults;
-        self.disks_with_room_again += other.disks_with_room_again;
-        self.starts_on_failing_disks += other.starts_on_failing_disks;
-        self.connections_cut += other.connections_cut;
-        self.clock_jumps += other.clock_jumps;
-        self.shares += other.shares;
-        self.consumer_group_shares += other.consumer_group_shares;
-        self.commits += other.commits;
-        self.offset_fetches += other.offset_fetches;
-        self.stable_groups += other.stable_groups;
-        self.stable_consumer_groups += other.stable_consumer_groups;
-        self.transactions_committed += other.transactions_committed;
-        self.transactions_aborted += other.transactions_aborted;
-        self.voter_changes += other.voter_changes;
-        self.store_faults += other.store_faults;
-        self.segments_copied += other.segments_copied;
-        self.remote_segments_deleted += other.remote_segments_deleted;
-        self.topics_made_and_deleted += other.topics_made_and_deleted;
-        self.moves_between_brokers += other.moves_between_brokers;
-        self.moves_between_directories += other.moves_between_directories;
-        self.deliveries += other.deliveries;
-        self.deliveries_confirmed += other.deliveries_confirmed;
-        self.dead_letters += other.dead_letters;
-        self.records_never_delivered += other.records_never_delivered;
-        self.tasks_started += other.tasks_started;
-        self.streams_members_fenced += other.streams_members_fenced;
-        self.simulated_ms += other.simulated_ms;
     }
 }
 

@@ -122,7 +122,8 @@ pub(super) fn only_partition(response: &ProduceResponse) -> Option<&PartitionPro
     response.responses.first()?.partition_responses.first()
 }
 
-fn codec(entropy: &Entropy) -> Compression {
+/// A third of the batches are compressed.
+pub(crate) fn codec(entropy: &Entropy) -> Compression {
     match entropy.below(12) {
         0 => Compression::of(Codec::Gzip),
         1 => Compression::of(Codec::Snappy),
@@ -145,6 +146,11 @@ pub(crate) fn build(
         options.producer_epoch = ProducerEpoch(0);
         options.base_sequence = Sequence(sender.base_sequence);
     }
+    build_with(values, timestamp, options)
+}
+
+/// The same with any options.
+pub(crate) fn build_with(values: &[String], timestamp: i64, options: BatchOptions) -> Bytes {
     let mut builder = BatchBuilder::new(options).expect("the codec's own level exists");
     for value in values {
         let key = keyed(value);

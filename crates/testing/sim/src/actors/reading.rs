@@ -1,5 +1,6 @@
 //! Fetch for all reading clients: creates requests, and parses responses.
 
+use bytes::Bytes;
 use protocol::Records;
 use protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use protocol::messages::fetch_response::PartitionData;
@@ -75,6 +76,7 @@ pub(crate) fn records_from(place: &str, data: &PartitionData, from: i64) -> Resu
     let Some(Records::Bytes(bytes)) = &data.records else { return Ok(Read { records: Vec::new(), next }) };
     let broken =
         |detail: String| Violation::new("batches_are_whole", format!("{place} from {from}: {detail}"));
+    has_no_pointer("clients_get_no_pointer", place, bytes)?;
     let mut seen = Vec::new();
     for batch in Batches::new(bytes.clone()) {
         let batch = batch.map_err(|error| broken(error.to_string()))?;
@@ -98,4 +100,17 @@ pub(crate) fn records_from(place: &str, data: &PartitionData, from: i64) -> Resu
         }
     }
     Ok(Read { records: seen, next })
+}
+
+/// Only the logs of replicas may have pointers into shared objects.
+pub(crate) fn has_no_pointer(invariant: &'static str, place: &str, batches: &Bytes) -> Result<(), Violation> {
+    let is_pointer =
+        |batch: &AnyBatch| matches!(batch, AnyBatch::Batch(it) if it.header().attributes.is_pointer());
+    let pointer = Batches::new(batches.clone()).map_while(Result::ok).find(is_pointer);
+    pointer.map_or(Ok(()), |it| Err(Violation::new(invariant, format!("{place} at {}", it.last_offset()))))
+}
+
+/// The batches of an answer.
+pub(crate) fn content(data: &PartitionData) -> Bytes {
+    if let Some(Records::Bytes(bytes)) = &data.records { bytes.clone() } else { Bytes::new() }
 }

@@ -214,7 +214,9 @@ pub(crate) fn committed(data: &PartitionData, values: &mut Vec<String>) -> Resul
                     hidden.remove(&header.producer_id.0);
                 }
             } else if !hidden.contains(&header.producer_id.0) {
-                values.push(String::from_utf8_lossy(record.value.unwrap_or_default()).into_owned());
+                // A tombstone has its text in a header.
+                let text = record.value.or(record.headers.iter().next().and_then(|header| header.value));
+                values.push(String::from_utf8_lossy(text.unwrap_or_default()).into_owned());
             }
         }
     }

@@ -1,5 +1,6 @@
 //! Requests that several kinds of clients send.
 
+use bytes::Bytes;
 use protocol::Request;
 use protocol::messages::create_topics_request::CreatableTopicConfig;
 use protocol::messages::delete_records_request::{
@@ -7,15 +8,17 @@ use protocol::messages::delete_records_request::{
 };
 use protocol::messages::fetch_response::PartitionData;
 use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
+use protocol::messages::init_producer_id_request::InitProducerIdRequest;
 use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use protocol::messages::produce_response::ProduceResponse;
 use record::Compression;
-use types::Uuid;
+use types::{ErrorCode, Uuid};
 
 use super::client::{Client, Lost, error_code};
 use super::ledger::PartitionId;
 use super::network::Place;
 use crate::actors::batch::build;
-use crate::actors::reading::fetch_request;
+use crate::actors::reading::{content, fetch_request};
 
 const TIMEOUT_MS: i32 = 1_000;
 
@@ -60,6 +63,22 @@ impl Client {
         self.coordinator.and(Some(response)).ok_or(Lost)
     }
 
+    /// The id for a new idempotent producer.
+    pub(super) async fn ask_producer_id(&mut self) -> Result<i64, Lost> {
+        let request = InitProducerIdRequest {
+            transactional_id: None,
+            transaction_timeout_ms: 60_000,
+            producer_id: -1,
+            producer_epoch: -1,
+            ..Default::default()
+        };
+        let response = self.call(self.draw_node(), &request).await?;
+        match error_code(response.error_code) {
+            ErrorCode::None => Ok(response.producer_id),
+            _ => Err(Lost),
+        }
+    }
+
     /// Writes one batch to a topic with one partition, with acks=all. Returns its first offset.
     pub(super) async fn append(
         &mut self,
@@ -68,12 +87,7 @@ impl Client {
         values: &[String],
     ) -> Result<i64, Lost> {
         let records = build(values, self.cluster.clock().now_ms(), None, Compression::None);
-        let partition_data = vec![PartitionProduceData { records: Some(records), ..Default::default() }];
-        let topic_data = vec![TopicProduceData { topic_id, partition_data, ..Default::default() }];
-        let request = ProduceRequest { acks: -1, timeout_ms: TIMEOUT_MS, topic_data, ..Default::default() };
-        let mut told =
-            self.call(leader, &request).await?.responses.into_iter().flat_map(|it| it.partition_responses);
-        Ok(told.find(|it| it.error_code == 0).ok_or(Lost)?.base_offset)
+        base_offset(&self.call(leader, &produce_request((topic_id, 0), records)).await?).or(Err(Lost))
     }
 
     /// Deletes the records below an offset, in a topic with one partition.
@@ -102,10 +116,37 @@ impl Client {
         let mut request =
             fetch_request(id.0, self.cluster.ledger.borrow().name(id.0), &[(id.1, from)], 1 << 20);
         request.isolation_level = 1;
+        // Pointers have to be filled first, so an answer may be empty before the end.
+        let may_wait = self.cluster.plan.is_diskless;
+        if may_wait {
+            (request.max_wait_ms, request.min_bytes) = (200, 1);
+        }
+        let is_early =
+            |data: &PartitionData| may_wait && from < data.last_stable_offset && content(data).is_empty();
         let mut told =
             self.call(leader.node, &request).await?.responses.into_iter().flat_map(|it| it.partitions);
-        told.find(|data| data.error_code == 0).ok_or(Lost).inspect_err(|_| self.doubt_leader(id))
+        told.find(|data| data.error_code == 0 && !is_early(data))
+            .ok_or(Lost)
+            .inspect_err(|_| self.doubt_leader(id))
     }
+}
+
+/// One batch with acks=all.
+pub(super) fn produce_request((topic_id, index): PartitionId, batch: Bytes) -> ProduceRequest {
+    let partition_data = vec![PartitionProduceData { index, records: Some(batch), ..Default::default() }];
+    let topic_data = vec![TopicProduceData { topic_id, partition_data, ..Default::default() }];
+    ProduceRequest { acks: -1, timeout_ms: TIMEOUT_MS, topic_data, ..Default::default() }
+}
+
+/// The outcome of such a request.
+pub(super) fn base_offset(response: &ProduceResponse) -> Result<i64, ErrorCode> {
+    let told = response
+        .responses
+        .iter()
+        .flat_map(|it| &it.partition_responses)
+        .next()
+        .ok_or(ErrorCode::UnknownServerError)?;
+    if told.error_code == 0 { Ok(told.base_offset) } else { Err(error_code(told.error_code)) }
 }
 
 /// Settings as CreateTopics has them.

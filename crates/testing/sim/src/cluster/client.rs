@@ -6,10 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use io::Entropy;
-use net::client::{ApiConnection, ApiConnectionSettings, ConnectionSettings};
+use net::client::{ApiConnection, ApiConnectionSettings, CallError, ConnectionSettings};
 use protocol::Request;
 use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use tokio::sync::watch;
+use tokio::task::{JoinHandle, spawn_local};
 use tokio::time::sleep;
 use types::{ErrorCode, Uuid};
 
@@ -43,6 +44,7 @@ pub(super) struct Leader {
 pub(super) struct Client {
     pub(super) cluster: Rc<Cluster>,
     pub(super) who: String,
+    pub(super) zone: Option<&'static str>,
     pub(super) entropy: Entropy,
     /// The known coordinator of its group or its transactional id.
     pub(super) coordinator: Option<Place>,
@@ -55,10 +57,18 @@ pub(super) struct Client {
 }
 
 impl Client {
+    /// With diskless topics, three of four numbered clients name a zone. Operators and audits have no number.
     pub(super) fn new(cluster: &Rc<Cluster>, who: String) -> Self {
+        let may_have_zone = cluster.plan.is_diskless && who.ends_with(char::is_numeric);
+        let zone =
+            may_have_zone.then(|| cluster.entropy.below(4) as usize).and_then(|it| plan::ZONES.get(it));
+        Self::in_zone(cluster, who, zone.copied())
+    }
+
+    pub(super) fn in_zone(cluster: &Rc<Cluster>, who: String, zone: Option<&'static str>) -> Self {
         let (is_over, over) = watch::channel(false);
         let settings = ApiConnectionSettings {
-            client_id: who.clone(),
+            client_id: zone.map_or_else(|| who.clone(), |zone| format!("{who},milena_zone={zone}")),
             connection: ConnectionSettings {
                 connect_timeout: CALL_TIMEOUT,
                 request_timeout: CALL_TIMEOUT,
@@ -70,6 +80,7 @@ impl Client {
         Self {
             cluster: cluster.clone(),
             who,
+            zone,
             entropy: Entropy::from_seed(cluster.entropy.next_u64()),
             coordinator: None,
             settings,
@@ -86,20 +97,40 @@ impl Client {
     /// Sends a request to a node; a connection without a response is not used again.
     pub(super) async fn call<R: Request>(&mut self, node: Place, request: &R) -> Result<R::Response, Lost> {
         self.cluster.counts.borrow_mut().requests += 1;
-        let answer = async {
-            let open = match self.connections.get(&node).filter(|open| !open.is_closed()) {
-                Some(open) => open.clone(),
-                None => Arc::new(ApiConnection::open(&plan::address(node), &self.settings).await?),
-            };
-            self.connections.insert(node, open.clone());
-            open.call(request).await
-        };
-        let answer = answer.await;
+        let answer = async { self.connection(node).await?.call(request).await }.await;
         answer.map_err(|error| {
             self.connections.remove(&node);
             self.tell(&format!("{} to node {node}: {error}", R::API));
             Lost
         })
+    }
+
+    /// Sends a request, and does not wait for its answer, which may take `timeout`.
+    pub(super) async fn begin<R: Request + 'static>(
+        &mut self,
+        node: Place,
+        request: &R,
+        timeout: Duration,
+    ) -> Result<JoinHandle<Result<R::Response, Lost>>, Lost> {
+        self.cluster.counts.borrow_mut().requests += 1;
+        let open = self.connection(node).await.or(Err(Lost))?;
+        let version = open.version::<R>(R::MAX_VERSION).or(Err(Lost))?;
+        let answer = open.begin_at(request, version, timeout).await.or(Err(Lost))?;
+        Ok(spawn_local(async { answer.await.map(|it| it.into_response_to::<R>()).or(Err(Lost)) }))
+    }
+
+    /// The next request to this node opens a new connection.
+    pub(super) fn disconnect(&mut self, node: Place) {
+        self.connections.remove(&node);
+    }
+
+    async fn connection(&mut self, node: Place) -> Result<Arc<ApiConnection>, CallError> {
+        let open = match self.connections.get(&node).filter(|open| !open.is_closed()) {
+            Some(open) => open.clone(),
+            None => Arc::new(ApiConnection::open(&plan::address(node), &self.settings).await?),
+        };
+        self.connections.insert(node, open.clone());
+        Ok(open)
     }
 
     /// Any node.

@@ -89,7 +89,7 @@ pub(super) async fn befall(cluster: Rc<Cluster>, trouble: PlannedFault) {
 }
 
 /// The power fails for all machines at once, and returns to one after the other.
-async fn fall_everywhere(cluster: &Rc<Cluster>, down: Duration) {
+pub(super) async fn fall_everywhere(cluster: &Rc<Cluster>, down: Duration) {
     let falling = (1..=cluster.plan.machines()).map(|id| {
         let (cluster, down) = (cluster.clone(), down + Duration::from_millis(cluster.entropy.below(400)));
         spawn_local(async move { fall_and_rise(&cluster, id, End::PowerCut, down).await })

@@ -22,7 +22,8 @@ use super::machine::End;
 use super::network::Place;
 use super::plan::{NODES, PlannedFault};
 use super::waiting::until;
-use super::{Cluster, faults, whole};
+use super::whole::image;
+use super::{Cluster, faults};
 
 /// The mean pause of the operator.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -131,14 +132,11 @@ fn cordon(broker: NodeId) -> IncrementalAlterConfigsRequest {
     IncrementalAlterConfigsRequest { resources: vec![resource], ..Default::default() }
 }
 
-fn reassignment(it: &Move) -> ReassignableTopic {
+/// A move as AlterPartitionReassignments has it.
+pub(super) fn reassignment(it: &Move) -> ReassignableTopic {
     let (partition_index, replicas) = (it.partition.partition.0, Some(it.to.iter().map(|id| id.0).collect()));
     let partitions = vec![ReassignablePartition { partition_index, replicas, ..Default::default() }];
     ReassignableTopic { name: it.partition.topic.to_string(), partitions, ..Default::default() }
-}
-
-fn image(cluster: &Cluster) -> Option<std::sync::Arc<MetadataImage>> {
-    Some(whole::active_controller(cluster)?.controller.image())
 }
 
 fn partitions(image: &MetadataImage) -> impl Iterator<Item = &PartitionImage> {

@@ -114,8 +114,8 @@ impl Machine {
         self.is_member.set(false);
     }
 
-    /// Its disk, before its first process.
-    pub(super) fn new_disk(&self) -> SimulatedDisk {
+    /// Its disk, until its next process ends.
+    pub(super) fn disk(&self) -> SimulatedDisk {
         self.disk.borrow().clone()
     }
 
@@ -220,6 +220,10 @@ async fn serve(
     let disk = machine.disk.borrow().clone();
     let clock = machine.clock();
     disk.set_clock(clock.clone());
+    let store = match cluster.plan.is_diskless {
+        true => cluster.store().in_front_of(cluster.bucket.access(id, is_over.clone(), cluster.clock())),
+        false => cluster.store().clone(),
+    };
     let environment = Environment {
         disk: Disk::Simulated(disk),
         clock,
@@ -227,7 +231,7 @@ async fn serve(
         blocking: Blocking::Inline,
         descriptors: Descriptors::UNLIMITED,
         connector: cluster.network.connector(id, is_over),
-        remote_store: Some(Arc::new(cluster.store().clone())),
+        remote_store: Some(Arc::new(store)),
     };
     let servers = [(); 2]
         .map(|()| Server::new(ServerSettings { blocking: Blocking::Inline, ..ServerSettings::default() }));

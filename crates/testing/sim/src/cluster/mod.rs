@@ -16,6 +16,7 @@
 //! | `scenarios` | known failures of other clusters, by name |
 //! | `growth` | brokers that join, get their share, and are drained |
 //! | `tier` | the object store, its faults, and what must hold for it |
+//! | `diskless`, `bucket` | runs with diskless topics, with their own list of invariants; and their store |
 //! | `queue`, `streams` | a share group and a streams group, and what must hold for them |
 //! | `client`, `calls` | the common part of all clients |
 //! | `producer`, `reader`, `committer`, `transactor`, `administrator`, `shedder` | the clients |
@@ -43,9 +44,11 @@
 //! also `tasks_have_one_owner`, `heartbeats_are_refused_for_a_reason`, `internal_topics_are_made` and `streams_groups_become_stable`.
 
 mod administrator;
+mod bucket;
 mod calls;
 mod client;
 mod committer;
+mod diskless;
 mod faults;
 mod growth;
 mod ledger;
@@ -71,6 +74,7 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
+use clap::ValueEnum;
 use io::{Clock, Entropy};
 use remote_storage::SimulatedStore;
 use tokio::runtime::Builder;
@@ -78,9 +82,11 @@ use tokio::sync::{Notify, watch};
 use tokio::task::LocalSet;
 use tokio::time::Instant;
 
+use self::bucket::Bucket;
+pub use self::diskless::measure::Measurement;
 use self::ledger::Ledger;
 use self::machine::Machine;
-use self::network::{Network, Place};
+use self::network::{CLIENTS, Network, Place};
 use self::plan::Plan;
 pub use self::scenarios::Scenario;
 use crate::invariants::Violation;
@@ -95,6 +101,8 @@ struct Cluster {
     machines: Vec<Machine>,
     clock: OnceCell<Clock>,
     store: OnceCell<SimulatedStore>,
+    /// The objects behind `store`, in a run with diskless topics.
+    bucket: Bucket,
     began_at: OnceCell<Instant>,
     entropy: Entropy,
     trace: Trace,
@@ -121,6 +129,7 @@ impl Cluster {
                 .collect(),
             clock: OnceCell::new(),
             store: OnceCell::new(),
+            bucket: Bucket::new(seed, plan.put_median),
             began_at: OnceCell::new(),
             entropy: fork(),
             trace: Trace::new(),
@@ -145,7 +154,14 @@ impl Cluster {
 
     /// The remote storage of all brokers.
     fn store(&self) -> &SimulatedStore {
-        self.store.get_or_init(|| SimulatedStore::new(self.clock()))
+        self.store.get_or_init(|| {
+            let store = SimulatedStore::new(self.clock());
+            if self.plan.is_diskless {
+                store.in_front_of(self.bucket.access(CLIENTS, watch::channel(false).1, self.clock()))
+            } else {
+                store
+            }
+        })
     }
 
     /// Time since the run began.
@@ -211,6 +227,47 @@ pub fn run_groups(seed: u64) -> Result<Report, Box<Failure>> {
     run(seed, Plan::of_groups, " --groups".to_owned(), async |cluster| faults::happen(cluster).await)
 }
 
+/// As [`run_tiered`], in three zones, with topics that switch between diskless, tiered and local. Then a new cluster restores them.
+///
+/// # Errors
+/// As [`run_cluster`].
+pub fn run_diskless(seed: u64) -> Result<Report, Box<Failure>> {
+    let (options, mut remains) = (" --diskless", None);
+    let mut report = run_story(seed, diskless::plan::draw, options.to_owned(), async |cluster| {
+        remains = diskless::tell(cluster).await
+    })?;
+    let Some(remains) = remains else { return Ok(report) };
+    match run_story(
+        !seed,
+        |_| diskless::plan::of_restore(&Entropy::from_seed(seed)),
+        options.to_owned(),
+        async |cluster| remains.restore(cluster).await,
+    ) {
+        Ok(restore) => {
+            report.counts.add(&restore.counts);
+            report.trace.extend(restore.trace);
+            Ok(Report { trace_digest: report.trace_digest ^ restore.trace_digest, ..report })
+        }
+        Err(failure) => {
+            Err(Box::new(Failure { seed, trace: [report.trace, failure.trace].concat(), ..*failure }))
+        }
+    }
+}
+
+/// Measures diskless topics in simulated time, and passes each figure to `show`.
+///
+/// # Errors
+/// As [`run_cluster`].
+pub fn measure(what: Measurement, seed: u64, show: impl FnMut(String)) -> Result<Report, Box<Failure>> {
+    let name = what.to_possible_value().expect("each has a name");
+    let (options, mut figures) = (format!(" --diskless --measure {}", name.get_name()), Vec::new());
+    let report = run_story(seed, diskless::measure::plan, options, async |cluster| {
+        figures = what.take(cluster).await
+    })?;
+    figures.into_iter().for_each(show);
+    Ok(report)
+}
+
 /// Runs a scenario of a known failure, with settings and times from the seed.
 ///
 /// # Errors
@@ -226,6 +283,15 @@ fn run(
     options: String,
     trouble: impl AsyncFnOnce(&Rc<Cluster>),
 ) -> Result<Report, Box<Failure>> {
+    run_story(seed, draw, options, async |cluster| story::tell(cluster, trouble).await)
+}
+
+fn run_story(
+    seed: u64,
+    draw: impl FnOnce(&Entropy) -> Plan,
+    options: String,
+    story: impl AsyncFnOnce(&Rc<Cluster>),
+) -> Result<Report, Box<Failure>> {
     count_panics();
     let cluster = Rc::new(Cluster::new(seed, draw));
     let runtime = Builder::new_current_thread()
@@ -239,7 +305,7 @@ fn run(
         tokio::select! {
             biased;
             () = cluster.broken.notified() => {}
-            () = story::tell(&cluster, trouble) => {}
+            () = Box::pin(story(&cluster)) => {}
         }
         cluster.trace.line("network", &format!("{:016x}", cluster.network.digest()));
         cluster.counts.borrow_mut().simulated_ms = cluster.now().as_millis() as u64;

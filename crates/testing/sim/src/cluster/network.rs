@@ -34,6 +34,9 @@ const RETRANSMISSION: Duration = Duration::from_millis(200);
 /// Serves a connection to its end.
 type Serve = Arc<dyn Fn(Socket) -> Pin<Box<dyn Future<Output = CloseReason> + Send>> + Send + Sync>;
 
+/// Sees all data that one machine sends to another.
+pub(super) type Tap = Box<dyn FnMut(Place, Place, &[u8]) + Send>;
+
 /// The network; clones share it.
 #[derive(Clone)]
 pub(super) struct Network(Arc<Shared>);
@@ -62,6 +65,7 @@ struct State {
     dark: BTreeSet<Place>,
     pipes: Vec<Weak<Pipe>>,
     digest: u64,
+    tap: Option<Tap>,
     /// The reasons of unexpected ends of connections.
     complaints: Vec<String>,
 }
@@ -160,8 +164,14 @@ impl Network {
         let sent = continue_digest(sent, &bytes.len().to_be_bytes());
         let mut state = self.state();
         state.digest = state.digest.wrapping_add(sent);
+        state.tap.iter_mut().for_each(|tap| tap(from, to, bytes));
         drop(state);
         Instant::now() + self.delay(from, to)
+    }
+
+    /// Replaces the tap.
+    pub(super) fn set_tap(&self, tap: Option<Tap>) {
+        self.state().tap = tap;
     }
 
     /// Whether a link delivers data.

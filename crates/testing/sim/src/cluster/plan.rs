@@ -16,8 +16,12 @@ pub(super) const NODES: usize = 3;
 const GROWN: Place = 12;
 /// The data directories of their nodes; others have only the first.
 pub(super) const DIRECTORIES: [&str; 2] = ["/data", "/more"];
-/// The only topic that is compacted during a run.
+/// The racks of a cluster with diskless topics.
+pub(super) const ZONES: [&str; 3] = ["a", "b", "c"];
+/// The compacted topic of the share group.
 pub(super) const COMPACTED: &str = "queue-compacted";
+/// The compacted topic with tombstones and transactions.
+pub(super) const TABLE: &str = "table";
 /// The cluster's id.
 pub(super) const CLUSTER_ID: &str = "c2ltdWxhdGVkLWNsdXN0ZQ";
 /// The port of every controller.
@@ -43,6 +47,12 @@ pub(super) struct Plan {
     pub(super) administrators: usize,
     /// The brokers have tiered storage, and the topics of the clients use it.
     pub(super) is_tiered: bool,
+    /// Brokers and most clients have zones, and topics may be diskless.
+    pub(super) is_diskless: bool,
+    /// Of the store of such a cluster.
+    pub(super) put_median: Duration,
+    /// Otherwise nodes notice failures within a second.
+    pub(super) has_default_timeouts: bool,
     /// A share group and a streams group are at work.
     pub(super) has_groups: bool,
     /// Several controllers, not only the first node.
@@ -51,7 +61,8 @@ pub(super) struct Plan {
     pub(super) pause: Duration,
     /// Mean delay of data.
     pub(super) delay: Duration,
-    settings: Vec<(&'static str, &'static str)>,
+    /// Of all nodes; the last value of a key counts.
+    pub(super) settings: Vec<(&'static str, &'static str)>,
 }
 
 /// The controllers, if there are several.
@@ -126,6 +137,9 @@ impl Plan {
             transactors: [0, 0, 1, 2][entropy.below(4) as usize],
             administrators: 0,
             is_tiered: false,
+            is_diskless: false,
+            put_median: Duration::ZERO,
+            has_default_timeouts: false,
             has_groups: false,
             quorum: None,
             pause: Duration::from_millis(20 + entropy.below(60)),
@@ -255,7 +269,7 @@ impl Plan {
 
     /// Whether a machine is in the cluster from its beginning.
     pub(super) fn is_founder(&self, id: Place) -> bool {
-        id <= NODES as Place || self.controllers().contains(&id)
+        self.is_diskless || id <= NODES as Place || self.controllers().contains(&id)
     }
 
     /// The machines with a controller.
@@ -334,9 +348,13 @@ impl Plan {
         properties.set("listeners", listeners.clone());
         properties.set("advertised.listeners", listeners);
         properties.set(quorum.0, quorum.1);
+        if self.is_diskless {
+            properties.set("broker.rack", zone(id));
+        }
         fixed
             .iter()
             .chain(elections)
+            .filter(|(key, _)| !(self.has_default_timeouts && key.ends_with(".ms")))
             .chain(&self.settings)
             .for_each(|(key, value)| properties.set(*key, *value));
         let (mut config, _) =
@@ -409,7 +427,7 @@ impl PlannedFault {
     }
 
     /// Half of them are faults of the store.
-    fn in_tiers(entropy: &Entropy, machines: Place) -> Self {
+    pub(super) fn in_tiers(entropy: &Entropy, machines: Place) -> Self {
         use remote_storage::Fault::{FlippedBit, Refused, Slow, Stale, Unanswered};
         let operation =
             [Operation::Put, Operation::Part, Operation::Get, Operation::Delete][entropy.below(4) as usize];
@@ -448,6 +466,11 @@ impl PlannedFault {
             what,
         }
     }
+}
+
+/// The zone of a machine.
+pub(super) fn zone(id: Place) -> &'static str {
+    ZONES[(id as usize - 1) % ZONES.len()]
 }
 
 /// The name of a machine.

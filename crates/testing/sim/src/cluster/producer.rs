@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use protocol::messages::init_producer_id_request::InitProducerIdRequest;
 use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use record::Compression;
 use types::ErrorCode;
@@ -56,7 +55,7 @@ impl Producer {
         while !cluster.is_ending.get() {
             self.client.pause(cluster.plan.pause).await;
             if self.kind == Kind::Idempotent && self.producer_id.is_none() {
-                self.producer_id = self.ask_producer_id().await.ok();
+                self.producer_id = self.client.ask_producer_id().await.ok();
                 continue;
             }
             let batch = self.draw();
@@ -66,21 +65,6 @@ impl Producer {
                     break;
                 }
             }
-        }
-    }
-
-    async fn ask_producer_id(&mut self) -> Result<i64, Lost> {
-        let request = InitProducerIdRequest {
-            transactional_id: None,
-            transaction_timeout_ms: 60_000,
-            producer_id: -1,
-            producer_epoch: -1,
-            ..Default::default()
-        };
-        let response = self.client.call(self.client.draw_node(), &request).await?;
-        match error_code(response.error_code) {
-            ErrorCode::None => Ok(response.producer_id),
-            _ => Err(Lost),
         }
     }
 

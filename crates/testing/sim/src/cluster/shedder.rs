@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use config::StorageMode;
 use protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 use protocol::messages::delete_topics_request::{DeleteTopicState, DeleteTopicsRequest};
 use types::{ErrorCode, PartitionIndex, Uuid};
 
+use super::calls::topic_configs;
 use super::client::{Client, Lost, error_code};
 use super::network::Place;
 use super::{tier, whole};
@@ -68,7 +70,10 @@ impl Shedder {
     }
 
     async fn create(&mut self) -> Result<(), Lost> {
-        let (name, configs) = (TOPIC.to_owned(), tier::topic_configs("4000"));
+        let (name, mut configs) = (TOPIC.to_owned(), tier::topic_configs("4000"));
+        if self.client.cluster.plan.is_diskless {
+            configs.extend(topic_configs(&[(StorageMode::DISKLESS_KEY, "true"), ("segment.ms", "2000")]));
+        }
         let topics = vec![CreatableTopic {
             name,
             num_partitions: 1,

@@ -27,17 +27,7 @@ use crate::transactions::TOPICS;
 
 /// A run: all nodes start, clients work, faults happen, and finally everything is checked.
 pub(super) async fn tell(cluster: &Rc<Cluster>, trouble: impl AsyncFnOnce(&Rc<Cluster>)) {
-    cluster.now();
-    if cluster.plan.quorum.is_some() {
-        voters::format(cluster);
-        spawn_local(voters::watch(cluster.clone()));
-    }
-    spawn_local(metadata::watch(cluster.clone()));
-    if cluster.plan.is_tiered {
-        spawn_local(tier::watch(cluster.clone()));
-    }
-    cluster.machines.iter().for_each(|machine| machine.start(cluster));
-    recover(cluster, "the start").await;
+    start(cluster).await;
     make_topic(cluster, "t", 1 + cluster.entropy.below(NODES as u64) as Place).await;
     if cluster.plan.transactors > 0 {
         make_single_topics(cluster, &TOPICS.map(|name| (name, &[][..]))).await;
@@ -51,6 +41,35 @@ pub(super) async fn tell(cluster: &Rc<Cluster>, trouble: impl AsyncFnOnce(&Rc<Cl
         groups = Some((queue, Application::start(cluster)));
     }
     trouble(cluster).await;
+    end_clients(cluster, &clients).await;
+    if cluster.plan.is_tiered {
+        audit_tier(cluster).await;
+    }
+    audit_records(cluster).await;
+    if let Some((queue, application)) = groups {
+        application.finish(cluster).await;
+        queue.finish(cluster).await;
+    }
+    audit_nodes(cluster).await;
+}
+
+/// Starts the nodes, and the checks that run all the time.
+pub(super) async fn start(cluster: &Rc<Cluster>) {
+    cluster.now();
+    if cluster.plan.quorum.is_some() {
+        voters::format(cluster);
+        spawn_local(voters::watch(cluster.clone()));
+    }
+    spawn_local(metadata::watch(cluster.clone()));
+    if cluster.plan.is_tiered {
+        spawn_local(tier::watch(cluster.clone()));
+    }
+    cluster.machines.iter().for_each(|machine| machine.start(cluster));
+    recover(cluster, "the start").await;
+}
+
+/// After the last fault, the cluster recovers and takes records. Then the clients end.
+pub(super) async fn end_clients(cluster: &Rc<Cluster>, clients: &[(String, JoinHandle<()>)]) {
     let healed_at = cluster.now();
     cluster.trace.line("cluster", "the last fault is over");
     recover(cluster, "the last fault").await;
@@ -66,10 +85,16 @@ pub(super) async fn tell(cluster: &Rc<Cluster>, trouble: impl AsyncFnOnce(&Rc<Cl
         waiting.map(|(who, _)| format!("{who} still waits"))
     })
     .await;
-    if cluster.plan.is_tiered {
-        until(cluster, "closed_segments_are_copied", || tier::not_copied(cluster)).await;
-        cluster.check(tier::store_equals_ledger(cluster, RECOVERY_MAX).await);
-    }
+}
+
+/// Waits until the store has what the logs need, and nothing else.
+pub(super) async fn audit_tier(cluster: &Rc<Cluster>) {
+    until(cluster, "closed_segments_are_copied", || tier::not_copied(cluster)).await;
+    cluster.check(tier::store_equals_ledger(cluster, RECOVERY_MAX).await);
+}
+
+/// Reads all that producers and transactions have written.
+pub(super) async fn audit_records(cluster: &Rc<Cluster>) {
     let mut reader = Reader::new(Client::new(cluster, "audit".to_owned()));
     let partitions = cluster.ledger.borrow().partitions();
     for partition in partitions {
@@ -78,10 +103,10 @@ pub(super) async fn tell(cluster: &Rc<Cluster>, trouble: impl AsyncFnOnce(&Rc<Cl
     if cluster.plan.transactors > 0 {
         transactor::audit(cluster).await;
     }
-    if let Some((queue, application)) = groups {
-        application.finish(cluster).await;
-        queue.finish(cluster).await;
-    }
+}
+
+/// Compares the replicas and the metadata of all nodes.
+pub(super) async fn audit_nodes(cluster: &Rc<Cluster>) {
     // Followers receive the last high watermark with their next fetch.
     sleep(Duration::from_secs(1)).await;
     cluster.check(whole::replicas_are_equal(cluster));
@@ -117,7 +142,7 @@ async fn make_single_topics(cluster: &Rc<Cluster>, topics: &[(&str, &[(&str, &st
 }
 
 /// The id of a new topic; `None` if it was not created, which is a violation.
-async fn create(
+pub(super) async fn create(
     cluster: &Rc<Cluster>,
     name: &str,
     partitions: i32,
@@ -129,7 +154,11 @@ async fn create(
         name: name.to_owned(),
         num_partitions: partitions,
         replication_factor: -1,
-        configs: if cluster.plan.is_tiered { tier::topic_configs("-1") } else { topic_configs(settings) },
+        configs: if cluster.plan.is_tiered && !cluster.plan.is_diskless {
+            tier::topic_configs("-1")
+        } else {
+            topic_configs(settings)
+        },
         ..Default::default()
     };
     let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 10_000, ..Default::default() };
@@ -144,7 +173,7 @@ async fn create(
 }
 
 /// The running clients, by name.
-fn spawn_clients(cluster: &Rc<Cluster>) -> Vec<(String, JoinHandle<()>)> {
+pub(super) fn spawn_clients(cluster: &Rc<Cluster>) -> Vec<(String, JoinHandle<()>)> {
     let plan = &cluster.plan;
     let mut tasks = Vec::new();
     let client = |letter: char, index: usize| Client::new(cluster, format!("{letter}{index}"));

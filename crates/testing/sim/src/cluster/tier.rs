@@ -8,6 +8,7 @@ use bytes::Bytes;
 use protocol::messages::create_topics_request::CreatableTopicConfig;
 use record::{Batches, Limits};
 use remote_storage::{Fault, ObjectStore, Operation};
+use storage::Log;
 use tiering::{Event, Ledger, SegmentState};
 use tokio::time::{Instant, sleep};
 use types::{Offset, REMOTE_LOG_METADATA_TOPIC};
@@ -120,7 +121,8 @@ async fn compare(cluster: &Cluster) -> Result<(), String> {
     let (mut without_objects, mut after) = (ids.clone(), None);
     loop {
         let page = cluster.store().list("", after).await.map_err(|error| error.to_string())?;
-        for object in page.objects {
+        // The others are no segments.
+        for object in page.objects.iter().filter(|it| !it.key.as_str().contains("milena/")) {
             let key = object.key.to_string();
             let id = ids.iter().find(|id| key.contains(*id)).ok_or(format!("{key} is not in the ledger"))?;
             without_objects.remove(id);
@@ -132,8 +134,11 @@ async fn compare(cluster: &Cluster) -> Result<(), String> {
     }
     let mut counts = cluster.counts.borrow_mut();
     let count = |state: SegmentState| states.get(&(state as u8)).copied().unwrap_or_default();
-    (counts.segments_copied, counts.remote_segments_deleted) =
-        (count(SegmentState::CopyFinished), count(SegmentState::DeleteFinished));
+    // A ledger without its head has not all events.
+    if !cluster.plan.is_diskless {
+        (counts.segments_copied, counts.remote_segments_deleted) =
+            (count(SegmentState::CopyFinished), count(SegmentState::DeleteFinished));
+    }
     without_objects.first().map_or(Ok(()), |id| Err(format!("segment {id} has no objects")))
 }
 
@@ -144,13 +149,20 @@ fn events(cluster: &Cluster) -> Result<Vec<Event>, String> {
     let mut events = Vec::new();
     for (_, logs) in whole::replicas(cluster).into_iter().filter(|(id, _)| id.topic_id == topic) {
         let Some((_, log)) = logs.into_iter().max_by_key(|(_, log)| log.high_watermark()) else { continue };
-        for batch in Batches::new(whole::content(&log, Offset(0), log.high_watermark())?.into()) {
-            let batch = batch.map_err(|error| error.to_string())?;
-            let mut records = batch.records(Limits::default()).map_err(|error| error.to_string())?;
-            while let Some(record) = records.next().map_err(|error| error.to_string())? {
-                let value = Bytes::copy_from_slice(record.value.unwrap_or_default());
-                events.push(Event::decode(value).map_err(|error| error.to_string())?);
-            }
+        events.extend(events_from(&log, log.log_start_offset())?);
+    }
+    Ok(events)
+}
+
+/// The committed events in a replica of the ledger.
+pub(super) fn events_from(log: &Log, from: Offset) -> Result<Vec<Event>, String> {
+    let mut events = Vec::new();
+    for batch in Batches::new(whole::content(log, from, log.high_watermark())?.into()) {
+        let batch = batch.map_err(|error| error.to_string())?;
+        let mut records = batch.records(Limits::default()).map_err(|error| error.to_string())?;
+        while let Some(record) = records.next().map_err(|error| error.to_string())? {
+            let value = Bytes::copy_from_slice(record.value.unwrap_or_default());
+            events.push(Event::decode(value).map_err(|error| error.to_string())?);
         }
     }
     Ok(events)

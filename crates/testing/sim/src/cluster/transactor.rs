@@ -3,14 +3,15 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use protocol::Request;
 use protocol::messages::end_txn_request::EndTxnRequest;
 use protocol::messages::init_producer_id_request::InitProducerIdRequest;
-use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use protocol::messages::produce_request::ProduceRequest;
 use types::ErrorCode;
 
 use super::Cluster;
-use super::calls::KeyType;
+use super::calls::{KeyType, base_offset, produce_request};
 use super::client::{Client, Lost, error_code};
 use super::ledger::PartitionId;
 use super::network::Place;
@@ -27,14 +28,14 @@ const BACKOFF: Duration = Duration::from_millis(40);
 
 /// A producer with a transactional id, which is its name.
 pub(super) struct Transactor {
-    client: Client,
-    producer: Option<Producer>,
+    pub(super) client: Client,
+    pub(super) producer: Option<Producer>,
     number: u64,
 }
 
 /// Why a step failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Failure {
+pub(super) enum Failure {
     /// The request must be repeated.
     Passes,
     /// The coordinator has another producer, or has ended the transaction.
@@ -88,7 +89,7 @@ impl Transactor {
         }
     }
 
-    async fn begin_anew(&mut self) {
+    pub(super) async fn begin_anew(&mut self) {
         let request = InitProducerIdRequest {
             transactional_id: Some(self.client.who.clone()),
             transaction_timeout_ms: TIMEOUT_MS,
@@ -110,12 +111,7 @@ impl Transactor {
         cluster.ledger.borrow_mut().transactions.begins(&name);
         for nth in 0..=self.client.entropy.below(3) {
             let (topic, value) = (self.client.entropy.below(2) as usize, format!("{name}-{nth}"));
-            while let Err(failure) = self.write(producer, topic, &value).await {
-                if failure == Failure::IsOver {
-                    return Err(failure);
-                }
-                self.client.pause(BACKOFF).await;
-            }
+            self.write(partition(&cluster, topic), batch(producer, topic, &value), &value).await?;
             producer.sequences[topic] += 1;
             cluster.ledger.borrow_mut().transactions.wrote(&name, topic, &value);
         }
@@ -123,12 +119,7 @@ impl Transactor {
         if commits {
             cluster.ledger.borrow_mut().transactions.asks_to_commit(&name);
         }
-        let after = loop {
-            match self.end(producer, commits).await {
-                Err(Failure::Passes) => self.client.pause(BACKOFF).await,
-                ended => break ended?,
-            }
-        };
+        let after = self.end(producer, commits).await?;
         if commits {
             cluster.ledger.borrow_mut().transactions.committed(&name);
             cluster.counts.borrow_mut().transactions_committed += 1;
@@ -138,47 +129,46 @@ impl Transactor {
         Ok(after)
     }
 
-    async fn write(&mut self, producer: Producer, topic: usize, value: &str) -> Result<(), Failure> {
-        let id = partition(&self.client.cluster, topic);
-        let leader = self.client.leader(id).await.map_err(|Lost| Failure::Passes)?;
-        let data = PartitionProduceData {
-            index: 0,
-            records: Some(batch(producer, topic, value)),
-            ..Default::default()
-        };
-        let data = TopicProduceData {
-            name: TOPICS[topic].to_owned(),
-            topic_id: id.0,
-            partition_data: vec![data],
-            ..Default::default()
-        };
-        let request = ProduceRequest {
-            transactional_id: Some(self.client.who.clone()),
-            acks: -1,
-            timeout_ms: 1_000,
-            topic_data: vec![data],
-            ..Default::default()
-        };
-        let answer = self.client.call(leader.node, &request).await;
-        let told = answer.ok().and_then(|answer| {
-            let topic = answer.responses.into_iter().next()?;
-            topic.partition_responses.into_iter().next()
-        });
-        let judged = match told {
-            // The leader does not know its successor.
-            Some(told) if error_code(told.error_code) == ErrorCode::OutOfOrderSequenceNumber => {
-                Err(Failure::Passes)
+    /// Sends a batch until it is acknowledged, and returns its offset.
+    pub(super) async fn write(&mut self, id: PartitionId, batch: Bytes, value: &str) -> Result<i64, Failure> {
+        let request =
+            ProduceRequest { transactional_id: Some(self.client.who.clone()), ..produce_request(id, batch) };
+        loop {
+            match self.try_write(id, &request, value).await {
+                Err(Failure::Passes) => self.client.pause(BACKOFF).await,
+                written => return written,
             }
-            Some(told) => self.judge(value, told.error_code),
-            None => Err(Failure::Passes),
-        };
-        if judged.is_err() {
-            self.client.doubt_leader(id);
         }
-        judged
     }
 
-    async fn end(&mut self, producer: Producer, commits: bool) -> Result<Producer, Failure> {
+    async fn try_write(
+        &mut self,
+        id: PartitionId,
+        request: &ProduceRequest,
+        value: &str,
+    ) -> Result<i64, Failure> {
+        let leader = self.client.leader(id).await.map_err(|Lost| Failure::Passes)?;
+        let judged = match self.client.call(leader.node, request).await.map(|answer| base_offset(&answer)) {
+            // The leader does not know its successor.
+            Ok(Err(ErrorCode::OutOfOrderSequenceNumber)) | Err(Lost) => Err(Failure::Passes),
+            Ok(told) => {
+                self.judge(value, told.err().map_or(0, |error| error.code())).map(|()| told.unwrap_or(-1))
+            }
+        };
+        judged.inspect_err(|_| self.client.doubt_leader(id))
+    }
+
+    /// Ends the transaction; returns the producer id and epoch after it.
+    pub(super) async fn end(&mut self, producer: Producer, commits: bool) -> Result<Producer, Failure> {
+        loop {
+            match self.try_end(producer, commits).await {
+                Err(Failure::Passes) => self.client.pause(BACKOFF).await,
+                ended => return ended,
+            }
+        }
+    }
+
+    async fn try_end(&mut self, producer: Producer, commits: bool) -> Result<Producer, Failure> {
         let request = EndTxnRequest {
             transactional_id: self.client.who.clone(),
             producer_id: producer.id,

@@ -46,7 +46,7 @@ pub(super) fn format(cluster: &Cluster) {
     };
     let voters: Voters = cluster.plan.controllers().map(voter).collect();
     for id in cluster.plan.controllers() {
-        let new = cluster.machine(id).new_disk();
+        let new = cluster.machine(id).disk();
         let disk = Disk::Simulated(new.clone());
         let options = FormatOptions {
             cluster_id: CLUSTER_ID.to_owned(),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use handlers::ControllerHandlers;
+use metadata::MetadataImage;
 use record::{AnyBatch, Batches};
 use storage::{Log, ReadRequest, ReadUpTo};
 use types::{Offset, PartitionIndex, TopicIdPartition};
@@ -11,7 +12,7 @@ use types::{Offset, PartitionIndex, TopicIdPartition};
 use super::Cluster;
 use super::ledger::PartitionId;
 use super::network::Place;
-use super::plan::COMPACTED;
+use super::plan::{COMPACTED, TABLE};
 use crate::invariants::Violation;
 
 /// What is missing so that every node is running, and every partition has a leader and all its replicas in sync; `None` if nothing is.
@@ -43,6 +44,11 @@ pub(super) fn active_controller(cluster: &Cluster) -> Option<ControllerHandlers>
     active.max_by_key(|it| it.controller.quorum().epoch)
 }
 
+/// The metadata of that controller.
+pub(super) fn image(cluster: &Cluster) -> Option<Arc<MetadataImage>> {
+    Some(active_controller(cluster)?.controller.image())
+}
+
 /// The logs of all running brokers.
 pub(super) fn replicas(cluster: &Cluster) -> BTreeMap<TopicIdPartition, Vec<(Place, Arc<Log>)>> {
     let mut replicas = BTreeMap::<_, Vec<_>>::new();
@@ -64,6 +70,16 @@ pub(super) fn leader(cluster: &Cluster, topic: &str, index: i32) -> Option<Place
 pub(super) fn led_epoch(cluster: &Cluster, node: Place, (topic_id, index): PartitionId) -> Option<i32> {
     let id = TopicIdPartition { topic_id, partition: PartitionIndex(index) };
     Some(cluster.machine(node).served()?.handlers?.broker.partitions().get(&id)?.led_epoch()?.0)
+}
+
+/// The same of the broker that has the locks for the share sessions at `node`, which may only stand in for that leader.
+pub(super) fn locking_epoch(cluster: &Cluster, node: Place, id: PartitionId) -> Option<i32> {
+    led_epoch(cluster, node, id).or_else(|| {
+        let image = cluster.machine(node).served()?.handlers?.broker.metadata().image();
+        let known =
+            image.topics.partition(id.0, PartitionIndex(id.1)).filter(|_| cluster.plan.is_diskless)?;
+        led_epoch(cluster, known.leader?.0, id).filter(|epoch| *epoch == known.leader_epoch.0)
+    })
 }
 
 /// The same for the first partition of `__consumer_offsets`.
@@ -91,7 +107,7 @@ fn partition(cluster: &Cluster, topic: &str, index: i32) -> Option<(Option<Place
 pub(super) fn replicas_are_equal(cluster: &Cluster) -> Result<(), Violation> {
     for (id, logs) in &replicas(cluster) {
         // Each replica compacts and deletes at its own times.
-        if cluster.ledger.borrow().name(id.topic_id) == COMPACTED {
+        if [COMPACTED, TABLE].contains(&cluster.ledger.borrow().name(id.topic_id)) {
             continue;
         }
         let end = logs.iter().map(|(_, log)| log.high_watermark()).max().unwrap_or_default();
@@ -99,8 +115,11 @@ pub(super) fn replicas_are_equal(cluster: &Cluster) -> Result<(), Violation> {
         let mut first: Option<(Place, Vec<u8>)> = None;
         for (node, log) in logs {
             let place = || format!("{} of node {node}", log.path().display());
-            let from =
-                if log.is_tiered() || cluster.plan.has_groups { start } else { log.log_start_offset() };
+            let from = if log.is_tiered() || cluster.plan.has_groups || cluster.plan.is_diskless {
+                start
+            } else {
+                log.log_start_offset()
+            };
             let content = content(log, from, end)
                 .map_err(|error| Violation::new("replicas_can_be_read", format!("{}: {error}", place())))?;
             let (other, before) = first.get_or_insert_with(|| (*node, content.clone()));

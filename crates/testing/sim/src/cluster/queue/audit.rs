@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use protocol::Records;
 use protocol::messages::fetch_response::PartitionData;
 use record::{Batches, Limits};
 
 use super::{COMPACTED, LETTERS, Queue, SHED, partitions};
-use crate::actors::reading::records_from;
+use crate::actors::reading::{content, records_from};
 use crate::actors::transaction_audit::committed;
 use crate::cluster::client::Client;
 use crate::cluster::ledger::PartitionId;
@@ -92,11 +91,7 @@ async fn read(client: &mut Client, id: PartitionId, mut from: i64) -> Vec<(i64, 
 }
 
 fn batches(data: &PartitionData) -> Batches {
-    Batches::new(if let Some(Records::Bytes(bytes)) = &data.records {
-        bytes.clone()
-    } else {
-        Default::default()
-    })
+    Batches::new(content(data))
 }
 
 /// `None` if a letter cannot be read.

@@ -30,7 +30,7 @@ use self::worker::Worker;
 use super::Cluster;
 use super::client::Client;
 use super::ledger::PartitionId;
-use super::plan::COMPACTED;
+use super::plan::{COMPACTED, TABLE};
 use super::waiting::until;
 
 const GROUP: &str = "queue";
@@ -114,6 +114,10 @@ impl Queue {
 /// The partitions that the group reads.
 fn partitions(cluster: &Cluster) -> Vec<PartitionId> {
     let ledger = cluster.ledger.borrow();
-    let single = ledger.single.iter().filter(|(name, _)| *name != LETTERS).map(|(_, id)| (*id, 0));
+    let single = ledger
+        .single
+        .iter()
+        .filter(|(name, _)| ![LETTERS, TABLE].contains(&name.as_str()))
+        .map(|(_, id)| (*id, 0));
     single.chain(ledger.partitions()).collect()
 }

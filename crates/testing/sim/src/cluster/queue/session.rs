@@ -8,10 +8,11 @@ use record::{AnyBatch, Batches, Limits};
 
 use super::GROUP;
 use super::deliveries::{Delivery, Verdict};
+use crate::actors::reading::has_no_pointer;
 use crate::cluster::client::{Client, Lost, error_code};
 use crate::cluster::ledger::PartitionId;
 use crate::cluster::network::Place;
-use crate::cluster::whole::led_epoch;
+use crate::cluster::whole::{led_epoch, locking_epoch};
 
 /// Acknowledgements, in the order of their offsets.
 pub(super) type Verdicts = BTreeMap<PartitionId, Vec<(i64, Verdict)>>;
@@ -62,7 +63,7 @@ impl Session {
         let (request, cluster, node) =
             (self.fetch_request(client, verdicts), client.cluster.clone(), self.node);
         let epochs: BTreeMap<_, _> =
-            self.named.iter().map(|id| (*id, led_epoch(&cluster, node, *id))).collect();
+            self.named.iter().map(|id| (*id, locking_epoch(&cluster, node, *id))).collect();
         let asked_at = cluster.now();
         let response = client.call(node, &request).await?;
         self.go_on(client, response.error_code)?;
@@ -77,8 +78,15 @@ impl Session {
                     client.doubt_leader(id);
                     self.wanted.remove(&id);
                 }
-                let epoch = led_epoch(&cluster, node, id).filter(|now| epochs.get(&id) == Some(&Some(*now)));
+                let epoch =
+                    locking_epoch(&cluster, node, id).filter(|now| epochs.get(&id) == Some(&Some(*now)));
+                if let Records::Bytes(batches) = &data.records {
+                    cluster.check(has_no_pointer("clients_get_no_pointer", &place, batches));
+                }
                 let mut values = values(&data.records);
+                if epoch.is_some() && led_epoch(&cluster, node, id).is_none() {
+                    cluster.counts.borrow_mut().deliveries_at_stand_ins += values.len() as u64;
+                }
                 for acquired in data.acquired_records {
                     let (offsets, count) =
                         (acquired.first_offset..=acquired.last_offset, acquired.delivery_count);

@@ -13,7 +13,7 @@ use super::{GROUP, LOCK, Queue, partitions};
 use crate::cluster::client::{Client, Lost, error_code};
 use crate::cluster::ledger::PartitionId;
 use crate::cluster::network::Place;
-use crate::cluster::whole::led_epoch;
+use crate::cluster::whole::locking_epoch;
 
 /// The pause between two attempts.
 const BACKOFF: Duration = Duration::from_millis(40);
@@ -151,7 +151,7 @@ impl Worker {
                 Verdict::Renew => next.push((delivery, locked_at)),
                 Verdict::Release => {}
                 Verdict::Gap | Verdict::Accept | Verdict::Reject => {
-                    let epoch = led_epoch(&cluster, session.node, delivery.record.0).or(delivery.epoch);
+                    let epoch = locking_epoch(&cluster, session.node, delivery.record.0).or(delivery.epoch);
                     all.confirmed(delivery.record, cluster.now(), epoch.unwrap_or(i32::MAX));
                     cluster.counts.borrow_mut().deliveries_confirmed += 1;
                     cluster.confirmer.send_replace(session.node);
