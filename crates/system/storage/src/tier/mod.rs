@@ -81,7 +81,11 @@ impl Log {
             end.min(view.tiered_end).unwrap_or(Offset(0))
         };
         if found(&self.view()) != self.view().superseded_end {
-            self.publish(&self.lock(), |view| view.superseded_end = found(view));
+            let mut state = self.lock();
+            let end = found(&self.view());
+            // What the tier has is committed, even if this replica has not been told yet.
+            self.set_high_watermark(&mut state, end.max(self.high_watermark()));
+            self.publish(&state, |view| view.superseded_end = end);
         }
     }
 
