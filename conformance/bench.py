@@ -50,6 +50,8 @@ moves       three nodes as in `cluster`: CPU-seconds of all for a gigabyte that 
 tiers       one node with a server of S3 (needs `weed`): CPU-seconds, requests and bytes for a gigabyte that is copied there, and
             that is read from there, in rounds of N megabytes, with and without TLS; the time of a deletion; the latency of
             a producer meanwhile; the threads while consumers wait for S3; a start with 100,000 segments in the ledger
+diskless    three brokers of Milena with a server of S3: CPU-seconds for a gigabyte and memory at 20 MB/s, for a local, a tiered
+            and a diskless topic, in three rounds of N megabytes; the time until a new broker serves its share of 1,000 partitions
 queues      a share group: CPU-seconds for a million records of 1 KB that 10 workers of Java accept, and their rate, in rounds of
             N megabytes; Milena's memory for 2,000 locks on each of 1,000 partitions, taken 100 at a time
 failover    three brokers and three controllers of each, with Kafka's timeouts, and a producer of Java with acks=all: its longest
@@ -132,17 +134,17 @@ from harness.costs import (
     slopes,
     streams_costs,
     throughput,
-    tier_costs,
     tls_floor,
     validation_costs,
 )
 from harness.costs.connect import bus_costs, lake_costs, matching_costs, postgres_costs, stage, worker_costs
+from harness.costs.stores import diskless_costs, tier_costs
 from harness.nodes import brokers, kafka
 from harness.rules import judges
 
 MEASUREMENTS = [
     *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),
-    *("cluster", "idle", "many", "moves", "tiers", "queues", "librdkafka", "cold", "crowded", "scaling"),
+    *("cluster", "idle", "many", "moves", "tiers", "diskless", "queues", "librdkafka", "cold", "crowded", "scaling"),
     *(
         "failover",
         "synced",
@@ -528,6 +530,14 @@ def registry(kinds: Iterable[str], schemas: int) -> None:
     table(rows, [*chosen])
 
 
+def diskless(megabytes: int) -> None:
+    """Kafka has no diskless topics, so Milena's other modes take its place."""
+    rows: dict[str, tuple[str, dict[str, float]]] = {}
+    for mode, (title, figure, unit) in diskless_costs.measured(megabytes):
+        rows.setdefault(title, (unit, {}))[1][mode] = figure
+    table(rows, [*diskless_costs.MODES])
+
+
 def connect(kinds: Sequence[str], parts: Iterable[str], amount: int) -> None:
     """Each part has new workers, one after the other."""
     chosen = {name: worker for kind, name, worker in stage.KINDS if kind in kinds}
@@ -621,6 +631,10 @@ def main():
             continue
         if measurement == "bus" or measurement in BUS:
             bus(names, BUS if measurement == "bus" else [measurement])
+            continue
+        if measurement == "diskless":
+            if "milena" in names:
+                diskless(options.megabytes)
             continue
         if measurement == "registry":
             registry(names, options.schemas)

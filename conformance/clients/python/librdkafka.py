@@ -5,6 +5,8 @@ import time
 
 def connection(told):
     settings = {"bootstrap.servers": told["bootstrap"]}
+    if "client_id" in told:
+        settings["client.id"] = told["client_id"]
     security = told.get("security")
     if security is None:
         return settings

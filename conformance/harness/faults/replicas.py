@@ -45,6 +45,17 @@ class Batch(NamedTuple):
         return f"offsets {self.base} to {self.last} of epoch {self.epoch} in {len(self.data)} bytes"
 
 
+def batches_in(segment: bytes) -> Iterator[Batch]:
+    """The whole batches of a segment."""
+    at = 0
+    while at + BATCH_HEADER.size <= len(segment):
+        base, length, epoch, _, _, _, delta = BATCH_HEADER.unpack_from(segment, at)
+        if at + 12 + length > len(segment):
+            return
+        yield Batch(base, base + delta, epoch, segment[at : at + 12 + length])
+        at += 12 + length
+
+
 class Replica(NamedTuple):
     """The directory of one replica."""
 
@@ -69,15 +80,7 @@ class Replica(NamedTuple):
     def batches(self, start: int, end: int) -> Iterator[Batch]:
         """The batches with offsets between two."""
         for file in self.files("log"):
-            data, at = file.read_bytes(), 0
-            while at + BATCH_HEADER.size <= len(data):
-                base, length, epoch, _, _, _, delta = BATCH_HEADER.unpack_from(data, at)
-                batch = Batch(base, base + delta, epoch, data[at : at + 12 + length])
-                if len(batch.data) < 12 + length:
-                    break
-                if batch.last >= start and base < end:
-                    yield batch
-                at += 12 + length
+            yield from (batch for batch in batches_in(file.read_bytes()) if batch.last >= start and batch.base < end)
 
     def epochs(self, start: int, end: int) -> list[tuple[int, int]]:
         """Leader epochs and where each begins, between two offsets."""

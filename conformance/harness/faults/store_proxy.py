@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import http.server
 import random
+import re
 import threading
 import time
 from collections.abc import Iterator
@@ -19,11 +20,16 @@ REFUSALS = {
 }
 # "unanswered" requests take effect; "cut" and "flipped" are about what is read.
 FAULTS = (*REFUSALS, "away", "slow", "unanswered", "cut", "flipped")
+# A further fault: listings name no objects.
+STALE = "stale"
 SLOW_SECONDS = 2
 
 
 class StoreProxy(http.server.ThreadingHTTPServer):
     """`counts` has the requests by their methods, and the bytes "downloaded"."""
+
+    # A broker opens many connections at once. With the default of 5, some would wait a second.
+    request_queue_size = 256
 
     def __init__(self, port: int):
         super().__init__(("127.0.0.1", 0), Forwarder)
@@ -34,6 +40,9 @@ class StoreProxy(http.server.ThreadingHTTPServer):
         self.faults_left: int | None = None
         self.lock = threading.Lock()
         self.counts: collections.Counter[str] = collections.Counter()
+        self.listings = 0
+        # The seconds by which all requests with a method are delayed.
+        self.delays: dict[str, float] = {}
         # Requests with `held` in their paths wait while `free` is not set, and set `holds`.
         self.held, self.free, self.holds = "", threading.Event(), threading.Event()
         self.free.set()
@@ -87,6 +96,7 @@ class Forwarder(http.server.BaseHTTPRequestHandler):
     def forward(self) -> None:
         proxy, body = self.server, self.rfile.read(int(self.headers.get("Content-Length", 0)))
         proxy.counts[self.command] += 1
+        proxy.listings += "list-type" in self.path
         if proxy.held in self.path and not proxy.free.is_set():
             proxy.holds.set()
             proxy.free.wait()
@@ -100,12 +110,14 @@ class Forwarder(http.server.BaseHTTPRequestHandler):
             status, code = REFUSALS[fault]
             text = f"<Error><Code>{code}</Code><Message>a fault of the test</Message></Error>".encode()
             return self.answer(status, [("Content-Length", str(len(text)))], text)
-        if fault == "slow":
-            time.sleep(SLOW_SECONDS)
+        time.sleep(SLOW_SECONDS if fault == "slow" else proxy.delays.get(self.command, 0))
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", proxy.behind, timeout=120)) as server:
             server.request(self.command, self.path, body, dict(self.headers))
             response = server.getresponse()
             content = bytearray(response.read())
+        if fault == STALE and "list-type" in self.path:
+            listing = re.sub(rb"(?s)<Contents>.*</Contents>", b"", content)
+            return self.answer(response.status, [("Content-Length", str(len(listing)))], listing)
         headers = [each for each in response.getheaders() if each[0] not in ("Transfer-Encoding", "Content-Length")]
         headers.append(("Content-Length", response.getheader("Content-Length") or str(len(content))))
         if self.command == "GET" and "?" not in self.path and response.status < 300 and content:

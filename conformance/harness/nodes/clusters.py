@@ -114,8 +114,7 @@ class Member(brokers.Node):
         settings = self.cluster.settings_of(self)
         self.properties_file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
         if not (self.data / "meta.properties").exists():
-            how = self.cluster.formatting(self)
-            kafka.format_storage(self.cluster.kafka_version, "-t", self.cluster.id, "-c", self.properties_file, *how)
+            self.cluster.format_storage("-t", self.cluster.id, "-c", self.properties_file, *self.cluster.formatting(self))
 
     def command(self) -> list[str]:
         """The command line that starts the node."""
@@ -235,6 +234,14 @@ class Cluster:
             **node.settings,
         }
 
+    def format_storage(self, *options: object) -> None:
+        """Formats the directory of a node."""
+        kafka.format_storage(self.kafka_version, *options)
+
+    def tool(self, name: str, *words: object) -> str:
+        """Runs one of Kafka's commands for this cluster, and returns its output."""
+        return kafka.tool(name, "--bootstrap-server", self.bootstrap, *words)
+
     def formatting(self, node: Member) -> Sequence[str]:
         """The options of kafka-storage that make a node's directory one of this cluster."""
         if self.is_later(node):
@@ -320,8 +327,7 @@ class Cluster:
         """Makes a topic with the replicas of each partition, and waits until all are in sync."""
         settings = [word for key, value in configs.items() for word in ("--config", f"{key.replace('_', '.')}={value}")]
         places = ",".join(":".join(map(str, replicas)) for replicas in assignment)
-        server = ("--bootstrap-server", self.bootstrap)
-        kafka.tool("kafka-topics", *server, "--create", "--topic", topic, "--replica-assignment", places, *settings)
+        self.tool("kafka-topics", "--create", "--topic", topic, "--replica-assignment", places, *settings)
         self.await_partitions(topic, lambda each: len(each.in_sync) == len(each.replicas) and each.leader > 0, 60)
 
     def await_partitions(

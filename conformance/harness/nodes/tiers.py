@@ -64,6 +64,9 @@ class Directory:
         """The names of all objects."""
         return [os.path.relpath(f"{directory}/{name}", self.root) for directory, _, names in os.walk(self.root) for name in names]
 
+    def get(self, key: str) -> bytes:
+        return (self.root / key).read_bytes()
+
 
 class Bucket:
     """A store in the bucket of a server with the user "kafka", which brokers reach at `url`."""
@@ -86,6 +89,22 @@ class Bucket:
     def keys(self) -> list[str]:
         """The names of all objects, and of the parts of unfinished uploads."""
         return [path.removeprefix(f"/buckets/{BUCKET}/") for path in self.files(f"/buckets/{BUCKET}")]
+
+    def get(self, key: str) -> bytes:
+        return self.ask("GET", key)
+
+    def ask(self, method: str, key: str, content: bytes | None = None) -> bytes:
+        """Reads, writes or deletes an object without the brokers' knowledge."""
+        request = urllib.request.Request(self.url_of(f"/buckets/{BUCKET}/{key}"), content, method=method)
+        with urllib.request.urlopen(request, timeout=60) as answer:
+            return answer.read()
+
+    def await_volumes(self) -> None:
+        """The first object makes the server create its volumes. That can delay puts by 15 s, which brokers take for an outage."""
+        self.ask("PUT", "first", bytes(10_000))
+        self.ask("DELETE", "first")
+        has_volumes = lambda: len(list(self.server.scratch.glob(f"{BUCKET}_*.dat"))) > 1
+        processes.wait_until(has_volumes, SECONDS, "the volumes of the bucket", self.server.process, 0.1)
 
     def url_of(self, path: str) -> str:
         """Where the server has a path without a login."""
@@ -123,8 +142,9 @@ class TieredCluster(Cluster):
         controllers: Sequence[str] = (),
         store: Bucket | None = None,
         overrides: Mapping[str, object] | None = None,
+        combined: int = 1,
     ):
-        super().__init__(kinds, controllers, overrides=overrides)
+        super().__init__(kinds, controllers, overrides=overrides, combined=combined)
         self.store = store or Directory(self.scratch / "store")
 
     def settings_of(self, node: Member) -> dict[str, object]:
@@ -192,15 +212,15 @@ class TieredCluster(Cluster):
 
     def configure(self, topic: str, **configs: object) -> None:
         settings = ",".join(f"{key.replace('_', '.')}={value}" for key, value in configs.items())
-        kafka.tool("kafka-configs", "--bootstrap-server", self.bootstrap, "--alter", "--topic", topic, "--add-config", settings)
+        self.tool("kafka-configs", "--alter", "--topic", topic, "--add-config", settings)
 
     def delete_records(self, topic: str, offset: int) -> None:
         file = self.scratch / "deletion.json"
         file.write_text(json.dumps({"version": 1, "partitions": [{"topic": topic, "partition": 0, "offset": offset}]}))
-        kafka.tool("kafka-delete-records", "--bootstrap-server", self.bootstrap, "--offset-json-file", file)
+        self.tool("kafka-delete-records", "--offset-json-file", file)
 
     def delete_topic(self, topic: str) -> None:
-        kafka.tool("kafka-topics", "--bootstrap-server", self.bootstrap, "--delete", "--topic", topic)
+        self.tool("kafka-topics", "--delete", "--topic", topic)
 
 
 def committed(transactions: int) -> list[bytes]:

@@ -57,8 +57,10 @@ def run(world):
                 with case("a collector gets the numbers of the page"):
                     collected(collector)
                 fired = faults(server, cluster, disks, crowded)
-        with case("each alert has fired, except those of the suite bus-faults"):
-            equal(sorted(fired), sorted(name for name in prometheus.alerts() if not name.startswith("Bus")), "alerts")
+        with case("each alert has fired, except those of buses and of diskless topics"):
+            equal(
+                sorted(fired), sorted(name for name in prometheus.alerts() if not name.startswith(("Bus", "Diskless"))), "alerts"
+            )
 
 
 def dashboards(server, load):

@@ -14,7 +14,7 @@ from harness.checks import case, equal, true
 from harness.clients import wire
 from harness.clients.programs import Program
 from harness.clients.streams import PROJECT, TIMES
-from harness.nodes import kafka
+from harness.nodes import brokers, kafka
 
 TOPICS = (
     "data",
@@ -62,10 +62,10 @@ def run(world):
             test.result()
 
 
-def smoke_test(world, protocol, guarantee, title, disturb):
+def smoke_test(world, protocol, guarantee, title, disturb, kind=None):
     """The driver's own verdict on an application that was disturbed while the driver produced."""
     keys, records, seconds = world.amount((20, 1000, 90), (10, 200, 8))
-    with case(f"StreamsSmokeTest, {protocol}, {guarantee}: {title}"), Scene(world, protocol, guarantee) as scene:
+    with case(f"StreamsSmokeTest, {protocol}, {guarantee}: {title}"), (kind or Scene)(world, protocol, guarantee) as scene:
         scene.topics(dict.fromkeys(TOPICS, 5))
         scene.start_smoke_application()
         driver = scene.started("SmokeTests", scene.node.bootstrap, keys, records, seconds, guarantee, verb="drive")
@@ -86,12 +86,12 @@ def check_smoke_verdict(driver: Program, guarantee: str) -> None:
         true("PROCESSED-MORE-THAN-GENERATED" not in verdict, f"no record counts twice: {driver.last_words()}")
 
 
-def relational_test(world, protocol):
+def relational_test(world, protocol, kind=None):
     """The driver's own verdict on an application that is killed and goes on with the state that it had."""
     articles, comments, seconds = world.amount((1000, 10_000, 60), (100, 1000, 15))
     with (
         case(f"RelationalSmokeTest, {protocol}, {ONCE}: the application is killed and started again"),
-        Scene(world, protocol, ONCE) as scene,
+        (kind or Scene)(world, protocol, ONCE) as scene,
     ):
         scene.topics(RELATIONAL_TOPICS)
         scene.start_relational_application()
@@ -111,9 +111,12 @@ class Scene:
 
     def __init__(self, world, protocol, guarantee):
         self.world, self.protocol, self.guarantee = world, protocol, guarantee
-        self.node = world.Node(overrides=OVERRIDES)
+        self.node = self.new_node()
         self.state = tempfile.TemporaryDirectory(prefix="milena-streams-", dir=IN_MEMORY, ignore_cleanup_errors=True)
         self.programs = []
+
+    def new_node(self) -> brokers.Node:
+        return self.world.Node(overrides=OVERRIDES)
 
     def __enter__(self):
         self.node.start()

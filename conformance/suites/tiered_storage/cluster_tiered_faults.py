@@ -9,7 +9,6 @@ import os
 import random
 import subprocess
 import time
-import urllib.request
 from typing import Any
 
 from harness import processes
@@ -21,7 +20,7 @@ from harness.faults.cluster_load import recorded, spread
 from harness.faults.store_proxy import FAULTS, StoreProxy
 from harness.nodes import kafka, moves
 from harness.nodes.tiers import SECONDS, Bucket, TieredCluster, await_value, local_segments, records
-from harness.services.seaweed import BUCKET, Seaweed
+from harness.services.seaweed import Seaweed
 from suites.faults.crash import Recorder
 from suites.tiered_storage.cluster_tiered import filled, move
 
@@ -185,20 +184,16 @@ def prefetches(cluster: TieredCluster, proxy: StoreProxy) -> None:
 
 
 def sweeps(cluster: TieredCluster) -> None:
-    def ask(method: str, key: str, content: bytes | None = None) -> None:
-        request = urllib.request.Request(cluster.store.url_of(f"/buckets/{BUCKET}/{key}"), content, method=method)
-        urllib.request.urlopen(request, timeout=60).close()
-
     with case("objects that the ledger does not know, and those that are missing, are reported; nothing is deleted"):
         filled(cluster, "swept", [3])
         first = next(key for key in cluster.objects("swept") if key.endswith(".log"))
-        ask("PUT", stray := f"{first[:-26]}{'B' * 21}A.log", b"stray")
-        ask("DELETE", first)
+        cluster.store.ask("PUT", stray := f"{first[:-26]}{'B' * 21}A.log", b"stray")
+        cluster.store.ask("DELETE", first)
         await_wait(cluster, "swept", "stray-objects", "5 bytes")
         await_wait(cluster, "swept", "objects-missing", "1 segments")
         true(stray in cluster.objects("swept"), "the unknown object stays")
         cluster.delete_records("swept", 1)
-        ask("DELETE", stray)
+        cluster.store.ask("DELETE", stray)
         await_value(lambda: waits(cluster, "swept"), {}, "the waits")
         cluster.is_read("swept", 1, 6)
 

@@ -1,0 +1,1 @@
+"""What topics in an object store cost."""
