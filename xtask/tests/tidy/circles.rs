@@ -56,7 +56,7 @@ const EXCEPTIONS: &[(&str, &str, &[&str], &str)] = &[
     (
         "config",
         "topic_key",
-        &["schema_validation", "topic_keys"],
+        &["schema_validation", "storage_mode", "topic_keys"],
         "the tables of topic keys have the type of their rows",
     ),
     (

@@ -1,6 +1,6 @@
 //! Keeps the records of diskless topics in their zones. The zone of a broker is its `broker.rack`.
 
-use std::net::IpAddr;
+use core::net::IpAddr;
 
 use metadata::{BrokerRegistration, MetadataImage, NO_REMOTE_STORAGE, PartitionImage};
 use security::acl::AddressRange;

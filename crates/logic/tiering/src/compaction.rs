@@ -91,6 +91,20 @@ impl CleaningPlan {
         Cleaned { leader_epoch, number: self.number, first_dirty }
     }
 
+    /// The leader epochs of the segment that replaces `group`. The sources may know epochs that the leader's log does not.
+    pub fn epochs_of(group: &[(Offset, Span)]) -> Vec<(LeaderEpoch, Offset)> {
+        let mut epochs = Vec::<(LeaderEpoch, Offset)>::new();
+        for (from, span) in group {
+            let read = span
+                .segment
+                .epoch_ranges()
+                .filter(|(_, offsets)| offsets.end > *from && offsets.start < span.end);
+            epochs.extend(read.map(|(epoch, offsets)| (epoch, offsets.start.max(*from))));
+        }
+        epochs.dedup_by(|next, earlier| next.0 <= earlier.0);
+        epochs
+    }
+
     /// The sources with offsets below `end`, in groups that become one segment each. A group ends with a whole span.
     pub fn groups(&self, end: Offset, segment_bytes: u64) -> Vec<&[(Offset, Span)]> {
         let (mut groups, mut rest) = (Vec::new(), &self.sources[..]);

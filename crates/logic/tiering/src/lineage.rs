@@ -2,6 +2,9 @@
 //! at the same offsets.
 //!
 //! If two logs have a record with the same leader epoch at the same offset, the logs are equal up to that offset (KIP-101).
+//!
+//! A replica that has copied a compacted log knows an epoch only from the first record that compaction has left, or not at all. Its epochs
+//! are lower bounds.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -79,9 +82,47 @@ impl Lineage<'_> {
         Some(self.covered_until(local_start)).filter(|end| *end > log_start)
     }
 
-    /// The first offset at which a segment differs from the log. Offsets below the log's first known epoch count as equal, unless the
-    /// segment has a later epoch there.
+    /// The first offset at which a segment differs from the log.
     pub(crate) fn common_end(&self, segment: &RemoteSegment) -> Offset {
+        let equal_end = self.equal_end(segment);
+        if equal_end == segment.end {
+            return equal_end;
+        }
+        let mut chain = std::iter::successors(Some(segment), |segment| self.after_lost_epoch(segment));
+        if chain.any(|later| self.matched_end(later) >= segment.end.max(later.start.plus(1))) {
+            return segment.end;
+        }
+        equal_end.max(self.matched_end(segment))
+    }
+
+    /// Where the last epoch ends that both the segment and the log have. They are equal up to there, whatever they say about earlier epochs.
+    fn matched_end(&self, segment: &RemoteSegment) -> Offset {
+        let known =
+            segment.epoch_ranges().filter(|(epoch, _)| self.epochs.entries().any(|(own, _)| own == *epoch));
+        let ends = known.filter_map(|(epoch, offsets)| {
+            Some(self.epochs.end_of(epoch, self.log_end)?.end_offset.min(offsets.end))
+        });
+        ends.max().unwrap_or(segment.start)
+    }
+
+    /// The segment that continues `segment`, if the log has a lower epoch at its end: compaction may have left no record of the true epoch.
+    fn after_lost_epoch(&self, segment: &RemoteSegment) -> Option<&RemoteSegment> {
+        let (last, epoch) = (segment.end.plus(-1), Some(segment.last_epoch()));
+        let continues = |next: &&RemoteSegment| match next.start == segment.end {
+            true => {
+                next.epoch_at(next.start) == epoch
+                    || next.broker == segment.broker && next.epoch_at(next.start) > epoch
+            }
+            false => next.epoch_at(last) == epoch,
+        };
+        let may_be_lost = segment.end < self.log_end && self.epochs.epoch_at(last) < epoch;
+        let later = self.tier.finished_after(segment.end).map(|entry| &*entry.segment);
+        later.take_while(|next| may_be_lost && next.start <= segment.end).find(continues)
+    }
+
+    /// The first offset at which a segment has another epoch than the log. Offsets below the log's first known epoch count as equal, unless
+    /// the segment has a later epoch there.
+    fn equal_end(&self, segment: &RemoteSegment) -> Offset {
         let Some((first_epoch, known_from)) = self.epochs.first_entry() else {
             return segment.end.min(self.log_end);
         };

@@ -140,7 +140,8 @@ fn a_segment_is_read_only_until_the_log_has_diverged_from_it() {
         (&[(0, 0)][..], 50),
         (&[(0, 0), (1, 30)], 30),
         (&[(0, 0), (1, 50)], 50),
-        (&[(0, 0), (2, 40)], 40),
+        // Both have epoch 2 at offset 50. Compaction has taken the log's earlier records of that epoch.
+        (&[(0, 0), (2, 40)], 100),
         (&[(0, 0), (1, 50), (2, 50)], 100),
         (&[(0, 0), (2, 50), (3, 70)], 70),
     ] {
@@ -316,4 +317,18 @@ fn old_and_new_readers_agree_after_a_restatement_that_other_events_interrupt() {
         }
         assert_eq!((listed(&new), listed(&old).0.len()), (listed(&old), 3));
     }
+}
+
+#[test]
+fn a_replica_of_a_compacted_log_finds_segments_with_epochs_that_it_has_seen_late_or_never() {
+    let segments: [(i64, &[_]); 4] =
+        [(20, &[(0, 0), (1, 5), (2, 15)]), (30, &[(2, 20)]), (40, &[(3, 30), (4, 35)]), (50, &[(4, 40)])];
+    for epochs in [&[(1, 8), (2, 25), (3, 33), (4, 45)][..], &[(1, 8), (4, 45)], &[(4, 45)]] {
+        let world = World::of(epochs, &segments);
+        assert_eq!(world.lineage().covered_until(Offset(0)), Offset(50), "{epochs:?}");
+        let sources: Vec<_> = world.lineage().spans_from(Offset(6)).collect();
+        assert!(epochs_of(&[(1, 6), (2, 15), (3, 30), (4, 35)]).eq(CleaningPlan::epochs_of(&sources)));
+    }
+    let diverged = World::of(&[(0, 0), (1, 5), (5, 45)], &segments);
+    assert_eq!(diverged.lineage().covered_until(Offset(0)), Offset(15));
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use remote_storage::Index;
 use storage::cleaner::{CleanerSettings, TierCleaning};
-use storage::{ClosedSegment, decode_producer_snapshot};
+use storage::{ClosedSegment, SegmentCopy, decode_producer_snapshot};
 use tiering::{Change, Cleaned, CleaningPlan, Event, Lineage, Remark, SegmentState, Span};
 use types::{LeaderEpoch, Offset};
 
@@ -125,13 +125,14 @@ impl TieredStorage {
         let (cleaning, segment) = work;
         let (copy, cleaning) =
             self.ports.blocking.run(move || (cleaning.end_segment(segment, producers), cleaning)).await;
+        let copy = SegmentCopy { epochs: CleaningPlan::epochs_of(group), ..copy? };
         let _permit = self
             .copies
             .acquire_permit(self.config().copies_max, bytes.min(self.segments.settings().part_bytes))
             .await;
         let may_go_on = || may_copy(partition, cleaned.leader_epoch) && cleaning.is_up_to_date();
         let is_finished =
-            may_go_on() && self.upload(partition, shard, copy?, Some(cleaned), &may_go_on).await?;
+            may_go_on() && self.upload(partition, shard, copy, Some(cleaned), &may_go_on).await?;
         Ok(is_finished.then_some(cleaning))
     }
 }
