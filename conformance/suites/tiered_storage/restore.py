@@ -22,7 +22,7 @@ from harness.faults.store_proxy import StoreProxy
 from harness.nodes import brokers, moves
 from harness.nodes.clusters import random_id
 from harness.nodes.diskless import USERS, DisklessCluster, pointers
-from harness.nodes.tiers import SECONDS, Bucket, await_value, records
+from harness.nodes.tiers import SECONDS, TIERED, Bucket, TieredCluster, await_value, records
 from harness.services.seaweed import BUCKET, Seaweed
 from suites.diskless.parts import play
 from suites.diskless.parts.first_steps import block
@@ -230,7 +230,7 @@ def interrupted(store: Bucket) -> None:
         await_value(lambda: old.restore("--dry-run")["events-0"]["end_offset"], 6, "the saved end")
         old.erase()
     with StoreProxy(int(store.url.rpartition(":")[2])) as proxy, Site(2, Bucket(store.server, proxy.url), old) as new:
-        with proxy.holding("/shared/"):
+        with proxy.holding(f"{old.id}/shared"):
             line, environment = moves.command(new, *new.restoring.split())
             command = processes.start(line, env=environment, stderr=subprocess.PIPE)
             true(proxy.holds.wait(SECONDS), "the restore reads the tail")
@@ -240,7 +240,7 @@ def interrupted(store: Bucket) -> None:
         new.start()
         equal((len(new.partitions("events")), new.end_offsets("events", 1)), (1, [-1]), "the closed partition")
         search("being restored", new.refusal("topic", "alter", "events", "-c", "retention.ms=1"))
-        with proxy.failing("flipped", "/shared/"):
+        with proxy.failing("flipped", f"{old.id}/shared"):
             search("from offset 3 on cannot be read.*--at-gap", new.refusal(*new.restoring.split()))
         with proxy.failing("flipped", "events-", times=3):
             new.restore()
@@ -253,6 +253,24 @@ def interrupted(store: Bucket) -> None:
         new.send("events", 6, 8)
         new.is_read("events", 0, 8)
         new.check_logs()
+
+
+def from_kafka(store: Bucket) -> None:
+    """segments that Kafka has written under another prefix are copied, if the brokers' files name that prefix"""
+    source = f"s3://{BUCKET}/of-kafka"
+    with TieredCluster(["oracle"], store=store, overrides={"rsm.config.key.prefix": "of-kafka/"}) as old:
+        wire.create_topic(old.port, "orders", 1, {key.replace("_", "."): value for key, value in TIERED.items()})
+        old.write("orders", 0, 5)
+        objects = lambda: [key for key in old.objects("orders") if key.startswith("of-kafka/")]
+        await_value(lambda: len(objects()), 12, "the objects of four segments")
+    new = Site(1, store)
+    new.features, new.overrides["milena.restore.sources"] = (), source
+    with new:
+        equal(new.do(f"restore --from {source}")["objects"], "copied", "what became of the objects")
+        for key in objects():
+            store.ask("DELETE", key)
+        new.send("orders", 4, 6)
+        new.is_read("orders", 0, 6)
 
 
 def page(store: Bucket) -> None:
@@ -313,4 +331,4 @@ def many(_: Bucket) -> None:
 def run(world: Any) -> None:
     results.note_selection("restore", "MILENA_SCENES")
     with Seaweed(USERS) as server:
-        play([planned, disaster, running, interrupted, page, many], Bucket(server))
+        play([planned, disaster, running, interrupted, from_kafka, page, many], Bucket(server))

@@ -9,6 +9,7 @@ use protocol::private_messages::catalog::{Catalog, CatalogSetting, CatalogTopic}
 use protocol::private_messages::tail_index::{TailEpoch, TailPiece};
 use protocol::records::access_control_entry_record::AccessControlEntryRecord;
 use protocol::records::config_record::ConfigRecord;
+use protocol::records::feature_level_record::FeatureLevelRecord;
 use protocol::records::user_scram_credential_record::UserScramCredentialRecord;
 use replication::LeaderEpochs;
 use tiering::{Cleaned, RemoteSegment, SegmentId};
@@ -201,6 +202,9 @@ fn secrets_need_encryption_and_a_single_topic_gets_only_its_own_acls() {
     };
     let user = UserScramCredentialRecord { name: "ann".into(), mechanism: 1, ..Default::default() }.into();
     let mut image = MetadataImage::default();
+    let version =
+        FeatureLevelRecord { name: "metadata.version".into(), feature_level: 20, ..Default::default() };
+    image.replay(&version.into()).unwrap();
     for record in [
         acl(1, "t", 3),
         acl(2, "t", 4),

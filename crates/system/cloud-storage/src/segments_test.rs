@@ -11,13 +11,13 @@ use futures_util::{StreamExt, TryStreamExt};
 use io::disk::SimulatedDisk;
 use io::{Blocking, Clock, Disk};
 use remote_storage::{
-    Cause, Fault, Index, Key, Meter, NewSegment, ObjectStore, Operation, RemoteSegments, SettingError,
-    SimulatedStore, StoreError, StoreSettings,
+    Cause, Fault, Index, Key, Meter, NewSegment, ObjectStore, Operation, ParcelId, ParcelKind,
+    RemoteSegments, SettingError, SimulatedStore, StoreError, StoreSettings,
 };
 use rsa::PrivateKey;
 use rsa::pkcs8::{EncodePrivateKey, EncodePublicKey};
 use serde_json::{Value, json};
-use tiering::{RemoteSegment, SegmentId};
+use tiering::{Cleaned, RemoteSegment, SegmentId};
 use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition};
 
 use crate::open_segments;
@@ -208,4 +208,56 @@ async fn a_name_in_the_ledger_cannot_lead_to_other_objects() {
     let mut other = RemoteSegment::clone(&segment());
     other.id.topic = "elsewhere/topic1".into();
     assert!(segments(AIVEN, &store, &disk).expect("valid").delete(&[Arc::new(other)]).await.is_err());
+}
+
+#[tokio::test]
+async fn a_segment_is_found_without_a_ledger_and_is_copied_with_its_rank() {
+    let (disk, meter) = (with_keys(), Meter::default());
+    let cleaned = Some(Cleaned { leader_epoch: LeaderEpoch(3), number: 4, first_dirty: Offset(15) });
+    let id = SegmentId { topic: "a-copy".into(), ..segment().id.clone() };
+    let new = Arc::new(RemoteSegment { id, cleaned, ..RemoteSegment::clone(&segment()) });
+    for settings in [&[AIVEN][..], &[AIVEN, ENCRYPTED], &[AIVEN, COMPRESSED, ENCRYPTED]] {
+        let [source, target] =
+            [(); 2].map(|()| segments(&settings.concat(), &plain().0, &disk).expect("valid"));
+        copy(&source).await.expect("copied");
+        target.copy_from(&source, &segment(), &new).await.expect("copied");
+        let found = target.stored_segments("").await.expect("listed");
+        assert_eq!((found.len(), &target.describe(&found[0]).await.expect("read")), (1, &*new));
+        let open = target.open(&new, &meter).await.expect("opened");
+        assert_eq!(
+            target.read(&open, 0..1000, &meter).try_collect::<Vec<_>>().await.expect("read").concat(),
+            batches()
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_parcel_with_a_flipped_bit_or_another_name_is_damaged() {
+    let (store, disk) = plain();
+    let segments = segments(AIVEN, &store, &disk).expect("valid");
+    let [a, b] = ["a", "b"].map(|name| ParcelId {
+        kind: ParcelKind::Tail,
+        source: segment().id.id,
+        name: name.into(),
+    });
+    let key = |id| Key::new(format!("p/{id}")).expect("a key");
+    let read = async |id| {
+        let (first, place) =
+            segments.open_parcel(id, Some(store.get(&key(id), None).await?.len() as u64)).await?;
+        Ok::<_, StoreError>(vec![first, segments.parcel_part(&place.next(3)).await?])
+    };
+    for first in [vec![7; 100_000], vec![7; 2]] {
+        let parts = vec![first.into(), "abc".into()];
+        segments.put_parcel(a.clone(), parts.clone()).await.expect("written");
+        assert_eq!(read(&a).await, Ok(parts));
+    }
+    let content = store.get(&key(&a), None).await.expect("read");
+    store.put(&key(&b), content.clone()).await.expect("written");
+    assert_eq!(read(&b).await.map_err(|error| error.cause), Err(Cause::Damaged));
+    for bit in 0..8 * content.len() {
+        let mut wrong = content.to_vec();
+        wrong[bit / 8] ^= 1 << (bit % 8);
+        store.put(&key(&a), wrong.into()).await.expect("written");
+        assert_eq!(read(&a).await.map_err(|error| error.cause), Err(Cause::Damaged), "bit {bit}");
+    }
 }
