@@ -41,6 +41,11 @@ pub enum ControllerError {
     TopicDeletionDisabled,
     #[error("it lists the remote segments of topics with remote.storage.enable=true, such as {tiered}")]
     LedgerInUse { tiered: types::TopicName },
+    #[error(
+        "its restore is not finished, and its segments in remote storage would be deleted: run `milena restore` again, \
+         or first set remote.log.delete.on.disable=true for the topic"
+    )]
+    BeingRestored,
 
     #[error(
         "the request would write more than {allowed} records to the metadata log at once; \
@@ -220,7 +225,7 @@ impl ControllerError {
             Self::TooManyPartitions { .. }
             | Self::NoRoomForPartitions { .. }
             | Self::TooManyRecords { .. }
-            | Self::LedgerInUse { .. }
+            | Self::LedgerInUse { .. } | Self::BeingRestored
             | Self::CoordinatorPartitionCount { .. } => ErrorCode::PolicyViolation,
             Self::QuotaExceeded { .. } => ErrorCode::ThrottlingQuotaExceeded,
             Self::InvalidPartitionCount { .. }

@@ -64,6 +64,17 @@ impl Controller {
         Ok(Decision::atomic(records, Vec::new()))
     }
 
+    /// Deleting a closed topic to start over would delete the segments that it has adopted.
+    pub(crate) fn check_restored_deletion(&self, name: &str) -> Result<(), ControllerError> {
+        let overrides = self.image().configs.of(&metadata::ConfigResource::topic(name));
+        let has_consent = config::StorageMode::flag(overrides, "remote.log.delete.on.disable") == Some(true);
+        if restore_of(self.image(), name).is_none() || has_consent {
+            Ok(())
+        } else {
+            Err(ControllerError::BeingRestored)
+        }
+    }
+
     fn create_closed(
         &self,
         topic: &NewTopic,
@@ -225,6 +236,15 @@ mod tests {
         assert_eq!(restore_of(cluster.controller.image(), "t"), None);
         assert_eq!(cluster.partition("t", 0).leader_epoch, LeaderEpoch(52));
         assert!(!takes(cluster, 3, create()));
+    }
+
+    #[test]
+    fn a_closed_topic_is_deleted_only_with_consent() {
+        let cluster = &mut Cluster::of(1);
+        assert!(takes(cluster, 1, create()));
+        assert_eq!(cluster.controller.check_restored_deletion("t"), Err(ControllerError::BeingRestored));
+        cluster.set_topic_config("t", "remote.log.delete.on.disable", "true");
+        assert_eq!(cluster.controller.check_restored_deletion("t"), Ok(()));
     }
 
     #[test]

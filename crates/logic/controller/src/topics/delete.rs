@@ -65,7 +65,8 @@ impl Controller {
         let mut records = BatchRecords::default();
         for (id, name) in deleted {
             let partitions = self.image().topics.by_id(id).map_or(0, |topic| topic.partitions.len());
-            let result = self.check_ledger_deletion(&name).and_then(|()| charge(partitions)).and_then(|()| {
+            let allowed = self.check_ledger_deletion(&name).and(self.check_restored_deletion(&name));
+            let result = allowed.and_then(|()| charge(partitions)).and_then(|()| {
                 records.add([RemoveTopicRecord { topic_id: id, ..Default::default() }.into()])
             });
             outcomes.push(DeleteOutcome { name: Some(name), id, result });
