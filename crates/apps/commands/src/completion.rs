@@ -74,7 +74,8 @@ pub(crate) fn nodes() -> ArgValueCandidates {
 pub(crate) fn features() -> ArgValueCandidates {
     ArgValueCandidates::new(|| {
         candidates(async |admin| {
-            let features = admin.describe_features().await?;
+            let mut features = admin.describe_features().await?;
+            features.extend(metadata::OWN_FEATURES.map(|name| (name.to_owned(), Default::default())));
             Ok(features.into_keys().map(|name| format!("{name}=")).collect())
         })
     })

@@ -161,9 +161,9 @@ async fn follow(
         match read(admin, topic).await {
             // The broker may be behind the controller.
             Ok(storage) if storage.target() != target => {
-                if differs_since.get_or_insert_with(Instant::now).elapsed()
-                    > arguments.change.ask.cluster.timeout
-                {
+                let patience =
+                    if told.is_some() { PROGRESS_INTERVAL } else { arguments.change.ask.cluster.timeout };
+                if differs_since.get_or_insert_with(Instant::now).elapsed() > patience {
                     let message = format!(
                         "topic {topic} does not become {}: its settings now ask for {}",
                         target.name(),

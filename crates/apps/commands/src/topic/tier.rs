@@ -18,6 +18,8 @@ use super::tier_costs::{self, BILLS};
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
 use crate::connect::with_short_timeouts;
+use crate::refusals::broker_setting;
+use crate::tiering::HAS_STORE;
 use crate::tiering::reports::{StorageReports, wait_item};
 use crate::{completion, missing, patterns};
 
@@ -25,9 +27,9 @@ const FACTS: &[Column] = &[
     column("topic", "name"),
     column("tiered", "tiered"),
     column("storage mode", "mode"),
-    column("in remote storage", "remote_bytes"),
+    column("in remote segments", "remote_bytes"),
+    column("their cost of a month", "monthly_cost"),
     column("still to copy", "bytes_to_copy"),
-    column("remote segments cost a month", "monthly_cost"),
     column("sent across zones", "cross_zone_bytes"),
     column("clients without a zone", "unknown_zone_bytes"),
     column("a restore would lose", "unsaved_offsets"),
@@ -82,7 +84,7 @@ pub(crate) fn tier(arguments: &TierArguments, caller: &Caller<'_>) -> Result<(),
         let resource = |name: &str| ConfigResource::new(ResourceType::Topic, name);
         let resources: Vec<_> = found.iter().map(|(name, _)| resource(name)).collect();
         let (mut settings, mut items) = (admin.describe_configs(&resources).await?, Vec::new());
-        let saved = with_short_timeouts(admin).backup_status().await.unwrap_or_default();
+        let (impatient, mut saved) = (with_short_timeouts(admin), BackupStatus::default());
         for (name, topic) in found {
             let keys = match settings.remove(&resource(&name)).transpose() {
                 Ok(keys) => keys.unwrap_or_default(),
@@ -95,9 +97,15 @@ pub(crate) fn tier(arguments: &TierArguments, caller: &Caller<'_>) -> Result<(),
             let told = match mode {
                 StorageMode::Local if arguments.topics.is_empty() => continue,
                 StorageMode::Local => Vec::new(),
-                _ => ask(&with_short_timeouts(admin), &topic).await?,
+                _ => ask(&impatient, &topic).await?,
             };
-            let reports = StorageReports::ask(&with_short_timeouts(admin), Some(&name), None).await?;
+            let reports = match mode != StorageMode::Local || has_prices(&impatient, &topic).await {
+                true => StorageReports::ask(&impatient, Some(&name), None).await?,
+                false => StorageReports::default(),
+            };
+            if saved.partitions.is_empty() && !reports.topics.is_empty() {
+                saved = impatient.backup_status().await.unwrap_or_default();
+            }
             reports.gaps().for_each(|gap| caller.warn(format!("topic {name}: {gap}")));
             items.push(item(&topic, mode, &told, &reports, &saved));
         }
@@ -114,6 +122,12 @@ pub(crate) fn tier(arguments: &TierArguments, caller: &Caller<'_>) -> Result<(),
     };
     caller.show(&arguments.ask, Report::many(items, view))?;
     Failure::of_all(failures)
+}
+
+/// Whether a leader of the topic has remote storage, and so can compare the modes. Apache Kafka logs an error for each such question.
+async fn has_prices(admin: &Admin, topic: &TopicDescription) -> bool {
+    let Some(leader) = topic.partitions.iter().find_map(|it| it.leader) else { return false };
+    broker_setting(admin, leader, HAS_STORE).await.as_deref() != Some("false")
 }
 
 async fn ask(admin: &Admin, topic: &TopicDescription) -> Result<Vec<Told>, ClientError> {

@@ -53,7 +53,13 @@ pub fn rows() -> Vec<Row> {
                 &["Delete cluster", "Delete topic t", "Describe topic t"],
                 "id of t TOPIC_AUTHORIZATION_FAILED, u NONE",
             ),
-        why()
+        why(5, "", "of the storage of all topics")
+            .allowed(&["Describe cluster"], "NONE")
+            .denied(&["Describe cluster"], "CLUSTER_AUTHORIZATION_FAILED"),
+        why(5, "t", "of the storage of a topic")
+            .allowed(&["Describe topic t"], "NONE")
+            .denied(&["Describe topic t"], "TOPIC_AUTHORIZATION_FAILED"),
+        why(1, "t", "of a partition")
             .allowed(&["Describe topic t"], "NONE")
             .denied(&["Describe topic t"], "TOPIC_AUTHORIZATION_FAILED"),
         create_partitions()
@@ -255,14 +261,14 @@ pub fn operations(bits: i32) -> String {
     }
 }
 
-fn why() -> Row {
-    let request = |_: &TestNode| WhyRequest {
-        subject_type: 1,
-        name: "t".to_owned(),
+fn why(subject_type: i8, topic: &'static str, title: &'static str) -> Row {
+    let request = move |_: &TestNode| WhyRequest {
+        subject_type,
+        name: topic.to_owned(),
         partition: 0,
         ..Default::default()
     };
-    Row::new(api::private::WHY, 0, "of a partition", request, |_, answer: WhyResponse| {
+    Row::new(api::private::WHY, 0, title, request, |_, answer: WhyResponse| {
         vec![name(answer.error_code).to_owned()]
     })
 }

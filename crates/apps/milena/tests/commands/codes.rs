@@ -19,6 +19,7 @@ const ELSEWHERE: &[(&str, &[&str])] = &[
     ("records.rs", &["interrupted", "no-offsets"]),
     ("rules.rs", &["no-match", "rule"]),
     ("schema_commands", &["incompatible", "no-schema", "not-decoded", "schema", "schema-registry"]),
+    ("storage_modes", &["switch-ended"]),
     ("terminal/src/cluster_failure.rs", &["cluster", "not-milena", "unanswered", "unsupported"]),
     ("nowhere: a test cannot keep them from a process alone", &["randomness", "signal", "threads"]),
 ];
@@ -90,7 +91,9 @@ fn with_a_node(provoked: &mut BTreeSet<String>) {
     node.done(&["topic", "create", "rows", "-p", "1"]);
     node.ask_with_input(&["produce", "rows"], b"{\"a\":1}\n{\"b\":1}\n");
     let restart = ["cluster", "restart", "--accept-outage", "--patience", "1ms", "--command"];
-    let cases: [(&str, &[&str]); 15] = [
+    let cases: [(&str, &[&str]); 17] = [
+        ("backup", &["backup"]),
+        ("restore", &["restore", "--from", "file:///nowhere"]),
         ("columns", &["consume", "rows", "--exit-at-end", "--csv"]),
         ("topic", &["topic", "describe", "nothing*"]),
         ("yes", &["topic", "delete", "r*"]),

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::node::Node;
 
-fn words(line: &str) -> Vec<&str> {
+pub(super) fn words(line: &str) -> Vec<&str> {
     line.split(' ').collect()
 }
 
@@ -39,7 +39,7 @@ fn tiered_node_with(place: &Path, more: &[&str]) -> Node {
     Node::start_with(&options.chain(["--data-dir", data.to_str().expect("UTF-8")]).collect::<Vec<_>>())
 }
 
-fn wait_until(what: &str, is_reached: &dyn Fn() -> bool) {
+pub(super) fn wait_until(what: &str, is_reached: &dyn Fn() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(120);
     while !is_reached() {
         assert!(Instant::now() < deadline, "{what}");
@@ -59,7 +59,7 @@ fn move_to_store(node: &Node) {
 }
 
 /// The value of the first series of a metric.
-fn metric(node: &Node, name: &str) -> Option<f64> {
+pub(super) fn metric(node: &Node, name: &str) -> Option<f64> {
     let mut stream = TcpStream::connect(node.metrics.as_deref().expect("announced")).expect("it listens");
     write!(stream, "GET /metrics HTTP/1.0\r\n\r\n").expect("it reads");
     let page = std::io::read_to_string(stream).expect("text");
