@@ -171,7 +171,7 @@ pub(crate) fn client_zones(values: &NodeValues) -> Result<Vec<(String, String)>,
     let parse = |rule: &str| {
         let (zone, range) = rule.rsplit_once('=').filter(|(zone, _)| !zone.is_empty())?;
         let (address, bits) = range.split_once('/')?;
-        let (address, bits): (std::net::IpAddr, u8) = (address.parse().ok()?, bits.parse().ok()?);
+        let (address, bits): (core::net::IpAddr, u8) = (address.parse().ok()?, bits.parse().ok()?);
         let is_valid = address == address.to_canonical() && bits <= if address.is_ipv4() { 32 } else { 128 };
         is_valid.then(|| (zone.to_owned(), format!("{address}/{bits}")))
     };
