@@ -52,7 +52,13 @@ pub async fn register(
     let mut has_told = false;
     loop {
         let left = deadline.saturating_duration_since(Instant::now());
-        let response = controller.call(&request, left).await?;
+        let response = match controller.call(&request, left).await {
+            // The last attempt may have had little time. A joining node takes the next id after this refusal.
+            Err(controller_channel::ChannelError::NoController { .. }) if has_told && left < timeout / 2 => {
+                return Err(LifecycleError::Refused { error: ErrorCode::DuplicateBrokerRegistration });
+            }
+            response => response?,
+        };
         let error = error_of(response.error_code);
         let is_in_time = Instant::now() + RETRY_INTERVAL < deadline;
         match error {
