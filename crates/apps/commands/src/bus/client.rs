@@ -187,10 +187,7 @@ pub(super) fn judged(worker: &Worker, status: StatusCode, json: Option<Json>) ->
         200..300 => json.ok_or_else(|| worker.unexpected()),
         _ if message.is_empty() => Err(worker.refusal(status, "")),
         400 => Err(Failure::usage("bus", message)),
-        // Earlier workers name no kind.
-        404 if is_error(NOT_FOUND, json.as_ref()) || message.ends_with("does not exist") => {
-            Err(Failure::not_found("no-bus", message))
-        }
+        404 if is_error(NOT_FOUND, json.as_ref()) => Err(Failure::not_found("no-bus", message)),
         404 => Err(without_buses(worker)),
         409 => Err(refused(message)),
         _ => Err(worker.refusal(status, &message)),

@@ -21,9 +21,9 @@ fn ends(line: &str, script: &[(&'static str, u16, Value)], code: i32, words: &st
 
 #[test]
 fn a_worker_without_buses_is_told_from_a_missing_bus() {
-    let answer = |message| [("GET /buses/b", 404, json!({ "message": message }))];
-    ends("bus describe b", &answer("the bus b does not exist"), 3, "error[no-bus]");
-    ends("bus delete b --if-exists", &answer("HTTP 404 Not Found"), 8, "it serves no buses");
+    let answer = |kind, message| [("GET /buses/b", 404, json!({ "kind": kind, "message": message }))];
+    ends("bus describe b", &answer(Some("not-found"), "the bus b does not exist"), 3, "error[no-bus]");
+    ends("bus delete b --if-exists", &answer(None, "HTTP 404 Not Found"), 8, "it serves no buses");
 }
 
 #[test]
