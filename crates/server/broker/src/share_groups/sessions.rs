@@ -13,7 +13,7 @@ use share_coordinator::SharePartitionKey;
 use share_coordinator::partition::{AcknowledgeError, Acknowledgement, SharePartition};
 use share_coordinator::sessions::{OPEN_EPOCH, SessionError, Sessions, ShareMember};
 use tokio::time::{Instant, timeout_at};
-use types::{ErrorCode, LeaderEpoch, TopicIdPartition};
+use types::{ErrorCode, LeaderEpoch, Mutex, TopicIdPartition};
 
 use super::ShareGroups;
 use super::led_share_partition::LedSharePartition;
@@ -32,7 +32,15 @@ pub(super) struct Registry {
     /// then ends the connection's sessions.
     watched_connections: BTreeSet<u64>,
     /// The connections to the leaders, for the members that take this broker for one.
-    peers: BTreeMap<ShareMember, Arc<Peers>>,
+    links: BTreeMap<ShareMember, Arc<LeaderLinks>>,
+}
+
+/// A member's way to the leaders for which this broker stands in.
+#[derive(Debug)]
+pub(super) struct LeaderLinks {
+    pub(super) peers: Peers,
+    /// The partitions of which the leaders know that the member has them. For a new one, a leader checks whether the group was reset.
+    pub(super) announced: Mutex<BTreeSet<TopicIdPartition>>,
 }
 
 impl Registry {
@@ -41,7 +49,7 @@ impl Registry {
             sessions: Sessions::new(sessions_max),
             share_partitions: BTreeMap::new(),
             watched_connections: BTreeSet::new(),
-            peers: BTreeMap::new(),
+            links: BTreeMap::new(),
         }
     }
 
@@ -104,6 +112,9 @@ impl ShareGroups {
         for share_partition in new.iter().filter_map(|partition| registry.get(&member.group_id, partition)) {
             share_partition.request_state_check(self.parts.ports.uptime_ms());
         }
+        if let Some(links) = registry.links.get(member) {
+            new.iter().for_each(|partition| _ = links.announced.lock().remove(partition));
+        }
         if epoch == OPEN_EPOCH && registry.watched_connections.insert(connection.id) {
             let service = self.clone();
             let connection = connection.clone();
@@ -130,10 +141,12 @@ impl ShareGroups {
     }
 
     /// The connections of a member to other brokers. They stay open while it has a session here.
-    pub(super) fn peers_of(&self, member: &ShareMember) -> Arc<Peers> {
-        let (mut registry, new) = (self.registry(), || Arc::new(self.parts.leaders.peers.apart()));
+    pub(super) fn links_of(&self, member: &ShareMember) -> Arc<LeaderLinks> {
+        let (mut registry, new) = (self.registry(), || {
+            Arc::new(LeaderLinks { peers: self.parts.leaders.peers.apart(), announced: Mutex::default() })
+        });
         if registry.sessions.has(member) {
-            registry.peers.entry(member.clone()).or_insert_with(new).clone()
+            registry.links.entry(member.clone()).or_insert_with(new).clone()
         } else {
             new()
         }
@@ -146,7 +159,7 @@ impl ShareGroups {
 
     fn close_in(&self, registry: &mut Registry, member: &ShareMember) {
         registry.sessions.close(member);
-        registry.peers.remove(member);
+        registry.links.remove(member);
         let limits = self.limits(&member.group_id);
         for share_partition in
             registry.share_partitions.get(&member.group_id).into_iter().flat_map(BTreeMap::values)

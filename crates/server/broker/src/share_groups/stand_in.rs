@@ -123,11 +123,13 @@ impl ShareGroups {
 
     async fn lock_at(&self, leader: NodeId, fetch: ShareFetch) -> Results {
         let ids: Vec<_> = fetch.partitions.iter().map(|partition| partition.id()).collect();
+        let links = self.links_of(&fetch.member);
         let request = ShareLocksRequest {
             wanted: ids
                 .iter()
                 .map(|id| WantedPartition {
                     topic_id: id.topic_id,
+                    is_new: !links.announced.lock().contains(id),
                     partition: id.partition.0,
                     ..Default::default()
                 })
@@ -144,6 +146,7 @@ impl ShareGroups {
                 .map(|id| (id, Err(ShareFetchError::OfLeader(ErrorCode::NotLeaderOrFollower))))
                 .collect();
         };
+        links.announced.lock().extend(ids);
         let read = |locked: LockedPartition| async move {
             let id =
                 TopicIdPartition { topic_id: locked.topic_id, partition: PartitionIndex(locked.partition) };
@@ -224,7 +227,7 @@ impl ShareGroups {
         member: &ShareMember,
         request: ShareLocksRequest,
     ) -> BoxFuture<'static, Option<ShareLocksResponse>> {
-        let (metadata, peers) = (self.parts.leaders.partitions.metadata(), self.peers_of(member));
+        let (metadata, links) = (self.parts.leaders.partitions.metadata(), self.links_of(member));
         // The member may also have a session of its own at the leader, for other topics.
         let member_id = format!("{}@{}", member.member_id, metadata.node_id());
         let (image, request) = (
@@ -232,7 +235,7 @@ impl ShareGroups {
             ShareLocksRequest { group_id: member.group_id.to_string(), member_id, ..request },
         );
         Box::pin(async move {
-            peers.call(&image, leader, &request).await.ok().filter(|response| response.error_code == 0)
+            links.peers.call(&image, leader, &request).await.ok().filter(|response| response.error_code == 0)
         })
     }
 }

@@ -24,9 +24,11 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
         partition: PartitionIndex(index),
     });
     let member = ShareMember { group_id: body.group_id.into(), member_id: body.member_id.into() };
+    let new: Vec<_> =
+        body.wanted.iter().filter(|it| it.is_new).map(|it| id(it.topic_id, it.partition)).collect();
     let open = |_| {
         share_groups
-            .continue_fetching(&member, (OPEN_EPOCH, &request.connection), &[], &[])
+            .continue_fetching(&member, (OPEN_EPOCH, &request.connection), &new, &[])
             .map_err(|error| errors::session_error(&error))
     };
     if let Err(error) = handlers.diskless_for_broker(request).and_then(open) {
