@@ -212,6 +212,17 @@ impl Log {
             .is_some_and(|known| known.duplicate_of(&batch).is_some())
     }
 
+    /// Whether a producer's batch is committed, and too old for [`Log::is_duplicate`].
+    pub fn is_old_duplicate(&self, batch: &[u8]) -> bool {
+        let Some(batch) = parse(batch).ok().and_then(|header| producer_batch(&header, || None)) else {
+            return false;
+        };
+        self.lock()
+            .producers
+            .producer(batch.producer_id)
+            .is_some_and(|known| known.has_forgotten(&batch, self.high_watermark()))
+    }
+
     /// Appends a batch that was checked for this log with the same `context`, but that the leader's epoch may have changed.
     ///
     /// # Errors

@@ -51,6 +51,8 @@ pub struct ProducerEntry {
     pub current_transaction_first_offset: Option<Offset>,
     /// Its last batches of the current epoch, oldest first; at most five.
     batches: VecDeque<BatchMetadata>,
+    /// The records of this epoch that came before `batches` without a gap, as far as this replica has seen them. No snapshot has this.
+    forgotten_records: i32,
 }
 
 impl ProducerEntry {
@@ -63,6 +65,7 @@ impl ProducerEntry {
             last_timestamp_ms: -1,
             current_transaction_first_offset: None,
             batches: VecDeque::new(),
+            forgotten_records: 0,
         }
     }
 
@@ -92,11 +95,28 @@ impl ProducerEntry {
         self.batches.iter().find(is_same).copied()
     }
 
+    /// Whether the log has `batch` below the offset `end`, although the batch is no longer remembered. A lower sequence alone does not show
+    /// that: a producer may begin with any sequence.
+    pub fn has_forgotten(&self, batch: &ProducerBatch, end: Offset) -> bool {
+        let Some(next) = self.batches.front().filter(|next| next.first_offset() <= end) else { return false };
+        let forgotten = next.first_sequence().saturating_sub(self.forgotten_records)..next.first_sequence();
+        batch.producer_epoch == self.producer_epoch
+            && forgotten.contains(&batch.base_sequence)
+            && forgotten.contains(&batch.last_sequence())
+    }
+
     /// Remembers a batch; a new epoch forgets those of the old one.
     pub fn add_batch(&mut self, epoch: ProducerEpoch, batch: BatchMetadata) {
         self.set_epoch(epoch);
-        if self.batches.len() == BATCHES_RETAINED {
-            self.batches.pop_front();
+        if self.batches.len() == BATCHES_RETAINED
+            && let Some(oldest) = self.batches.pop_front()
+        {
+            let is_adjacent = oldest.last_sequence.checked_add(1) == Some(self.batches[0].first_sequence());
+            self.forgotten_records = if is_adjacent {
+                self.forgotten_records.saturating_add(oldest.offset_delta).saturating_add(1)
+            } else {
+                0
+            };
         }
         self.batches.push_back(batch);
         self.last_timestamp_ms = batch.timestamp_ms;
@@ -139,6 +159,7 @@ impl ProducerEntry {
     fn set_epoch(&mut self, epoch: ProducerEpoch) {
         if self.producer_epoch != epoch {
             self.batches.clear();
+            self.forgotten_records = 0;
             self.producer_epoch = epoch;
         }
     }

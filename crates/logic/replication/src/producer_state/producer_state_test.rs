@@ -212,3 +212,16 @@ fn damaged_offsets_are_no_panic() {
         BatchMetadata { last_sequence: 4, last_offset: Offset(i64::MIN), offset_delta: 3, timestamp_ms: 0 };
     assert_eq!((known.first_offset(), known.first_sequence()), (Offset(i64::MIN), 1));
 }
+
+#[test]
+fn an_old_batch_counts_as_written_only_if_it_was_seen_and_is_committed() {
+    let mut state = ProducerState::default();
+    // The batch with the sequences 0 and 1 has never arrived.
+    for sequence in (2..18).step_by(2) {
+        append(&mut state, data(1, 0, sequence, 2, sequence.into())).expect("appended");
+    }
+    let entry = state.producer(ProducerId(1)).expect("known");
+    let has = |(epoch, sequence, end)| entry.has_forgotten(&data(1, epoch, sequence, 2, 18), Offset(end));
+    assert_eq!([(0, 2, 18), (0, 6, 8)].map(has), [true; 2]);
+    assert_eq!([(0, 0, 18), (0, 6, 7), (0, 20, 18), (1, 2, 18)].map(has), [false; 4]);
+}

@@ -165,10 +165,18 @@ fn append(
             _ if stopped.contains(&(batch.connection, id)) => with_progress(Progress::NotTried),
             Err(refusal) => refusal,
             Ok((partition, guard)) => {
-                let (outcome, mut wait) = diskless.append(partition, batch.batch, batch.acks, guard);
+                let (outcome, mut wait) =
+                    diskless.append(partition.clone(), batch.batch.clone(), batch.acks, guard);
                 wait.iter_mut().for_each(|wait| wait.index = results.len());
                 waits.extend(wait);
-                result_of(outcome)
+                let mut result = result_of(outcome);
+                // While an entry hangs, its producer goes on elsewhere. Java would repeat the old batch until its delivery times out.
+                if result.error_code == ErrorCode::OutOfOrderSequenceNumber.code()
+                    && partition.log().is_old_duplicate(&batch.batch)
+                {
+                    result.error_code = ErrorCode::DuplicateSequenceNumber.code();
+                }
+                result
             }
         };
         if result.progress == Progress::Appended as i8 {
