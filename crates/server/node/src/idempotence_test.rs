@@ -55,6 +55,7 @@ async fn produce(node: &Node, sequence: i32) -> Result<(Offset, Offset), Partiti
             Ok((appended.info.first_offset, partition.log().offsets().high_watermark))
         }
         ProduceOutcome::Refused { error, .. } => Err(error),
+        ProduceOutcome::Checked(..) => panic!("the entry is not buffered"),
     }
 }
 

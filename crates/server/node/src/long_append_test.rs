@@ -52,6 +52,7 @@ async fn a_batch_that_inflates_to_much_is_checked_by_another_thread() {
     let offsets = under_way.finished().await.outcomes.into_iter().map(|outcome| match outcome {
         ProduceOutcome::Appended(appended) => appended.info.first_offset,
         ProduceOutcome::Refused { error, .. } => panic!("{error}"),
+        ProduceOutcome::Checked(..) => panic!("the entry is not buffered"),
     });
     assert_eq!(offsets.collect::<Vec<_>>(), [1, 2, 3].map(Offset));
 }
