@@ -298,6 +298,8 @@ impl ControllerDriver {
         match result {
             Ok(()) => {
                 self.context.raft.hand_over(HANDOVER_MAX).await?;
+                let now = self.context.now();
+                self.snapshots.finish_purge(&mut self.context.raft, now).await;
                 Ok(self.context.raft.close().await?)
             }
             Err(error) => {
@@ -318,6 +320,8 @@ impl ControllerDriver {
                 continue;
             }
             self.follow_brokers();
+            let now = self.context.now();
+            self.snapshots.purge(&mut self.context.raft, now);
             let timers_due_at = clean_at.min(self.elections.due_at());
             let wake_at = self.next_decision_at().map_or(timers_due_at, |at| at.min(timers_due_at));
             tokio::select! {
@@ -403,7 +407,7 @@ impl ControllerDriver {
         // A session is valid to the end of its last millisecond.
         let of_session = |at| self.context.started_at + at + Duration::from_millis(1);
         let session = controller.next_session_check().map(of_session);
-        let idle = self.idle_records.due_at(&controller.image().cluster);
+        let idle = self.idle_records.due_at(controller.image());
         session.into_iter().chain(idle).min()
     }
 

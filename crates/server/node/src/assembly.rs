@@ -126,6 +126,9 @@ impl Node {
         }
         self.tasks.spawn(broker.share_coordinator().clone().run());
         self.tasks.spawn(broker.share_groups().clone().run());
+        if let Some(diskless) = broker.diskless() {
+            self.tasks.spawn(broker::diskless::run(diskless.clone(), Arc::new(self.handlers.clone())));
+        }
         self.tasks.spawn(txn_markers::run(broker.transaction_markers().clone()));
         self.tasks.spawn(txn_markers::run_hanging(broker.transaction_markers().clone()));
         let found = metadata_applier::adopt(broker, broker.metadata().committed().borrow().clone())?;
@@ -175,6 +178,7 @@ impl Node {
         if let Some(tier) = broker.tiered_storage() {
             self.tasks.spawn(tiered_storage::run(tier.clone(), broker.topic_creation().clone()));
             self.tasks.spawn(tiered_storage::run_reads(tier.clone()));
+            self.tasks.spawn(tiered_storage::run_backups(tier.clone(), broker.topic_creation().clone()));
         }
         self.directory_watch = Some(io::spawn(directory_watch_driver::run(broker.clone())));
         Ok(report)
@@ -254,6 +258,9 @@ impl Node {
     #[io::boxed]
     pub async fn stop(mut self) -> Result<(), NodeError> {
         let broker = self.handlers.broker.clone();
+        if let Some(diskless) = broker.diskless() {
+            diskless.drain().await;
+        }
         self.release_waits();
         self.shut_down_in_order().await;
         if let Some(watch) = &self.directory_watch {

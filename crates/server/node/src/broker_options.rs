@@ -61,10 +61,17 @@ pub(crate) fn remote_segments(
         tracing::warn!(key, "this setting of the plug-in for tiered storage has no effect");
     }
     let Environment { disk, blocking, clock, remote_store, .. } = environment;
-    let store = remote_store
-        .clone()
-        .map_or_else(|| cloud_storage::open_store(&settings, disk, *blocking, clock), Ok)?;
-    cloud_storage::open_segments(&settings, store, disk, *blocking).map(Some)
+    let open = |settings: &StoreSettings| {
+        let store = remote_store
+            .clone()
+            .map_or_else(|| cloud_storage::open_store(settings, disk, *blocking, clock), Ok)?;
+        cloud_storage::open_segments(settings, store, disk, *blocking)
+    };
+    let mut segments = open(&settings)?;
+    for source in StoreSettings::read_sources(&config.properties, &|name| std::env::var(name).ok())? {
+        segments.add_source(open(&source)?);
+    }
+    Ok(Some(segments))
 }
 
 /// Where a listener is reached, as others are told.
@@ -147,6 +154,7 @@ pub(crate) fn broker_settings(config: &NodeConfig) -> BrokerSettings {
         },
         share_coordinator: share_coordinator_settings(&config.share),
         schemas_topic: config.schemas_topic.clone(),
+        client_zones: config.client_zones.clone(),
         share_sessions_max: usize::try_from(config.share.max_share_sessions).unwrap_or(0),
         transactions: transaction_settings(&config.transactions),
         transaction_coordinator: CoordinatorSettings {

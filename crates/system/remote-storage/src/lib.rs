@@ -27,7 +27,10 @@ mod store_test;
 pub use directory::Directory;
 pub use error::{Cause, StoreError};
 pub use key::Key;
-pub use segments::{Index, Keyring, Listed, Meter, NewSegment, OpenSegment, RemoteSegments};
+pub use segments::{
+    Index, Keyring, Listed, ListedParcel, Meter, NewSegment, OpenSegment, PackedObject, ParcelId, ParcelKind,
+    ParcelPart, RemoteSegments, SharedObjects, StoredSegment,
+};
 pub use settings::{SettingError, StoreSettings};
 pub use simulated::{Fault, Operation, SimulatedStore};
 pub use store::{Object, ObjectStore, Page, Pieces, READ_BYTES_MAX, Upload};

@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use types::{LeaderEpoch, Mutex, Offset, Uuid};
 use waits::{TierWait, TierWork};
 
+use super::activity::Activity;
 use super::{Partition, TierError};
 
 /// A read that has failed is not told any longer than this, unless it fails again: nobody may ask for another.
@@ -65,6 +66,7 @@ pub(crate) struct TierStatus {
     pub(crate) meter: Meter,
     /// When the meter began.
     pub(crate) since: Instant,
+    pub(crate) activity: Mutex<Activity>,
     state: Mutex<State>,
 }
 
@@ -120,13 +122,21 @@ impl TierStatus {
 
     /// This broker does not lead the partition, or it is not tiered.
     pub(crate) fn clear(&self) {
-        *self.lock() = State::default();
+        let mut state = self.lock();
+        // Followers do this work, too.
+        state.failures.retain(|work, _| matches!(work, TierWork::Recall | TierWork::Fill));
+        *state = State { failures: std::mem::take(&mut state.failures), ..State::default() };
     }
 }
 
 impl Partition {
     pub(crate) fn tier(&self) -> &TierStatus {
-        let new = || TierStatus { meter: Meter::default(), since: Instant::now(), state: Mutex::default() };
+        let new = || TierStatus {
+            meter: Meter::default(),
+            since: Instant::now(),
+            activity: Mutex::default(),
+            state: Mutex::default(),
+        };
         self.tier.get_or_init(|| Box::new(new()))
     }
 

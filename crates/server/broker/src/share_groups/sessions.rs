@@ -13,10 +13,11 @@ use share_coordinator::SharePartitionKey;
 use share_coordinator::partition::{AcknowledgeError, Acknowledgement, SharePartition};
 use share_coordinator::sessions::{OPEN_EPOCH, SessionError, Sessions, ShareMember};
 use tokio::time::{Instant, timeout_at};
-use types::{ErrorCode, LeaderEpoch, TopicIdPartition};
+use types::{ErrorCode, LeaderEpoch, Mutex, TopicIdPartition};
 
 use super::ShareGroups;
 use super::led_share_partition::LedSharePartition;
+use crate::Peers;
 
 /// How long an acknowledgement waits for the share coordinator's write. The timeout is longer than a failover of the coordinator, and
 /// shorter than the request timeout of clients.
@@ -30,6 +31,16 @@ pub(super) struct Registry {
     /// The ids of the connections that have opened a session. For each connection, a background job waits until the connection closes, and
     /// then ends the connection's sessions.
     watched_connections: BTreeSet<u64>,
+    /// The connections to the leaders, for the members that take this broker for one.
+    links: BTreeMap<ShareMember, Arc<LeaderLinks>>,
+}
+
+/// A member's way to the leaders for which this broker stands in.
+#[derive(Debug)]
+pub(super) struct LeaderLinks {
+    pub(super) peers: Peers,
+    /// The partitions of which the leaders know that the member has them. For a new one, a leader checks whether the group was reset.
+    pub(super) announced: Mutex<BTreeSet<TopicIdPartition>>,
 }
 
 impl Registry {
@@ -38,6 +49,7 @@ impl Registry {
             sessions: Sessions::new(sessions_max),
             share_partitions: BTreeMap::new(),
             watched_connections: BTreeSet::new(),
+            links: BTreeMap::new(),
         }
     }
 
@@ -74,6 +86,9 @@ pub enum AcknowledgeFailure {
     /// The write to the share coordinator has failed or timed out. The acknowledgements may take effect anyway.
     #[error("the share coordinator has not written the acknowledgements: {0}")]
     NotWritten(ErrorCode),
+    /// This broker stands in for the leader, which has refused or has not answered.
+    #[error("the leader of the partition: {0}")]
+    OfLeader(ErrorCode),
 }
 
 impl ShareGroups {
@@ -96,6 +111,9 @@ impl ShareGroups {
         let partitions = registry.sessions.fetch(member, (epoch, connection.id), added, forgotten)?;
         for share_partition in new.iter().filter_map(|partition| registry.get(&member.group_id, partition)) {
             share_partition.request_state_check(self.parts.ports.uptime_ms());
+        }
+        if let Some(links) = registry.links.get(member) {
+            new.iter().for_each(|partition| _ = links.announced.lock().remove(partition));
         }
         if epoch == OPEN_EPOCH && registry.watched_connections.insert(connection.id) {
             let service = self.clone();
@@ -122,6 +140,18 @@ impl ShareGroups {
         self.registry().sessions.acknowledge(member, epoch)
     }
 
+    /// The connections of a member to other brokers. They stay open while it has a session here.
+    pub(super) fn links_of(&self, member: &ShareMember) -> Arc<LeaderLinks> {
+        let (mut registry, new) = (self.registry(), || {
+            Arc::new(LeaderLinks { peers: self.parts.leaders.peers.apart(), announced: Mutex::default() })
+        });
+        if registry.sessions.has(member) {
+            registry.links.entry(member.clone()).or_insert_with(new).clone()
+        } else {
+            new()
+        }
+    }
+
     /// Ends the session of a member, and releases the records that the member holds.
     pub(super) fn close_session(&self, member: &ShareMember) {
         self.close_in(&mut self.registry(), member);
@@ -129,6 +159,7 @@ impl ShareGroups {
 
     fn close_in(&self, registry: &mut Registry, member: &ShareMember) {
         registry.sessions.close(member);
+        registry.links.remove(member);
         let limits = self.limits(&member.group_id);
         for share_partition in
             registry.share_partitions.get(&member.group_id).into_iter().flat_map(BTreeMap::values)

@@ -101,6 +101,7 @@ impl TieredStorage {
         self.removals.backoff.wait(first.id.partition, config.backoff_max).await;
         let _permit = self.removals.acquire_permit(config.removals_max, 0).await;
         let deleted = async {
+            self.check_not_adopted().await?;
             for segment in unfinished {
                 self.segments.abort_uploads(segment, meter).await?;
             }
@@ -145,6 +146,6 @@ impl TieredStorage {
     pub(super) fn change(&self, segment: &RemoteSegment, state: SegmentState) -> Change {
         let broker = self.partitions.metadata().node_id();
         let at_ms = self.ports.clock.now_ms();
-        Change { id: segment.id.clone(), state, custom_metadata: None, broker, at_ms }
+        Change { id: segment.id.clone(), state, custom_metadata: None, broker, at_ms, remark: None }
     }
 }

@@ -56,6 +56,9 @@ impl Call {
             }
         }
         fetch.note_sent(entries, &results, self.follower);
+        if let Some(meter) = &self.meter {
+            meter.note_sent(entries, &results);
+        }
         let mut results = results.into_iter();
         let mut outcomes: Vec<PartitionOutcome> = (self.refusals.iter())
             .map(|refusal| match refusal {
@@ -65,6 +68,9 @@ impl Call {
                 ),
             })
             .collect();
+        if self.has_zone {
+            outcomes.iter_mut().for_each(|outcome| outcome.leader = None);
+        }
         let summaries: Vec<ResultSummary> = outcomes.iter().map(PartitionOutcome::summary).collect();
         let session = fetch.sessions().finish(&self.context, &summaries, fetch.uptime_ms());
         let mut response = FetchResponse {
