@@ -160,10 +160,8 @@ fn a_new_leader_needs_and_copies_only_the_pointers_that_the_tier_lacks() {
     assert!(
         (1..=50).contains(&log.pointer_floor(500)) && matches!(read(log, 109, 1), Err(ReadError::InTier))
     );
-    unfilled(log)
-        .iter()
-        .inspect(|it| assert!(it.pointer.object.generation >= 50))
-        .for_each(|it| pair.fill(it));
+    assert_eq!(unfilled(log)[0].pointer.object.generation, 50);
+    unfilled(log).iter().for_each(|it| pair.fill(it));
     let rest = copy(log).unwrap();
     assert_eq!(
         (rest.offsets, rest.batches.read().unwrap()),
