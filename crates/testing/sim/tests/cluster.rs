@@ -10,8 +10,8 @@
 //! `committed_metadata_stays`, in one of three).
 
 use sim::{
-    Counts, Failure, Report, Scenario, run_cluster, run_groups, run_growth, run_quorum, run_scenario,
-    run_tiered,
+    Counts, Failure, Report, Scenario, run_cluster, run_diskless, run_groups, run_growth, run_quorum,
+    run_scenario, run_tiered,
 };
 
 /// Seeds of the test tier: so many in each of the tests below, so that they run in parallel.
@@ -66,6 +66,17 @@ fn a_cluster_with_tiered_storage_keeps_every_promise() {
         counts.store_faults > 10 && counts.segments_copied > 100 && counts.remote_segments_deleted > 30,
         "{counts:?}"
     );
+}
+
+#[test]
+fn diskless_topics_and_their_restores_keep_every_promise() {
+    let mut counts = Counts::default();
+    for seed in [24, 28, 30] {
+        counts.add(&run_diskless(seed).unwrap_or_else(|failure| panic!("{failure}")).counts);
+    }
+    assert!(counts.shared_objects_deleted > 50 && counts.batches_at_stand_ins > 5, "{counts:?}");
+    assert!(counts.drains_finished > 0 && counts.segments_cleaned > 0, "{counts:?}");
+    assert!(counts.batches_filled_again > 0 && counts.records_restored > 0, "{counts:?}");
 }
 
 #[test]

@@ -68,7 +68,7 @@ struct Parts(Access, Key, Vec<Bytes>);
 
 /// The id in the key of a shared object; `None` for other keys.
 pub(super) fn shared_id(key: &Key) -> Option<&str> {
-    Some(key.as_str().split_once("/shared/")?.1.split_once('/')?.1)
+    Some(key.as_str().split_once("shared/")?.1.split_once('/')?.1)
 }
 
 impl Bucket {

@@ -109,6 +109,10 @@ impl Pipeline {
                     }
                     continue;
                 }
+                Ok(Err(ErrorCode::DuplicateSequenceNumber)) => {
+                    cluster.ledger.borrow_mut().acknowledged_as_duplicates(id, &values, cluster.now());
+                    continue;
+                }
                 Ok(Err(error)) if error.is_retriable() || error == ErrorCode::OutOfOrderSequenceNumber => {}
                 Ok(Err(error)) => cluster.fail(Violation::new(
                     "producers_go_on",

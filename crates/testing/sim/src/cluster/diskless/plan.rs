@@ -34,6 +34,10 @@ pub(in crate::cluster) fn draw(entropy: &Entropy) -> Plan {
         PlannedFault { after: planned.after * 3, ..planned }
     };
     plan.troubles = (0..4 + entropy.below(8)).map(fault).collect();
+    // Only one run of eight is long, so that many seeds can run.
+    if plan.troubles.len() < 11 {
+        plan.troubles.truncate(5);
+    }
     plan.settings.splice(..0, Plan::of_groups(entropy).settings);
     // The segments in the bucket are searched for pointers.
     plan.settings.retain(|(key, _)| *key != "rsm.config.compression.enabled");

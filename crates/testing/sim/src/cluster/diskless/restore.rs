@@ -13,6 +13,7 @@ use record::{AnyBatch, Batches};
 use remote_storage::Key;
 use tokio::time::sleep;
 
+use super::operator::set_features;
 use super::plan::{MAIN, any};
 use super::table::Table;
 use crate::actors::reading::content;
@@ -112,6 +113,10 @@ impl Remains {
         let topic = Some(any(entropy, &[MAIN, TABLE, TOPICS[0]]))
             .filter(has_objects)
             .filter(|_| entropy.below(2) == 0);
+        // The restore of a whole cluster does this itself.
+        if topic.is_some() {
+            set_features(client, 1).await;
+        }
         let request =
             RestoreRequest { topic: topic.map(str::to_owned), at_gap: KEEP_OLDER, ..Default::default() };
         // A restore that is resumed does not report the topics that are open already.
