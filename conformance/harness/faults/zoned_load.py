@@ -11,6 +11,7 @@ from harness.clients.programs import Program
 from harness.faults import anomalies
 from harness.faults.anomalies import Outcome, Polled, Sent
 from harness.nodes import kafka
+from harness.nodes.clusters import SESSION_MS
 from harness.nodes.diskless import DisklessCluster, beside, client_id, zone
 from harness.nodes.tiers import SECONDS
 
@@ -24,7 +25,9 @@ CONSUMERS = {"by-id": {"client.id": client_id(3)}, "by-rack": {"client.rack": zo
 # A batch has about two records, so several requests are in flight.
 OF_PRODUCERS = {"batch.size": 160, "delivery.timeout.ms": 600_000, "max.block.ms": 600_000}
 OF_CONSUMERS = {"isolation.level": "read_committed", "auto.offset.reset": "none", "fetch.max.wait.ms": 2000}
-OF_ALL = {"request.timeout.ms": 15_000, "metadata.max.age.ms": 10_000}
+# A request ends before its paused broker is fenced. Otherwise Java sends more than five later batches to the next leader, which
+# then no longer recognises the repeated one, and answers OUT_OF_ORDER_SEQUENCE_NUMBER until `delivery.timeout.ms`.
+OF_ALL = {"request.timeout.ms": SESSION_MS - 1000, "metadata.max.age.ms": 10_000}
 AUDITOR = "kcat"
 
 

@@ -176,7 +176,7 @@ class DisklessCluster(TieredCluster):
         await_value(lambda: [it for node in self.asked for it in pointers(node, topic)], [], f"the pointers of {topic}")
 
     def shared_objects(self) -> list[str]:
-        return sorted(key for key in self.store.keys() if f"{self.id}/shared/" in key)
+        return sorted(key for key in self.store.keys() if key.split("/")[1:3] == [self.id, "shared"])
 
     def object_of(self, pointer: Pointer) -> str | None:
         """Its key, if the store has the object."""

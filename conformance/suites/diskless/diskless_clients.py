@@ -29,8 +29,11 @@ DISKLESS = {
     # A batch that is written is then a pointer.
     "milena.diskless.fallback.enable": "false",
 }
-# It expects a single broker, and deletes its topic.
-OF_ONE_BROKER = "administration"
+
+
+def needs_one_broker(client: Client, scenario: str) -> bool:
+    """kafkajs does not repeat an AddOffsetsToTxn that is refused while the last markers are replicated."""
+    return scenario == "administration" or (client.name, scenario) == ("kafkajs", "read-process-write")
 
 
 def create(cluster: DisklessCluster, topic: str, partitions: int, **configs: object) -> None:
@@ -41,12 +44,13 @@ def create(cluster: DisklessCluster, topic: str, partitions: int, **configs: obj
 def check_pointers(cluster: DisklessCluster, topic: str) -> None:
     """If the topic has records, they went through the broker in the clients' zone."""
     if sum(cluster.end_offsets(topic, len(cluster.partitions(topic)))) > 0:
-        equal({it.writer for it in pointers(cluster.broker(2), topic)}, {1}, f"the writers of the pointers of {topic}")
+        equal({it.writer for it in pointers(cluster.brokers[-1], topic)}, {1}, f"the writers of the pointers of {topic}")
 
 
 class ClientScene(Scene):
-    def __init__(self, *of_scene: Any):
-        super().__init__(*of_scene)
+    def __init__(self, world: Any, cluster: DisklessCluster, client: Client, scenario: str):
+        # Some programs take only one address.
+        super().__init__(world, cluster, client, scenario, cluster.port)
         self.topics: list[str] = []
 
     def topic(self, what: str, partitions: int = 1, **configs: object) -> str:
@@ -102,7 +106,7 @@ def all_scenarios(world: Any, cluster: DisklessCluster, client: Client) -> None:
     is_single = len(cluster.brokers) == 1
     for name, scenario, ability in scenarios.ALL:
         title = f"{client.name}: {name}"
-        is_possible = ability not in client.lacks and is_single == (name == OF_ONE_BROKER)
+        is_possible = ability not in client.lacks and is_single == needs_one_broker(client, name)
         if is_possible and asked_for("MILENA_SCENARIOS", name) and is_asked_for(title):
             with case(title), contextlib.closing(ClientScene(world, cluster, client, name)) as scene:
                 before = cluster.shared_objects() if is_single else []

@@ -48,7 +48,7 @@ def slow(cluster: DisklessCluster, proxy: StoreProxy) -> None:
     """a slow store: the acknowledgement waits for the put, and a single slow put is doubled"""
     cluster.diskless_topic("slow")
     cluster.send("slow", 0, 1, 2)
-    with proxy.failing("slow", key="/shared/", times=1):
+    with proxy.failing("slow", key="shared", times=1):
         cluster.send("slow", 1, 2, 2)
     content = cluster.store.get(cluster.object_of(pointers(cluster.broker(1), "slow")[-1]))
     await_value(lambda: [cluster.store.get(key) for key in cluster.shared_objects()].count(content), 2, "the object's copies")
@@ -110,12 +110,12 @@ def unanswered(cluster: DisklessCluster, proxy: StoreProxy) -> None:
     """a put succeeds without an answer, or after the death of its broker: no record is doubled, and the object is collected"""
     cluster.await_collection()
     cluster.diskless_topic("unanswered")
-    with proxy.failing("unanswered", key="/shared/", times=1):
+    with proxy.failing("unanswered", key="shared", times=1):
         cluster.send("unanswered", 0, 1, 2)
         equal(proxy.faults_left, 0, "the faults that hit no put")
     cluster.is_read("unanswered", 0, 1)
     before = set(cluster.shared_objects())
-    with contextlib.ExitStack() as afterwards, proxy.holding("/shared/"):
+    with contextlib.ExitStack() as afterwards, proxy.holding("shared"):
         afterwards.enter_context(sending(cluster, "unanswered", 1, 2, *beside(2)))
         true(proxy.holds.wait(SECONDS), "a put begins")
         cluster.broker(2).kill()

@@ -15,6 +15,7 @@ from suites.diskless.parts.by_hand import Partition, batch
 from suites.diskless.parts.zones import at_stand_in, served_by
 
 CORRUPT_MESSAGE, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_RECORD = 2, 45, 47, 87
+DUPLICATE_SEQUENCE_NUMBER = 46
 LATEST_TIME = -3
 
 
@@ -81,6 +82,23 @@ def idempotence(cluster: DisklessCluster) -> None:
             answers = partition.produce(five[4], batch(b"gap", 7_000_000, 1, 6), batch(b"fenced", 7_000_000, 0, 5))
         equal(answers, [(0, 4), (OUT_OF_ORDER_SEQUENCE_NUMBER, -1), (INVALID_PRODUCER_EPOCH, -1)], f"the answers, {form}")
         equal(kcat.consume(cluster, "once"), b"0 1 2 3 4".split(), f"the records, {form}")
+
+
+def old_duplicate(cluster: DisklessCluster) -> None:
+    """a batch that is repeated after five later ones is called a duplicate, unless it was never written or the topic is local"""
+    six = [batch(b"%d" % number, 7_000_001, 0, number) for number in range(6)]
+    cluster.create_topic("repeated-local", [[1, 2, 3]])
+    cluster.diskless_topic("repeated")
+    for topic, broker, error in (("repeated-local", 1, OUT_OF_ORDER_SEQUENCE_NUMBER), ("repeated", 2, DUPLICATE_SEQUENCE_NUMBER)):
+        with Partition(cluster.broker(broker), topic) as partition:
+            equal(partition.produce(*six), [(0, offset) for offset in range(6)], f"the answers for {topic}")
+            equal(partition.produce(six[0]), [(error, -1)], f"the answer to the first batch again, for {topic}")
+        equal(cluster.end_offsets(topic, 1), [6], f"the end of {topic}")
+    # An unknown producer may begin at any sequence. Java would take the error for an acknowledgement.
+    skipped, *later = (batch(b"%d" % number, 7_000_002, 0, number) for number in range(7))
+    with Partition(cluster.broker(2), "repeated") as partition:
+        equal(partition.produce(*later), [(0, offset) for offset in range(6, 12)], "the answers to the later batches")
+        equal(partition.produce(skipped), [(OUT_OF_ORDER_SEQUENCE_NUMBER, -1)], "the answer to a batch that was never written")
 
 
 def forged(cluster: DisklessCluster) -> None:
@@ -190,4 +208,4 @@ def has_bytes(cluster: DisklessCluster, topic: str, content: bytes) -> bool | No
         return any(content in cluster.store.get(key) for key in cluster.objects(topic))
 
 
-SCENES = [times, append_times, idempotence, forged, transactions, queues, compaction, late_replica]
+SCENES = [times, append_times, idempotence, old_duplicate, forged, transactions, queues, compaction, late_replica]
