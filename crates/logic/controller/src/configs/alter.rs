@@ -36,7 +36,13 @@ impl Controller {
             value: value.clone(),
         });
         let is_given = |name: &String| settings.iter().any(|(given, _)| given == name);
-        let gone = self.image().configs.of(resource).keys().filter(|name| !is_given(name));
+        let before = self.image().configs.of(resource);
+        let kept = if is_given(&config::StorageMode::TIERED_KEY.to_owned()) {
+            &[]
+        } else {
+            self.kept_storage_keys(before)
+        };
+        let gone = before.keys().filter(|name| !is_given(name) && !kept.contains(&name.as_str()));
         let removed = gone.map(|name| ConfigChange {
             name: name.clone(),
             operation: ConfigOperation::Delete,

@@ -67,15 +67,27 @@ impl Controller {
         if name.starts_with('_') || overrides.contains_key(TIERED) {
             return;
         }
+        for key in self.default_storage_keys() {
+            overrides.entry((*key).to_owned()).or_insert_with(|| "true".to_owned());
+        }
+    }
+
+    /// The settings that stay if AlterConfigs omits them. An application that replaces its topic's settings does not know of them.
+    pub(crate) fn kept_storage_keys(&self, overrides: &TopicOverrides) -> &'static [&'static str] {
+        match StorageMode::of(overrides) {
+            StorageMode::Local => &[],
+            StorageMode::Tiered => self.default_storage_keys(),
+            _ => &[TIERED, DISKLESS, RECALL],
+        }
+    }
+
+    fn default_storage_keys(&self) -> &'static [&'static str] {
         let layers = self.topic_layers();
         let dynamic = layers.dynamic_default.get(DEFAULT_MODE).map(String::as_str);
-        let keys: &[&str] = match dynamic.or(layers.properties.get(DEFAULT_MODE)).map(str::trim) {
+        match dynamic.or(layers.properties.get(DEFAULT_MODE)).map(str::trim) {
             Some("diskless") => &[TIERED, DISKLESS],
             Some("tiered") => &[TIERED],
             _ => &[],
-        };
-        for key in keys {
-            overrides.entry((*key).to_owned()).or_insert_with(|| "true".to_owned());
         }
     }
 
@@ -210,7 +222,11 @@ mod tests {
         assert!(!sets_level(cluster, TIERING_FEATURE, 0));
         assert!(sets_level(cluster, DISKLESS_FEATURE, 1) && takes(cluster, &ON));
         assert!(!sets_level(cluster, DISKLESS_FEATURE, 0) && !sets_level(cluster, TIERING_FEATURE, 0));
-        assert!(!takes(cluster, &ON[..1]) && !takes(cluster, &[("remote.log.delete.on.disable", "true")]));
+        assert!(
+            !takes(cluster, &ON[..1])
+                && !takes(cluster, &[(TIERED, "false"), ("remote.log.delete.on.disable", "true")])
+        );
+        assert!(takes(cluster, &[("retention.ms", "5")]) && mode(cluster, "t") == StorageMode::Diskless);
 
         cluster.controller.settings.properties.set(DEFAULT_MODE, "diskless");
         for (topic, expected) in [("new", StorageMode::Diskless), ("_schemas", StorageMode::Local)] {
