@@ -17,6 +17,8 @@ use crate::topics::create::NewTopic;
 use crate::update_features::{FeatureUpdate, UpgradeType};
 use crate::{Controller, ControllerError, Decision, Random};
 
+const DELETION_CONSENT: &str = "remote.log.delete.on.disable";
+
 /// A step of a restore.
 #[derive(Clone, Debug)]
 #[allow(missing_docs, reason = "the names say it")]
@@ -64,10 +66,16 @@ impl Controller {
         Ok(Decision::atomic(records, Vec::new()))
     }
 
+    /// A closed topic takes no change but the consent to its deletion.
+    pub(crate) fn is_kept_for_restore(&self, name: &str, changes: &[ConfigChange]) -> bool {
+        restore_of(self.image(), name).is_some()
+            && changes.iter().any(|change| change.name != DELETION_CONSENT)
+    }
+
     /// Deleting a closed topic to start over would delete the segments that it has adopted.
     pub(crate) fn check_restored_deletion(&self, name: &str) -> Result<(), ControllerError> {
         let overrides = self.image().configs.of(&metadata::ConfigResource::topic(name));
-        let has_consent = config::StorageMode::flag(overrides, "remote.log.delete.on.disable") == Some(true);
+        let has_consent = config::StorageMode::flag(overrides, DELETION_CONSENT) == Some(true);
         if restore_of(self.image(), name).is_none() || has_consent {
             Ok(())
         } else {

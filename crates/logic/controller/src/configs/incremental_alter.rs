@@ -128,6 +128,9 @@ impl Controller {
         // What another version has set counts for nothing here, and stops no change (KAFKA-19851).
         after.retain(|name, value| before.get(name) != Some(value) || is_taken(resource, name, value));
         match resource.resource_type {
+            ConfigResourceType::Topic if self.is_kept_for_restore(&resource.name, changes) => {
+                return Err(invalid_request("the topic is being restored; `milena restore` completes it"));
+            }
             ConfigResourceType::Topic => self.check_topic_settings(&resource.name, &after, before)?,
             ConfigResourceType::Group => self.group_layers().validate_group(&after)?,
             ConfigResourceType::ClientMetrics => ClientMetricsKey::validate(&after)?,
@@ -143,9 +146,6 @@ impl Controller {
         after: &TopicOverrides,
         before: &TopicOverrides,
     ) -> Result<(), ControllerError> {
-        if backup::restore_of(self.image(), name).is_some() {
-            return Err(invalid_request("the topic is being restored; `milena restore` completes it"));
-        }
         self.topic_layers().validate_change(name, after, before)?;
         self.check_schema_validation(after, before)?;
         self.check_storage_mode(name, after, before)?;
