@@ -26,7 +26,7 @@ fn every_key_of_kafka_is_there() {
     );
     assert_eq!(
         (TOPIC.lines().count(), count(KeyFamily::Topic)),
-        (38, 38 + crate::schema_validation::KEYS.len())
+        (38, 38 + crate::schema_validation::KEYS.len() + crate::storage_mode::KEYS.len())
     );
     assert_eq!(
         (GROUP.lines().count(), count(KeyFamily::Group), count(KeyFamily::ClientMetrics)),

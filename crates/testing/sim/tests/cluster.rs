@@ -71,7 +71,7 @@ fn a_cluster_with_tiered_storage_keeps_every_promise() {
 #[test]
 fn diskless_topics_and_their_restores_keep_every_promise() {
     let mut counts = Counts::default();
-    for seed in [24, 28, 30] {
+    for seed in [14, 24, 28, 30] {
         counts.add(&run_diskless(seed).unwrap_or_else(|failure| panic!("{failure}")).counts);
     }
     assert!(counts.shared_objects_deleted > 50 && counts.batches_at_stand_ins > 5, "{counts:?}");

@@ -33,6 +33,14 @@ pub(super) async fn rest(client: &mut Client) {
             halves.next();
         }
         let left = cluster.bucket.content().objects.keys().find_map(shared_id).map(str::to_owned);
+        // A late batch, or the probe of a store that was away, has a generation that may not be deleted yet.
+        let generation = left.as_ref().and_then(|id| id.split_once('/')?.0.parse::<i64>().ok());
+        if generation
+            .zip(whole::image(cluster))
+            .is_some_and(|(of, image)| image.provenance.offset.0 / 512 < of + 2)
+        {
+            halves = 0..1;
+        }
         left.map_or(Ok(()), |id| {
             Err(format!("{id} is there; {}", logs(cluster, |log| log.pointers_start().is_some())))
         })
