@@ -332,5 +332,7 @@ async fn a_damaged_copy_is_set_aside_and_fetched_anew() {
     }
     world.start_observer().await;
     world.settle(1).await;
-    assert!(disk.exists(&Path::new(DIRECTORY).join(format!("{}.damaged", snapshots[0]))));
+    // A start removes outdated snapshots without reading them.
+    let newest = snapshots.iter().max().expect("there is one");
+    assert!(disk.exists(&Path::new(DIRECTORY).join(format!("{newest}.damaged"))));
 }
