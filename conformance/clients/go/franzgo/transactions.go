@@ -61,11 +61,12 @@ func copyTopic(told speech.Told) {
 	defer stop()
 	for transactions := 1; polling.Err() == nil; {
 		fetches := session.PollRecords(polling, told.Batch)
+		// End would wait for ever for a revocation that is blocked. After a revocation, the session aborts by itself.
+		session.AllowRebalance()
 		if fetches.NumRecords() > 0 {
 			copied(session, told, transactions, fetches.Records())
 			transactions++
 		}
-		session.AllowRebalance()
 	}
 	session.CloseAllowingRebalance()
 	speech.Report(speech.Fields{"left": true})
