@@ -40,11 +40,15 @@ pub(crate) async fn run(
     options: NodeOptions,
     console: Option<NodeConsole>,
     services: &mut NodeServices,
+    signals: &mut Option<StopSignals>,
     format: LogFormat,
     loggers: Arc<dyn Loggers>,
 ) -> Result<(), NodeError> {
     let started_at = Instant::now();
-    let mut signals = StopSignals::listen()?;
+    let signals = match signals {
+        Some(earlier) => earlier,
+        None => signals.insert(StopSignals::listen()?),
+    };
     if options.ends_with_parent {
         signals.stop_with(Parent::of_this_process()?);
     }

@@ -12,6 +12,7 @@ use terminal::loggers::LogFilter;
 use terminal::logging;
 use terminal::logging::LogArguments;
 use terminal::settings_error::Origin;
+use terminal::stop_signals::StopSignals;
 
 use crate::console::NodeConsole;
 use crate::http::NodeServices;
@@ -47,11 +48,13 @@ fn start_in(format: LogFormat, arguments: &StartArguments) -> Result<(), Failure
         "info",
     )?);
     let Some(address) = &arguments.join else {
-        return serve(format, arguments, log, None)?.map_err(|it| failure(&it));
+        return serve(format, arguments, log, None, &mut None)?.map_err(|it| failure(&it));
     };
     let timeout = join::join(address, arguments)?;
+    // They outlast each attempt, so that a signal between two attempts is not lost.
+    let mut signals = None;
     loop {
-        match serve(format, arguments, log.clone(), timeout)? {
+        match serve(format, arguments, log.clone(), timeout, &mut signals)? {
             Err(error) if timeout.is_some() && error.is_id_taken() => {
                 join::take_another_id(address, arguments)?
             }
@@ -76,6 +79,7 @@ fn serve(
     arguments: &StartArguments,
     log: Arc<LogFilter>,
     registration_timeout: Option<Duration>,
+    signals: &mut Option<StopSignals>,
 ) -> Result<Result<(), NodeError>, Failure> {
     let NodeSettings { mut config, options, warnings } = settings::resolve(arguments, std::env::vars_os())
         .map_err(|error| Failure::usage(error.code(), with_help(error.code(), &error, &error.help())))?;
@@ -96,7 +100,7 @@ fn serve(
         .thread_name("milena")
         .build()
         .map_err(|error| failure(&error.into()))?;
-    let ended = runtime.block_on(run::run(config, options, console, &mut services, format, log));
+    let ended = runtime.block_on(run::run(config, options, console, &mut services, signals, format, log));
     match &ended {
         // The next attempt needs the directory and the port.
         Err(error) if registration_timeout.is_some() && error.is_id_taken() => {
