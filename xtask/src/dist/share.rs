@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 45] = [
+const PAGES: [&str; 47] = [
     "alerts.md",
     "cluster.md",
     "commands.md",
@@ -30,7 +30,9 @@ const PAGES: [&str; 45] = [
     "connect.md",
     "connector-commands.md",
     "console.md",
+    "data-format.md",
     "differences.md",
+    "diskless.md",
     "dynamic-settings.md",
     "errors.md",
     "event-bus-reference.md",
