@@ -85,7 +85,7 @@ impl Pipeline {
             answers.push(self.client.begin(node, request, TIMEOUT).await?);
             self.client.pause(any(&self.client.entropy, &[Duration::ZERO, BACKOFF / 2])).await;
         }
-        let mut last = -1;
+        let (mut last, mut out_of_order) = (-1, 0);
         for ((values, request), answer) in std::mem::take(batches).into_iter().zip(answers) {
             let outcome = answer.await.unwrap_or(Err(Lost)).map(|answer| base_offset(&answer));
             self.client.tell(&format!("{} to {place}: {outcome:?}", values[0]));
@@ -107,13 +107,24 @@ impl Pipeline {
                     if self.client.zone.is_some() && led_epoch(&cluster, node, id).is_none() {
                         cluster.counts.borrow_mut().batches_at_stand_ins += 1;
                     }
+                    // A producer snapshot has only the last batch, as in Kafka. The batches before an acknowledged one must be in the log.
+                    if std::mem::take(&mut out_of_order) == batches.len() {
+                        for (values, _) in batches.drain(..) {
+                            cluster.ledger.borrow_mut().acknowledged_as_duplicates(
+                                id,
+                                &values,
+                                cluster.now(),
+                            );
+                        }
+                    }
                     continue;
                 }
                 Ok(Err(ErrorCode::DuplicateSequenceNumber)) => {
                     cluster.ledger.borrow_mut().acknowledged_as_duplicates(id, &values, cluster.now());
                     continue;
                 }
-                Ok(Err(error)) if error.is_retriable() || error == ErrorCode::OutOfOrderSequenceNumber => {}
+                Ok(Err(ErrorCode::OutOfOrderSequenceNumber)) => out_of_order += 1,
+                Ok(Err(error)) if error.is_retriable() => {}
                 Ok(Err(error)) => cluster.fail(Violation::new(
                     "producers_go_on",
                     format!("{place} refuses {}: {}", values[0], error.name()),
