@@ -37,7 +37,7 @@ def needs_one_broker(client: Client, scenario: str) -> bool:
 
 
 def create(cluster: DisklessCluster, topic: str, partitions: int, **configs: object) -> None:
-    """Broker 1 stands in for the leader of the partitions with even numbers."""
+    """Broker 1 acts for the leader of the partitions with even numbers."""
     replicas = [node.node_id for node in cluster.brokers]
     cluster.create_topic(topic, [replicas if index % 2 else replicas[::-1] for index in range(partitions)], **configs)
 

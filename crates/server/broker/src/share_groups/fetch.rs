@@ -60,7 +60,7 @@ pub enum ShareFetchError {
     /// The share coordinator has refused to read or to write the state of the share partition.
     #[error("the state of the share partition is not available: {0}")]
     State(ErrorCode),
-    /// This broker stands in for the leader, which has refused or has not answered.
+    /// This broker acts for the leader, which has refused or has not answered.
     #[error("the leader of the partition: {0}")]
     OfLeader(ErrorCode),
 }

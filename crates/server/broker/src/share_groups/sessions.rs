@@ -35,7 +35,7 @@ pub(super) struct Registry {
     links: BTreeMap<ShareMember, Arc<LeaderLinks>>,
 }
 
-/// A member's way to the leaders for which this broker stands in.
+/// A member's connections to the leaders that this broker acts for.
 #[derive(Debug)]
 pub(super) struct LeaderLinks {
     pub(super) peers: Peers,
@@ -86,7 +86,7 @@ pub enum AcknowledgeFailure {
     /// The write to the share coordinator has failed or timed out. The acknowledgements may take effect anyway.
     #[error("the share coordinator has not written the acknowledgements: {0}")]
     NotWritten(ErrorCode),
-    /// This broker stands in for the leader, which has refused or has not answered.
+    /// This broker acts for the leader, which has refused or has not answered.
     #[error("the leader of the partition: {0}")]
     OfLeader(ErrorCode),
 }

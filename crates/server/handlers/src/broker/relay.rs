@@ -1,4 +1,4 @@
-//! Relay (key 22005), version 0: a follower that stands in for the leader of a diskless partition passes on a client's request.
+//! Relay (key 22005), version 0: a follower that acts for the leader of a diskless partition passes on a client's request.
 //!
 //! Milena's own. The listener for brokers; needs CLUSTER_ACTION. The request inside is served and authorized as if its client had sent it
 //! here. Errors: those of Envelope.

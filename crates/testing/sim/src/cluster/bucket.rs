@@ -1,5 +1,5 @@
 //! The objects of a cluster with diskless topics, in memory, where invariants can look at them at any moment. Requests take time, objects
-//! get lost, and reads return the bytes of other objects. `SimulatedStore` stands in front of it, and adds the other faults.
+//! get lost, and reads return the bytes of other objects. `SimulatedStore` wraps the bucket, and adds the other faults.
 //!
 //! Latencies are log-normal: the 99th percentile is four times the median. Reads, listings and deletions take half as long as puts.
 

@@ -1,6 +1,6 @@
 //! Requests that only a leader can answer, at a follower that the client takes for the leader of a diskless partition.
 //!
-//! The request is served as usual. Where the answer is NOT_LEADER_OR_FOLLOWER, and this broker stands in, the leader's answer takes its place.
+//! The request is served as usual. If this broker acts for the leader, the leader's answer replaces NOT_LEADER_OR_FOLLOWER.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -7,7 +7,7 @@ use types::{ErrorCode, LeaderEpoch, NodeId};
 
 use super::admission::Refusal;
 
-/// Sends the consumer away if this broker no longer stands in: it may be out of sync.
+/// Sends the consumer away if this broker no longer acts for the leader: its replica may be out of sync.
 pub(super) fn admit(zone: &ClientZone, entry: FetchEntry) -> Result<FetchEntry, Refusal> {
     let is_served = entry.partition.led_epoch().is_some() || zone.stands_in(&entry.partition);
     is_served.then_some(entry).ok_or((ErrorCode::NotLeaderOrFollower, None))
