@@ -18,7 +18,7 @@ async fn create(admin: &Admin) -> Outcome {
 }
 
 #[tokio::test]
-async fn an_unassigned_topic_that_was_created_again_has_no_offsets() -> Outcome {
+async fn an_unassigned_topic_that_was_created_again_starts_anew() -> Outcome {
     let node = embedded::Milena::builder().start()?;
     let (admin, other) =
         (Admin::builder(node.bootstrap()).build()?, Admin::builder(node.bootstrap()).build()?);
@@ -31,5 +31,10 @@ async fn an_unassigned_topic_that_was_created_again_has_no_offsets() -> Outcome 
     other.delete_topics(&["t".into()]).await?;
     create(&other).await?;
     assert_eq!(consumer.committed(&partitions).await?, Offsets::new());
+
+    other.delete_topics(&["t".into()]).await?;
+    create(&other).await?;
+    consumer.commit_sync([(partitions[0].clone(), OffsetAndMetadata::at(types::Offset(1)))].into()).await?;
+    assert_eq!(consumer.committed(&partitions).await?[&partitions[0]].offset, types::Offset(1));
     Ok(())
 }

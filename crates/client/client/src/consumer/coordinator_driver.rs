@@ -14,7 +14,7 @@ use crate::broker_connection::BrokerConnection;
 use crate::call::Call;
 use crate::consumer::consumer_driver::ended;
 use crate::consumer::machine::{CoordinatorCall, Event};
-use crate::consumer::topic_ids::{TopicIds, with_unknown_ids};
+use crate::consumer::topic_ids::{TopicIds, refused_ids, with_unknown_ids};
 use crate::error::ClientError;
 use crate::network_client::{AutoCreate, NetworkClient};
 
@@ -99,7 +99,7 @@ impl CoordinatorCalls {
         }
     }
 
-    /// The consumer refreshes only the topics that it reads, but `committed` can name any. If this fails, the
+    /// The consumer refreshes only the topics that it reads, but commits and `committed` can name any. If this fails, the
     /// next attempt of that call leads here again.
     fn refresh(&mut self, topics: Vec<TopicName>) {
         if topics.is_empty() {
@@ -140,6 +140,7 @@ impl CoordinatorCalls {
 fn pass_on(event: Event, events: &mpsc::UnboundedSender<Event>) -> Vec<TopicName> {
     let outdated = match &event {
         Event::CommittedOffsets { answer: Ok(answer), .. } => with_unknown_ids(answer),
+        Event::Committed { answer: Ok(answer), .. } => refused_ids(answer),
         _ => Vec::new(),
     };
     drop(events.send(event));

@@ -84,6 +84,14 @@ pub(super) fn with_unknown_ids(answer: &OffsetFetchResponse) -> Vec<TopicName> {
     names
 }
 
+/// The topics that were deleted or created again, in the response to a commit that has their names.
+pub(super) fn refused_ids(answer: &OffsetCommitResponse) -> Vec<TopicName> {
+    let refused = answer.topics.iter().filter(|topic| {
+        topic.partitions.iter().any(|it| error_code(it.error_code) == ErrorCode::UnknownTopicId)
+    });
+    refused.map(|topic| topic.name.as_str().into()).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
