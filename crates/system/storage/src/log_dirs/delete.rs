@@ -98,6 +98,12 @@ impl LogDirs {
             open.unmarked.push(unmarked);
             return Err(DataDirectoryError::Io { path, source });
         }
+        // After a power failure, Apache Kafka must not find a log with pointers under the name of a partition.
+        if log.as_ref().is_none_or(|log| log.pointers_start().is_some())
+            && let Err(error) = self.disk.sync_directory(self.directories[*directory].path())
+        {
+            tracing::warn!(path = %to.display(), %error, "the new name of a removed log may not survive a power failure");
+        }
         open.forget(*directory, partition);
         match *remove_at_ms {
             Some(remove_at_ms) => open.deleted.push(DeletedLog { path: to, remove_at_ms }),
