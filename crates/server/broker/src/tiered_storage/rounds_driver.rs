@@ -305,8 +305,10 @@ impl TieredStorage {
             return None;
         }
         let state = shard.state();
-        let removals: Vec<_> =
-            state.ledger.tier(&partition.id()).up_to_epoch(epoch).map(|it| it.segment.clone()).collect();
-        (!removals.is_empty()).then(|| DueWork { removals, is_switched_off: true, ..DueWork::default() })
+        let tier = state.ledger.tier(&partition.id());
+        let removals: Vec<_> = tier.up_to_epoch(epoch).map(|it| it.segment.clone()).collect();
+        // The objects of an interrupted copy can arrive after their deletion, so the sweeps go on.
+        let has_work = !removals.is_empty() || tier.abandoned().next().is_some();
+        has_work.then(|| DueWork { removals, is_switched_off: true, ..DueWork::default() })
     }
 }
