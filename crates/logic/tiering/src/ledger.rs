@@ -97,6 +97,19 @@ impl Tier {
         self.abandoned.iter().map(|(segment, _)| segment)
     }
 
+    /// The segments after which a new follower can start, the best first, if `last` is the last offset that the leader does not send.
+    ///
+    /// Later segments follow those with `last`: compaction can leave the leader without the last epoch of a segment, and the leader then
+    /// cannot confirm that segment.
+    pub fn follower_starts(&self, last: Offset) -> Vec<Arc<RemoteSegment>> {
+        let mut segments: Vec<_> = self.finished_after(last).map(|entry| entry.segment.clone()).collect();
+        match segments.partition_point(|segment| segment.start <= last) {
+            0 => segments.clear(),
+            holding => segments[..holding].reverse(),
+        }
+        segments
+    }
+
     /// The finished copies that end after `offset`, sorted by their first offsets.
     pub fn finished_after(&self, offset: Offset) -> impl Iterator<Item = &Entry> {
         let entries = self.entries.range((Offset(offset.0.saturating_sub(self.longest)), Uuid::ZERO)..);

@@ -83,6 +83,16 @@ impl World {
 }
 
 #[test]
+fn a_follower_may_start_after_a_later_segment_but_not_after_a_gap() {
+    let world = World::of(&[(0, 0)], &[(10, &[(0, 0)]), (12, &[(0, 5)]), (20, &[(0, 12)]), (40, &[(0, 30)])]);
+    let ends = |last| {
+        Vec::from_iter(world.0.tier(&partition()).follower_starts(Offset(last)).iter().map(|it| it.end.0))
+    };
+    assert_eq!(ends(9), [12, 10, 20, 40]);
+    assert!(ends(25).is_empty());
+}
+
+#[test]
 fn events_are_in_the_partition_that_kafka_chooses() {
     assert_eq!(ledger_partition(partition(), 50), PartitionIndex(33));
 }

@@ -56,13 +56,8 @@ impl TieredStorage {
         }
         let shard = self.ledger.current(partition.id()).await?;
         let last = fetch_start.plus(-1);
-        let holding: Vec<Arc<RemoteSegment>> = {
-            let state = shard.state();
-            let segments =
-                state.ledger.tier(&partition.id()).finished_after(last).map(|entry| entry.segment.clone());
-            segments.take_while(|segment| segment.start <= last).collect()
-        };
-        for segment in holding.iter().rev() {
+        let candidates = shard.state().ledger.tier(&partition.id()).follower_starts(last);
+        for segment in &candidates {
             if self
                 .leader_has_segment(partition, (leader, epoch), segment)
                 .await
