@@ -93,6 +93,11 @@ impl Peers {
         }
     }
 
+    /// The connections that are open now.
+    pub(crate) fn open_connections(&self) -> Vec<Arc<ApiConnection>> {
+        self.connections.lock().values().filter(|it| !it.is_closed()).cloned().collect()
+    }
+
     #[io::boxed]
     async fn connection(&self, node: NodeId, address: &str) -> Result<Arc<ApiConnection>, CallError> {
         let connections = || self.connections.lock();

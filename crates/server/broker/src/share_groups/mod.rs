@@ -17,6 +17,7 @@
 
 mod dead_letters;
 mod fetch;
+mod leader_links;
 mod led_share_partition;
 mod offsets;
 mod partition_driver;

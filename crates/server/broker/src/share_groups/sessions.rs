@@ -12,12 +12,12 @@ use net::ConnectionContext;
 use share_coordinator::SharePartitionKey;
 use share_coordinator::partition::{AcknowledgeError, Acknowledgement, SharePartition};
 use share_coordinator::sessions::{OPEN_EPOCH, SessionError, Sessions, ShareMember};
-use tokio::time::{Instant, timeout_at};
-use types::{ErrorCode, LeaderEpoch, Mutex, TopicIdPartition};
+use tokio::time::{Instant, sleep, timeout_at};
+use types::{ErrorCode, LeaderEpoch, TopicIdPartition};
 
 use super::ShareGroups;
+use super::leader_links::LeaderLinks;
 use super::led_share_partition::LedSharePartition;
-use crate::Peers;
 
 /// How long an acknowledgement waits for the share coordinator's write. The timeout is longer than a failover of the coordinator, and
 /// shorter than the request timeout of clients.
@@ -33,14 +33,6 @@ pub(super) struct Registry {
     watched_connections: BTreeSet<u64>,
     /// The connections to the leaders, for the members that take this broker for one.
     links: BTreeMap<ShareMember, Arc<LeaderLinks>>,
-}
-
-/// A member's connections to the leaders that this broker acts for.
-#[derive(Debug)]
-pub(super) struct LeaderLinks {
-    pub(super) peers: Peers,
-    /// The partitions of which the leaders know that the member has them. For a new one, a leader checks whether the group was reset.
-    pub(super) announced: Mutex<BTreeSet<TopicIdPartition>>,
 }
 
 impl Registry {
@@ -115,21 +107,54 @@ impl ShareGroups {
         if let Some(links) = registry.links.get(member) {
             new.iter().for_each(|partition| _ = links.announced.lock().remove(partition));
         }
-        if epoch == OPEN_EPOCH && registry.watched_connections.insert(connection.id) {
-            let service = self.clone();
-            let connection = connection.clone();
-            self.spawn(async move {
-                connection.closed().await;
-                let mut registry = service.registry();
-                registry.watched_connections.remove(&connection.id);
-                registry
-                    .sessions
-                    .of_connection(connection.id)
-                    .iter()
-                    .for_each(|member| service.close_in(&mut registry, member));
-            });
+        if epoch == OPEN_EPOCH {
+            self.watch(&mut registry, connection, None);
         }
         Ok(partitions)
+    }
+
+    /// Opens the session of a member that reads at a follower, on the follower's connection. The member does not notice if this connection
+    /// breaks, so the session then lasts until its locks have expired.
+    ///
+    /// # Errors
+    /// See [`SessionError`].
+    pub fn open_for_follower(
+        self: &Arc<Self>,
+        member: &ShareMember,
+        connection: &Arc<ConnectionContext>,
+        added: &[TopicIdPartition],
+    ) -> Result<(), SessionError> {
+        self.watch(&mut self.registry(), connection, Some(member.group_id.clone()));
+        self.continue_fetching(member, (OPEN_EPOCH, connection), added, &[]).map(drop)
+    }
+
+    /// Ends the sessions of a connection when it closes, or after the lock duration of the group `locks_of`. Only the first call counts.
+    fn watch(
+        self: &Arc<Self>,
+        registry: &mut Registry,
+        connection: &Arc<ConnectionContext>,
+        locks_of: Option<Arc<str>>,
+    ) {
+        if !registry.watched_connections.insert(connection.id) {
+            return;
+        }
+        let (service, connection) = (self.clone(), connection.clone());
+        self.spawn(async move {
+            connection.closed().await;
+            if let Some(group_id) = locks_of {
+                sleep(Duration::from_millis(service.limits(&group_id).lock_ms.unsigned_abs())).await;
+            }
+            service.registry().watched_connections.remove(&connection.id);
+            service.close_sessions_of(&connection);
+        });
+    }
+
+    /// Ends the sessions that were opened on a connection, and releases their records.
+    pub fn close_sessions_of(&self, connection: &ConnectionContext) {
+        let mut registry = self.registry();
+        for member in registry.sessions.of_connection(connection.id) {
+            self.close_in(&mut registry, &member);
+        }
     }
 
     /// Continues the session of a ShareAcknowledge.
@@ -142,9 +167,8 @@ impl ShareGroups {
 
     /// The connections of a member to other brokers. They stay open while it has a session here.
     pub(super) fn links_of(&self, member: &ShareMember) -> Arc<LeaderLinks> {
-        let (mut registry, new) = (self.registry(), || {
-            Arc::new(LeaderLinks { peers: self.parts.leaders.peers.apart(), announced: Mutex::default() })
-        });
+        let (mut registry, new) =
+            (self.registry(), || Arc::new(LeaderLinks::new(&self.parts.leaders.peers, self.jobs.clone())));
         if registry.sessions.has(member) {
             registry.links.entry(member.clone()).or_insert_with(new).clone()
         } else {

@@ -1,7 +1,7 @@
 //! A member that takes this follower for the leader of a diskless partition. The leader keeps the locks, and this broker sends the records, so
 //! that only offsets leave the member's zone.
 //!
-//! Each member has its own connections to the leaders. They close with its session here, and the leaders then release its records.
+//! Each member has its own connections to the leaders (`leader_links`).
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,7 +1,8 @@
 //! ShareLocks (key 22006), version 0: a follower of diskless partitions acknowledges and locks records for a member of a share group.
 //!
 //! Milena's own. The listener for brokers; needs CLUSTER_ACTION. The follower has authorized the member, and sends it the records. The
-//! member's session here lasts as long as the connection. Errors: those of ShareFetch and ShareAcknowledge.
+//! follower has one connection for each member, and `ClosesSession` ends the session of that connection.
+//! Errors: those of ShareFetch and ShareAcknowledge.
 
 use std::time::Duration;
 
@@ -10,8 +11,8 @@ use net::Request;
 use protocol::private_messages::share_locks_request::{AcknowledgedRange, ShareLocksRequest};
 use protocol::private_messages::share_locks_response::{LockedPartition, LockedRange, ShareLocksResponse};
 use share_coordinator::partition::{AcknowledgeType, Acknowledgement, AcquireRequest};
-use share_coordinator::sessions::{OPEN_EPOCH, ShareMember};
-use types::{PartitionIndex, TopicIdPartition};
+use share_coordinator::sessions::ShareMember;
+use types::{ErrorCode, PartitionIndex, TopicIdPartition};
 
 use super::Handlers;
 use super::common::{errors, shard_replies};
@@ -27,14 +28,19 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
     let new: Vec<_> =
         body.wanted.iter().filter(|it| it.is_new).map(|it| id(it.topic_id, it.partition)).collect();
     let open = |_| {
+        if body.closes_session {
+            share_groups.close_sessions_of(&request.connection);
+            return Ok(());
+        }
         share_groups
-            .continue_fetching(&member, (OPEN_EPOCH, &request.connection), &new, &[])
+            .open_for_follower(&member, &request.connection, &new)
             .map_err(|error| errors::session_error(&error))
     };
-    if let Err(error) = handlers.diskless_for_broker(request).and_then(open) {
+    let opened = handlers.diskless_for_broker(request).and_then(open);
+    if opened.is_err() || body.closes_session {
         return exchange::answer(
             &request.header,
-            &ShareLocksResponse { error_code: error.code(), ..Default::default() },
+            &ShareLocksResponse { error_code: opened.err().map_or(0, ErrorCode::code), ..Default::default() },
         );
     }
     let partitions = body
