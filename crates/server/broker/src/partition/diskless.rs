@@ -29,6 +29,7 @@ impl Drop for BufferedBatch {
     fn drop(&mut self) {
         self.0.tier().activity.lock().end_batch(self.1, self.2);
         self.0.buffered.fetch_sub(1, Ordering::AcqRel);
+        self.0.batch_left_buffer.notify_waiters();
     }
 }
 
@@ -41,6 +42,18 @@ impl Partition {
     /// The batches that this broker has taken, and that the leader has not appended yet.
     pub fn buffered_batches(&self) -> u32 {
         self.buffered.load(Ordering::Acquire)
+    }
+
+    /// Whether the next batch goes into the buffer. After a switch to another mode, waits until the buffer has no batch of the partition:
+    /// if new batches queued up behind those, a busy partition would never leave the buffer.
+    pub async fn stays_buffered(&self) -> bool {
+        loop {
+            let (left, is_diskless) = (self.batch_left_buffer.notified(), self.is_diskless());
+            if is_diskless || self.buffered_batches() == 0 {
+                return is_diskless;
+            }
+            left.await;
+        }
     }
 
     /// Removes the pointers of a log that has just been opened, if the topic became local while this broker was away and was no replica.

@@ -81,6 +81,7 @@ pub struct Partition {
     /// Read by each request, so it is kept outside the log's settings.
     is_diskless: AtomicBool,
     buffered: AtomicU32,
+    batch_left_buffer: tokio::sync::Notify,
     refusals: Refusals,
     traffic: Traffic,
     pub(crate) turnstile: Turnstile,
@@ -109,6 +110,7 @@ impl Partition {
             name,
             is_diskless: AtomicBool::new(log.config().storage_mode == StorageMode::Diskless),
             buffered: AtomicU32::new(0),
+            batch_left_buffer: tokio::sync::Notify::new(),
             log,
             writing: RwLock::default(),
             leadership,

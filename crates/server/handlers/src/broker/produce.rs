@@ -74,6 +74,7 @@ pub(crate) fn handle<'a>(
         partitions,
         produce,
         request,
+        has_buffer: diskless.is_some(),
         zone: diskless.and_then(|diskless| diskless.client_zone(request)),
         buffered: Vec::new(),
         acks: body.acks,
@@ -112,6 +113,9 @@ pub(crate) fn handle<'a>(
     let producer = call.transactions.iter().flatten().next().map(|one| one.producer);
     if let Some(diskless) = diskless.filter(|_| call.entries.iter().any(|entry| entry.is_buffered)) {
         return Handling::Pending(Box::pin(async move {
+            for entry in call.entries.iter_mut().filter(|entry| entry.is_buffered) {
+                entry.is_buffered = entry.partition.stays_buffered().await;
+            }
             if let Some((transactional_id, producer)) = transactional_id.as_ref().zip(producer) {
                 call.verify(verifier, transactional_id, producer).await;
             }
@@ -181,6 +185,8 @@ struct Call<'a> {
     entries: Vec<ProduceEntry>,
     /// For each entry: the transaction of its records.
     transactions: Vec<Option<InTransaction>>,
+    /// Whether this broker has a store. Without one, it appends whole batches to a diskless topic, too.
+    has_buffer: bool,
     zone: Option<ClientZone>,
     /// The entries that are on their way through remote storage.
     buffered: Vec<(usize, Sequencing)>,

@@ -99,6 +99,20 @@ fn a_log_whose_topic_has_records_in_remote_storage_is_left_as_it_is() {
 }
 
 #[test]
+fn a_log_whose_topic_became_diskless_needs_a_store() {
+    let disk = SimulatedDisk::default();
+    let dirs = start(&Disk::Simulated(disk.clone()));
+    dirs.create(&TopicPartition::new("t", 0), Uuid::from_halves(1, 2), config(), NOW_MS).expect("made");
+    drop(dirs);
+    disk.release_locks();
+    let dirs = start(&Disk::Simulated(disk));
+    let storage_mode = config::StorageMode::Diskless;
+    let diskless = TopicConfig { remote_storage_enable: true, storage_mode, ..TopicConfig::default() };
+    let opened = dirs.open(&dirs.find().expect("listed")[0], Arc::new(diskless), NOW_MS);
+    assert!(matches!(opened, Err(OpenLogError::RemoteRecords)));
+}
+
+#[test]
 fn logs_that_are_made_at_the_same_time_are_spread_over_the_directories() {
     let dirs = start_with(&Disk::Simulated(SimulatedDisk::default()), &["/data", "/more"]);
     std::thread::scope(|scope| {

@@ -84,7 +84,8 @@ impl LogDirs {
         let log_start = checkpointed(OffsetCheckpointKind::LogStart);
         // A directory that cannot be read is reported below.
         if self.lacks_remote_storage(&config)
-            && has_remote_start(&self.disk, &found.path, log_start).unwrap_or(false)
+            && (config.storage_mode.may_have_pointers()
+                || has_remote_start(&self.disk, &found.path, log_start).unwrap_or(false))
         {
             return Err(OpenLogError::RemoteRecords);
         }

@@ -70,7 +70,8 @@ impl Call<'_> {
             RecordsError::UnsupportedCompression => ErrorCode::UnsupportedCompressionType.into(),
         })?;
         // After a switch, a batch must not overtake those that are still buffered.
-        let is_buffered = (partition.is_diskless() || partition.buffered_batches() > 0)
+        let is_buffered = self.has_buffer
+            && (partition.is_diskless() || partition.buffered_batches() > 0)
             && (partition.led_epoch().is_some()
                 || self.zone.as_ref().is_some_and(|zone| zone.stands_in(&partition)));
         Ok(Admitted { entry: ProduceEntry { partition, records, guard: None, is_buffered }, transaction })
