@@ -132,12 +132,15 @@ class DisklessCluster(TieredCluster):
         """The writer of each offset that has a pointer on the disk of a broker."""
         return {offset: it.writer for it in pointers(self.broker(broker), topic) for offset in it.offsets}
 
+    def metrics_of(self, node: Member) -> str:
+        with urllib.request.urlopen(f"http://{node.settings['milena.http.listener']}/metrics", timeout=60) as answer:
+            return str(answer.read().decode())
+
     def served(self, topic: str) -> dict[int, float]:
         """The bytes of a topic that each broker has sent to consumers."""
         found = {}
         for node in self.asked:
-            with urllib.request.urlopen(f"http://{node.settings['milena.http.listener']}/metrics", timeout=60) as answer:
-                counts = re.findall(rf'brokertopicmetrics_bytesout_total{{topic="{topic}"}} (\S+)', answer.read().decode())
+            counts = re.findall(rf'brokertopicmetrics_bytesout_total{{topic="{topic}"}} (\S+)', self.metrics_of(node))
             found[node.node_id] = sum(map(float, counts))
         return found
 

@@ -1,6 +1,7 @@
 """Times, producers, transactions, queues and compaction. Broker 1 leads; the others are stand-ins."""
 
 import contextlib
+import re
 import time
 from collections.abc import Iterator
 
@@ -157,6 +158,21 @@ def queues(cluster: DisklessCluster) -> None:
     queue.await_no_lag()
 
 
+def queue_quota(cluster: DisklessCluster) -> None:
+    """records of a share group that a stand-in sends beyond the member's quota count against it"""
+    queue, values = Queue(cluster, "metered"), [letter * 7000 for letter in "ab"]
+    cluster.move("metered", [[1, 2, 3]])
+    cluster.switch("metered", "diskless")
+    name = f"metered-{client_id(2)}"
+    cluster.tool("kafka-configs", "--alter", "--client", name, "--add-config", "consumer_byte_rate=1000")
+    with queue.member({"client.id": name}) as member:
+        for count, value in enumerate(values, 1):
+            queue.write(value)
+            member.does(values[:count])
+        (rate,) = re.findall(r"kafka_server_fetch_byte_rate{.*metered.*} (\S+)", cluster.metrics_of(cluster.broker(2)))
+        true(float(rate) > 1000, f"the rate of {rate} bytes a second has both records")
+
+
 def compaction(cluster: DisklessCluster) -> None:
     """diskless and tiered topics are compacted in the tier: old values leave the bucket, and tombstones after their time"""
     cleaned = {"cleanup_policy": "compact", "min_cleanable_dirty_ratio": 0, "segment_ms": 1000}
@@ -208,4 +224,4 @@ def has_bytes(cluster: DisklessCluster, topic: str, content: bytes) -> bool | No
         return any(content in cluster.store.get(key) for key in cluster.objects(topic))
 
 
-SCENES = [times, append_times, idempotence, old_duplicate, forged, transactions, queues, compaction, late_replica]
+SCENES = [times, append_times, idempotence, old_duplicate, forged, transactions, queues, queue_quota, compaction, late_replica]

@@ -93,6 +93,11 @@ impl ClientQuotas {
         FetchDecision::Withhold { wait }
     }
 
+    /// Records bytes that a client receives whatever its quota is. Returns how long it has to wait.
+    pub fn record_sent(&self, client: Client<'_>, bytes: usize) -> Duration {
+        self.consumer.lock().record(client, bytes as f64, self.started_at.elapsed())
+    }
+
     /// The most bytes that a client can fetch at once, if it is limited.
     pub fn fetch_bytes_max(&self, client: Client<'_>) -> Option<usize> {
         // A conversion to an integer saturates.

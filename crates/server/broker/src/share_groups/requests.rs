@@ -40,8 +40,9 @@ pub struct ShareAcknowledge {
 /// For each partition of a [`ShareAcknowledge`], whether the partition's acknowledgements are durable.
 pub type AcknowledgeResults = Vec<(TopicIdPartition, Result<(), AcknowledgeFailure>)>;
 
-/// A callback that charges the number of fetched bytes to the client's quota, and decides whether the records are sent.
-pub type ChargeQuota = Box<dyn FnOnce(usize) -> FetchDecision + Send>;
+/// A callback that charges the number of fetched bytes to the client's quota, and decides whether the records are sent. Its second
+/// argument says whether they may be withheld.
+pub type ChargeQuota = Box<dyn FnOnce(usize, bool) -> FetchDecision + Send>;
 
 /// The result of a ShareFetch request.
 #[derive(Debug)]
@@ -118,20 +119,20 @@ impl ShareGroups {
                 None => service.clone().fetch(fetch).await,
             };
             let reads = || fetched.iter().flat_map(|(_, result)| result);
-            let throttle_time = match charge_quota(reads().map(|read| read.records.length).sum()) {
-                FetchDecision::Send { wait } => {
-                    reads().for_each(|read| service.note_sent(read));
-                    wait
-                }
-                FetchDecision::Withhold { wait } => {
-                    reads().for_each(|read| service.give_back(&member, read));
-                    // Records that another broker has locked are sent all the same.
-                    fetched.retain(|(_, result)| {
-                        !result.as_ref().is_ok_and(|read| read.share_partition.is_some())
-                    });
-                    wait
-                }
-            };
+            // Records that another broker has locked cannot be given back.
+            let may_withhold = reads().all(|read| read.share_partition.is_some());
+            let throttle_time =
+                match charge_quota(reads().map(|read| read.records.length).sum(), may_withhold) {
+                    FetchDecision::Send { wait } => {
+                        reads().for_each(|read| service.note_sent(read));
+                        wait
+                    }
+                    FetchDecision::Withhold { wait } => {
+                        reads().for_each(|read| service.give_back(&member, read));
+                        fetched.retain(|(_, result)| result.is_err());
+                        wait
+                    }
+                };
             ShareFetchOutcome { acknowledged, fetched, throttle_time }
         })
     }

@@ -99,8 +99,10 @@ pub(crate) fn handle(call: ShareCall<'_>, quotas: &Arc<ClientQuotas>) -> Handled
 
 /// Without a quota, the records are always sent, and the client does not wait.
 fn charge(quota: Option<Arc<ConsumerQuota>>) -> ChargeQuota {
-    Box::new(move |bytes| {
-        quota.map_or(FetchDecision::Send { wait: Duration::ZERO }, |quota| quota.record(bytes))
+    Box::new(move |bytes, may_withhold| match quota {
+        None => FetchDecision::Send { wait: Duration::ZERO },
+        Some(quota) if may_withhold => quota.record(bytes),
+        Some(quota) => quota.record_sent(bytes),
     })
 }
 

@@ -36,6 +36,11 @@ impl ConsumerQuota {
         self.quotas.record_fetched(self.client(), bytes)
     }
 
+    /// Records bytes that cannot be withheld.
+    pub(crate) fn record_sent(&self, bytes: usize) -> FetchDecision {
+        FetchDecision::Send { wait: self.quotas.record_sent(self.client(), bytes) }
+    }
+
     /// The response, after which the client waits: for this long, or for longer if its request has `occupied` a thread for too long.
     pub(crate) fn delayed(&self, response: Response, wait: Duration, occupied: Duration) -> Response {
         let wait = wait.max(self.quotas.record_request(self.client(), occupied));
