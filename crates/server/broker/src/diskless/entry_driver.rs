@@ -183,18 +183,25 @@ impl Entry {
                         (result.progress, result.error_code);
                     self.answer_or_await(leader, awaited);
                 }
-                tickets
-                    .into_iter()
-                    .zip(response.batches)
-                    .for_each(|(ticket, result)| self.sequenced(leader, ticket, result));
+                let mut refuses_pointers = false;
+                for (ticket, result) in tickets.into_iter().zip(response.batches) {
+                    match Progress::of(result.progress) {
+                        Progress::PointerRefused => {
+                            refuses_pointers = true;
+                            self.set_ready(ticket, None);
+                        }
+                        // Otherwise each of the later pointers would take a round trip to be refused.
+                        Progress::NotTried if refuses_pointers => self.set_ready(ticket, None),
+                        Progress::NotTried => self.set_ready_again(ticket),
+                        _ => self.sequenced(leader, ticket, result),
+                    }
+                }
             }
         }
     }
 
     fn sequenced(&mut self, leader: NodeId, ticket: Ticket, result: BatchResult) {
         match Progress::of(result.progress) {
-            Progress::PointerRefused => self.set_ready(ticket, None),
-            Progress::NotTried => self.set_ready_again(ticket),
             Progress::Refused
                 if ErrorCode::from_code(result.error_code).is_some_and(ErrorCode::is_retriable) =>
             {

@@ -61,6 +61,8 @@ pub struct Diskless {
     collection: Mutex<Option<figures::Collection>>,
     /// Connections that no call uses. Such a call may wait for long, and must not delay another one.
     idle_peers: Mutex<Vec<Peers>>,
+    /// A permit for each of these calls.
+    relays: Semaphore,
     ports: Ports,
 }
 
@@ -100,6 +102,7 @@ impl Diskless {
             uploads: Mutex::default(),
             collection: Mutex::default(),
             idle_peers: Mutex::default(),
+            relays: Semaphore::new(zones::RELAYS_MAX),
             ports,
         }
     }

@@ -16,6 +16,8 @@ use crate::leaders::{Leaders, checked};
 use crate::partition::Partition;
 
 const IDLE_PEERS_MAX: usize = 8;
+/// Each call to a leader that runs for a client has a connection of its own.
+pub(super) const RELAYS_MAX: usize = 64;
 
 /// Where the client of a request is.
 #[derive(Clone, Debug)]
@@ -87,6 +89,7 @@ impl Diskless {
             client_host_address: envelope.client_host_address,
             ..Default::default()
         };
+        let _permit = self.relays.acquire().await;
         let leaders = self.borrow_leaders();
         let response = leaders.call(leader, 0, &relayed).await?;
         self.give_back(leaders);
@@ -96,6 +99,7 @@ impl Diskless {
     /// Whether the leader confirms that its committed records end below `offset`. Otherwise this replica may only be behind.
     #[io::boxed]
     pub async fn is_beyond_leader(&self, partition: &Partition, offset: Offset) -> bool {
+        let _permit = self.relays.acquire().await;
         let leaders = self.borrow_leaders();
         let end = leaders.offset(partition.id(), OffsetQuery::Latest).await;
         self.give_back(leaders);
