@@ -9,6 +9,7 @@ from harness.nodes.diskless import DisklessCluster, beside, client_id
 from harness.nodes.secured_clusters import CLIENTS, MECHANISMS, USERS, SecuredCluster
 from harness.nodes.tiers import Bucket, records
 from harness.security import protection
+from suites.diskless.parts import losses
 from suites.tiered_storage.cluster_tiered_mixed import encryption
 
 PASSWORD = "secret-3"
@@ -17,9 +18,12 @@ PASSWORD = "secret-3"
 class SecuredDisklessCluster(SecuredCluster, DisklessCluster):
     """It also knows alice, who has no rights at first."""
 
+    super_users = "User:node;User:admin"
+
     def settings_of(self, node: Member) -> dict[str, object]:
         logins = protection.logins(CLIENTS, MECHANISMS, {**USERS, "alice": PASSWORD}, own="node")
-        return {**super().settings_of(node), **logins, "remote.log.metadata.manager.listener.name": CLIENTS}
+        own = {"remote.log.metadata.manager.listener.name": CLIENTS, "super.users": self.super_users}
+        return {**super().settings_of(node), **logins, **own}
 
 
 def encrypted(store: Bucket) -> None:
@@ -77,4 +81,41 @@ def rights(store: Bucket) -> None:
         cluster.is_read("guarded", 1, 3, *alice)
 
 
-SCENES = [encrypted, rights]
+def least_rights(store: Bucket) -> None:
+    """brokers that are no super users need only the rights that docs/security.md names"""
+    with SecuredDisklessCluster(3, store) as cluster:
+        allow = lambda *words: cluster.tool("kafka-acls", "--add", "--allow-principal", "User:node", *words)
+        allow("--cluster", "--operation=ClusterAction")
+        allow("--topic=modest", "--operation=Read")
+        allow("--topic=__remote_log_metadata", "--operation=Create", "--operation=Read", "--operation=Write")
+        for node in reversed(cluster.brokers):
+            node.stop()
+        cluster.super_users = "User:admin"
+        cluster.start()
+        cluster.diskless_topic("modest", [[1, 2]])
+        cluster.send("modest", 0, 3, 2)
+        cluster.is_read("modest", 0, 3, "-o", 100, "-X", "auto.offset.reset=earliest", *beside(2))
+        cluster.into_tier("modest")
+        cluster.move("modest", [[3, 2]])
+        cluster.switch("modest", "local")
+        cluster.is_read("modest", 0, 3)
+
+
+def one_damaged_batch(store: Bucket) -> None:
+    """in an encrypted object, a damaged batch takes no other batch with it"""
+    cluster = DisklessCluster(1, store, {"milena.diskless.linger.ms": 2000})
+    cluster.overrides |= encryption(cluster)
+    with cluster:
+        cluster.diskless_topic("chipped", [[1]])
+        kcat.produce(cluster, "chipped", records(0, 3), "-X", "batch.num.messages=1")
+        (key,) = cluster.shared_objects()
+        with cluster.broker(1).away():
+            content = store.get(key)
+            store.ask("PUT", key, content[:-1] + bytes([content[-1] ^ 1]))
+        losses.await_cause(cluster, "chipped", "offsets 2 to 2")
+        cluster.configure("chipped", milena_diskless_skip_lost_generation=int(key.split("/")[-2]))
+        cluster.send("chipped", 3, 4)
+        equal(kcat.consume(cluster, "chipped"), records(0, 2) + records(3, 4), "the records")
+
+
+SCENES = [encrypted, one_damaged_batch, rights, least_rights]

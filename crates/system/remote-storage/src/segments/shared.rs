@@ -106,7 +106,11 @@ impl SharedObjects {
                 let head =
                     String::from_utf8_lossy(&self.get(id, Some(0..KEY_BYTES as u64)).await?).into_owned();
                 let unwrap = move || SeriesKey::new(id, &keyring.decrypt(head.trim_end())?, head);
-                self.blocking.run(unwrap).await.map_err(damaged)?
+                // This broker may only lack the key pair, so the records must not count as lost.
+                let unreadable = |reason: String| {
+                    Cause::Other.because(format!("the key of the shared object {id}: {reason}"))
+                };
+                self.blocking.run(unwrap).await.map_err(unreadable)?
             }
         };
         let batch =

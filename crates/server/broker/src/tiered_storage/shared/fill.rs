@@ -170,13 +170,21 @@ impl TieredStorage {
             };
             let mut batches = Vec::with_capacity(stored.len());
             for ((_, unfilled), stored) in left.iter().zip(stored) {
-                batches.push((unfilled.clone(), objects.unpack(&unfilled.pointer, stored).await?));
+                let batch = match objects.unpack(&unfilled.pointer, stored).await {
+                    // The other batches of the object may be intact.
+                    Err(error) if error.cause == Cause::Damaged => None,
+                    unpacked => Some(unpacked?),
+                };
+                batches.push((unfilled.clone(), batch));
             }
             Ok::<_, TierError>(batches)
         };
         let batches = timeout(wait, read).await.map_err(|_| TierError::TimedOut)??;
         let write = move || {
-            batches.into_iter().map(|(unfilled, batch)| unfilled.fill(batch)).collect::<Result<Vec<_>, _>>()
+            batches
+                .into_iter()
+                .map(|(unfilled, batch)| batch.map_or(Ok(false), |batch| unfilled.fill(batch)))
+                .collect::<Result<Vec<_>, _>>()
         };
         let mut is_filled = self.ports.blocking.run(write).await?.into_iter();
         left.retain(|_| is_filled.next() != Some(true));
