@@ -34,6 +34,10 @@ pub struct BackupArguments {
     #[arg(long, value_name = "DURATION", default_value = "2m", value_parser = duration::parse)]
     pub wait: Duration,
 
+    /// Exit with 0 although local topics have records, which are not saved.
+    #[arg(long)]
+    pub allow_local: bool,
+
     /// The cluster, and the format of the report.
     #[command(flatten)]
     pub ask: AskArguments,
@@ -45,13 +49,18 @@ type Seen = BTreeMap<TopicPartition, Option<(Offset, SavedPartition)>>;
 /// Runs the command.
 pub fn backup(arguments: &BackupArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     caller.ask(&arguments.ask, async |admin| {
-        let topics = admin.list_topics().await?.into_iter().filter(|it| !config::INTERNAL_TOPICS.contains(&&*it.name));
-        let names = topics.flat_map(|it| (0..it.partitions as i32).map(move |index| TopicPartition::new(it.name.as_str(), index)));
+        let topics =
+            admin.list_topics().await?.into_iter().filter(|it| !config::INTERNAL_TOPICS.contains(&&*it.name));
+        let names = topics.flat_map(|it| {
+            (0..it.partitions as i32).map(move |index| TopicPartition::new(it.name.as_str(), index))
+        });
         let mut seen: Seen = names.map(|name| (name, None)).cold_collect();
         let status = copy(admin, caller, &mut seen, arguments.wait).await?;
         write_catalog(admin, &status).await?;
 
-        let in_state = |wanted: fn(&str) -> bool| seen.iter().filter(move |(_, seen)| wanted(state(seen))).map(|(name, _)| name);
+        let in_state = |wanted: fn(&str) -> bool| {
+            seen.iter().filter(move |(_, seen)| wanted(state(seen))).map(|(name, _)| name)
+        };
         let unsaved = some_of(in_state(|state| !["saved", "local"].contains(&state)));
         let mut local: Vec<_> = in_state(|state| state == "local").map(|name| &name.topic).collect();
         local.dedup();
@@ -60,14 +69,39 @@ pub fn backup(arguments: &BackupArguments, caller: &Caller<'_>) -> Result<(), Fa
             ("complete", (unsaved.is_empty() && local.is_empty()).into()),
             ("partitions", Value::list(seen.iter().map(|(name, seen)| row(name, seen)))),
         ]);
-        caller.show(&arguments.ask, Report::one(report, View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] }))?;
-        status.failures.values().map(ToString::to_string).chain(status.problems).for_each(|problem| caller.warn(problem));
-        if !local.is_empty() {
-            caller.warn(format!("the records of local topics are not saved: {}; milena topic storage TOPIC tiered changes that", some_of(local)));
+        caller.show(
+            &arguments.ask,
+            Report::one(report, View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] }),
+        )?;
+        status
+            .failures
+            .values()
+            .map(ToString::to_string)
+            .chain(status.problems)
+            .for_each(|problem| caller.warn(problem));
+        let mut reasons = Vec::new();
+        if !unsaved.is_empty() {
+            reasons.push(format!(
+                "the store may lack records of {unsaved}; milena why partition says what waits"
+            ));
         }
-        match unsaved.is_empty() {
+        if let Some(first) = local.first() {
+            let reason = format!(
+                "the records of local topics are not saved: {}; make each tiered ({})",
+                some_of(&local),
+                tiering_command(first)
+            );
+            match arguments.allow_local {
+                true => caller.warn(reason),
+                false => reasons.push(format!("{reason}, or add --allow-local")),
+            }
+        }
+        match reasons.is_empty() {
             true => Ok(()),
-            false => Err(Failure::runtime("backup", format!("the catalog is written, but the store may lack records of {unsaved}; milena why partition says what waits"))),
+            false => Err(Failure::runtime(
+                "backup",
+                format!("the catalog is written, but {}", reasons.join(". Also, ")),
+            )),
         }
     })
 }
@@ -154,13 +188,24 @@ fn state(seen: &Option<(Offset, SavedPartition)>) -> &'static str {
 }
 
 fn row(name: &TopicPartition, seen: &Option<(Offset, SavedPartition)>) -> Value {
+    let help = match state(seen) {
+        "saved" => None,
+        "local" => Some(tiering_command(&name.topic)),
+        _ => Some(format!("milena why partition {name}")),
+    };
     Value::object([
         ("topic", Value::from(&*name.topic)),
         ("partition", name.partition.0.into()),
         ("end_offset", seen.map(|(end, _)| end.0).into()),
         ("unsaved", seen.map(|(end, it)| (end.0 - it.saved_end.0).max(0)).into()),
         ("state", state(seen).into()),
+        ("help", help.into()),
     ])
+}
+
+/// The command after which backups have the records of a local topic.
+pub(crate) fn tiering_command(topic: &str) -> String {
+    format!("milena topic storage {topic} tiered")
 }
 
 /// A broker words its reasons against a backup or a restore itself.

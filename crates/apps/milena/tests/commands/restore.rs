@@ -56,7 +56,10 @@ fn a_lost_node_comes_back_with_its_tail_and_its_groups_and_says_what_is_missing(
     }
     ["d", "l"].iter().for_each(|topic| produce(&old, topic, "a\nb\n"));
     old.done(&words("group reset g --execute -t d --to-offset 1"));
-    assert!(old.ask(&["backup"]).err.contains("the records of local topics are not saved: l;"));
+    old.refused(&["backup"], 1, "the records of local topics are not saved: l;");
+    let saved = old.answer(&words("backup --allow-local"));
+    assert_eq!(saved["complete"], false);
+    assert_eq!(saved["partitions"][1]["help"], "milena topic storage l tiered");
     produce(&old, "d", "c\n");
     let expected = json!([["d", 0, 3, 0], ["l", 0, 0, 2]]);
     wait_until("the tail is saved", &|| extents(&old, &format!("{restore} --dry-run")) == expected);
