@@ -51,7 +51,8 @@ class Site(DisklessCluster):
 
     def restore(self, options: str = "") -> dict[str, dict[str, Any]]:
         """The report by partition."""
-        return {f"{it['topic']}-{it['partition']}": it for it in self.do(f"{self.restoring} {options}")["partitions"]}
+        report = self.do(f"{self.restoring} --allow-missing {options}")
+        return {f"{it['topic']}-{it['partition']}": it for it in report["partitions"]}
 
     def keys(self) -> list[str]:
         return sorted(key for key in self.store.keys() if key.startswith(self.prefix))

@@ -8,7 +8,7 @@ use terminal::output::{Column, Report, Value, View, column, wide};
 use types::{Mutex, Uuid};
 
 use crate::arguments::ChangeArguments;
-use crate::backup::failure;
+use crate::backup::{failure, tiering_command};
 use crate::caller::Caller;
 use crate::moves::some_of;
 
@@ -22,6 +22,7 @@ const FACTS: &[Column] = &[
     column("quotas", "quotas"),
     column("users", "users"),
     column("groups", "groups"),
+    column("missing offsets", "missing"),
 ];
 
 const PARTITIONS: &[Column] = &[
@@ -62,6 +63,10 @@ pub struct RestoreArguments {
     #[arg(long, value_name = "RULE")]
     pub at_gap: Option<GapRule>,
 
+    /// Exit with 0 although records are missing, such as those of local topics.
+    #[arg(long)]
+    pub allow_missing: bool,
+
     /// The cluster, the format of the report, and `--dry-run`.
     #[command(flatten)]
     pub change: ChangeArguments,
@@ -87,7 +92,7 @@ fn parse_url(text: &str) -> Result<String, &'static str> {
 
 /// Runs the command.
 pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let RestoreArguments { from, topic, new_name, source, at_gap, change } = arguments.clone();
+    let RestoreArguments { from, topic, new_name, source, at_gap, allow_missing, change } = arguments.clone();
     let at_gap = match at_gap {
         None => AtGap::Refuse,
         Some(GapRule::KeepOlder) => AtGap::KeepOlder,
@@ -121,6 +126,7 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
         ("quotas", restored.quotas.into()),
         ("users", restored.users.into()),
         ("groups", restored.groups.into()),
+        ("missing", restored.partitions.iter().map(missing).fold(0, i64::saturating_add).into()),
         ("partitions", Value::list(restored.partitions.iter().map(row))),
         ("notes", Value::list(restored.notes.clone())),
     ]);
@@ -129,16 +135,32 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
         Report::one(report, View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] }),
     )?;
     restored.notes.into_iter().for_each(|note| caller.warn(note));
-    let lacking = some_of(restored.partitions.iter().filter(|it| missing(it) > 0).map(|it| &it.name));
-    if !lacking.is_empty() {
-        caller.warn(format!("records are missing in {lacking}"));
-    }
     if !restored.partitions.is_empty() {
         caller.advise(
             "records that the source took after its last catalog may be missing without being counted",
         );
     }
-    Ok(())
+    let Some(losses) = losses(&restored.partitions) else { return Ok(()) };
+    if allow_missing {
+        caller.warn(losses);
+        return Ok(());
+    }
+    let outcome = if change.dry_run { "nothing was changed" } else { "the restore is finished" };
+    Err(Failure::runtime("restore", format!("{losses}; {outcome}, and --allow-missing accepts this loss")))
+}
+
+/// Which records are missing; `None` if none are known to be.
+fn losses(partitions: &[RestoredPartition]) -> Option<String> {
+    let lacking = some_of(partitions.iter().filter(|it| missing(it) > 0).map(|it| &it.name));
+    let advice = partitions.iter().find_map(help).map(|command| {
+        format!("; no backup has the records of a local topic until the source makes it tiered ({command})")
+    });
+    (!lacking.is_empty()).then(|| format!("records are missing in {lacking}{}", advice.unwrap_or_default()))
+}
+
+/// The command that lets later backups have the records of a local partition.
+fn help(partition: &RestoredPartition) -> Option<String> {
+    (partition.storage == "local" && missing(partition) > 0).then(|| tiering_command(&partition.name.topic))
 }
 
 /// The number of offsets that the source is known to have had, and the partition lacks.
@@ -157,6 +179,7 @@ fn row(partition: &RestoredPartition) -> Value {
         ("source_start_offset", partition.source_offsets.start.into()),
         ("source_end_offset", partition.source_offsets.end.into()),
         ("missing", missing(partition).into()),
+        ("help", help(partition).into()),
         ("segments", partition.segments.into()),
         ("aborted_transactions", partition.aborted.into()),
         ("lowered_groups", Value::list(partition.lowered_groups.clone())),

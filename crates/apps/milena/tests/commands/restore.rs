@@ -37,7 +37,7 @@ fn first(node: &Node, topic: &str, count: usize) -> String {
 
 /// Topic, start, end and missing offsets of each partition.
 fn extents(node: &Node, line: &str) -> Value {
-    let report = node.answer(&words(line));
+    let report = node.answer(&words(&format!("{line} --allow-missing")));
     let partitions = report["partitions"].as_array().expect("a list").iter();
     partitions.map(|it| json!([it["topic"], it["start_offset"], it["end_offset"], it["missing"]])).collect()
 }
@@ -67,6 +67,7 @@ fn a_lost_node_comes_back_with_its_tail_and_its_groups_and_says_what_is_missing(
 
     let new = start(place.path(), "new", "bucket");
     new.done(&["backup"]);
+    new.refused(&words(&format!("{restore} --dry-run")), 1, "records are missing in l-0;");
     assert_eq!(extents(&new, &restore), expected);
     produce(&new, "d", "d\n");
     assert_eq!(extents(&new, &restore), json!([]));
