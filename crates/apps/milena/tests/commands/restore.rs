@@ -104,3 +104,21 @@ fn only_named_stores_are_read_and_a_gap_needs_consent() {
     );
     assert_eq!([first(&new, "t", 1), first(&new, "u", 1)], ["c\n", "a\n"]);
 }
+
+#[test]
+fn a_cluster_with_topics_is_told_what_they_lack_and_what_changes_for_them() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let restore = format!("restore --from file://{}/bucket -o json", place.path().display());
+    let (old, new) = (start(place.path(), "old", "bucket"), start(place.path(), "new", "other"));
+    for node in [&old, &new] {
+        node.done(&words("topic create _schemas -p 1"));
+    }
+    produce(&old, "_schemas", "a\nb\n");
+    old.done(&words("backup --allow-local"));
+
+    let told = new.ask(&words(&restore));
+    assert_eq!(told.code, Some(1), "{told:?}");
+    let report: Value = serde_json::from_str(&told.out).expect("JSON");
+    assert_eq!(report["missing"], 2);
+    assert_eq!(report["partitions"][0]["help"], "milena topic storage _schemas tiered");
+}

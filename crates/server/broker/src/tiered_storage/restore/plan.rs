@@ -4,6 +4,7 @@ use backup::{RestoredSettings, Source, id_of_copy, is_same_or_copy, restore_of, 
 use config::StorageMode;
 use metadata::MetadataImage;
 use protocol::private_messages::catalog::CatalogTopic;
+use protocol::private_messages::restore_response::RestoredPartition;
 use types::{ColdSort, Uuid};
 
 use super::found::{Found, FoundPartition, FoundTopic};
@@ -86,6 +87,26 @@ impl Restore<'_> {
         Ok(selected)
     }
 
+    /// Reports all records of a topic that is not restored, because it has no objects and its name is taken.
+    fn report_missing(&self, topic: &CatalogTopic) {
+        let storage = StorageMode::of(&settings_of(topic));
+        for (partition, known) in (0..).zip(&topic.partitions) {
+            let start = known.start_offset.max(0);
+            if known.end_offset > start {
+                self.report.lock().partitions.push(RestoredPartition {
+                    topic: topic.name.clone(),
+                    partition,
+                    storage: storage.name().to_owned(),
+                    start_offset: start,
+                    end_offset: start,
+                    source_start: start,
+                    source_end: known.end_offset,
+                    ..Default::default()
+                });
+            }
+        }
+    }
+
     /// `None` for a topic that stays as it is in `image`.
     #[io::boxed]
     pub(super) async fn plan(
@@ -126,11 +147,14 @@ impl Restore<'_> {
                     if is_restored || found.partitions.is_empty() && self.request.topic.is_none() =>
                 {
                     self.note(format!("{name} exists already, and stays as it is"));
+                    if !is_restored {
+                        self.report_missing(&source);
+                    }
                     return Ok(None);
                 }
                 (None, _) => {
                     return Err(format!(
-                        "this cluster has another topic {name}; delete it, or use --topic {} --as NAME",
+                        "this cluster has another topic {name}; stop what has created it, such as a registry or Connect, and delete it, or use --topic {} --as NAME",
                         source.name
                     )
                     .into());

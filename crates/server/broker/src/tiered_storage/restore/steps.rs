@@ -106,7 +106,7 @@ impl Restore<'_> {
             // Clients find the topics open at once. A broker that does not answer learns it later.
             _ = self.ask_brokers(RestoreReplicasRequest::default()).await;
         }
-        self.report.lock().partitions = built.into_iter().flatten().map(|it| it.report).collect();
+        self.report.lock().partitions.extend(built.into_iter().flatten().map(|it| it.report));
         Ok(())
     }
 
