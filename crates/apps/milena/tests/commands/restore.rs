@@ -114,7 +114,9 @@ fn a_cluster_with_topics_is_told_what_they_lack_and_what_changes_for_them() {
         node.done(&words("topic create _schemas -p 1"));
     }
     produce(&old, "_schemas", "a\nb\n");
+    old.done(&words("config set broker all log.retention.ms=3600000"));
     old.done(&words("backup --allow-local"));
+    new.refused(&words(&format!("{restore} --dry-run")), 1, "log.retention.ms also applies");
 
     let told = new.ask(&words(&restore));
     assert_eq!(told.code, Some(1), "{told:?}");
