@@ -85,6 +85,8 @@ fn only_named_stores_are_read_and_a_gap_needs_consent() {
         produce(&old, "t", line);
         assert_eq!(old.answer(&["backup"])["complete"], true);
     }
+    old.done(&words("group reset g --execute -t t --to-offset 1"));
+    old.done(&["backup"]);
     let id = old.answer(&words("topic describe t"))[0]["id"].take();
     let directory = place.path().join(format!("bucket/t-{}/0", id.as_str().expect("a text")));
     let mut objects: Vec<_> =
@@ -103,6 +105,7 @@ fn only_named_stores_are_read_and_a_gap_needs_consent() {
         json!([["u", 0, 1, 2]])
     );
     assert_eq!([first(&new, "t", 1), first(&new, "u", 1)], ["c\n", "a\n"]);
+    assert_eq!(new.done(&words("consume t --group g --count 1")), "c\n");
 }
 
 #[test]

@@ -42,8 +42,9 @@ impl Restore<'_> {
                     if offset.offset > report.end_offset {
                         report.lowered_groups.push(group.group_id.clone());
                     }
+                    // Below the start, `auto.offset.reset=latest` would skip all restored records.
                     offsets.push(CatalogOffset {
-                        offset: offset.offset.min(report.end_offset),
+                        offset: offset.offset.max(report.start_offset).min(report.end_offset),
                         ..offset.clone()
                     });
                 }
