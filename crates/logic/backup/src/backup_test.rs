@@ -220,3 +220,11 @@ fn secrets_need_encryption_and_a_single_topic_gets_only_its_own_acls() {
     let read: Catalog = decode(encode(&encrypted).unwrap()).unwrap();
     assert_eq!(restored_records(&read, Some(("t", "u"))).unwrap(), [acl(1, "u", 3)]);
 }
+
+#[test]
+fn the_credentials_of_a_user_are_in_one_request() {
+    let records = [(1, "ann"), (1, "bob"), (2, "ann"), (2, "bob")].map(|(mechanism, name)| {
+        MetadataRecord::from(UserScramCredentialRecord { name: name.into(), mechanism, ..Default::default() })
+    });
+    assert_eq!(in_requests(&records, 3), [[&records[0], &records[2]], [&records[1], &records[3]]]);
+}

@@ -1,5 +1,7 @@
 //! What a catalog takes from the metadata, and what a restore takes from a catalog.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use config::{INTERNAL_TOPICS, NodeKey};
 use metadata::{
@@ -97,6 +99,27 @@ pub fn restored_records(
         }
     }
     Ok(records)
+}
+
+/// Divides records among requests to the controller. The credentials of a user stay together, because an existing user gets none.
+pub fn in_requests(records: &[MetadataRecord], records_max: usize) -> Vec<Vec<&MetadataRecord>> {
+    let (mut units, mut users) = (Vec::new(), BTreeMap::<&str, Vec<_>>::new());
+    for record in records {
+        match record {
+            MetadataRecord::UserScramCredential(it) => {
+                users.entry(it.name.as_str()).or_default().push(record)
+            }
+            _ => units.push(vec![record]),
+        }
+    }
+    let mut requests = Vec::<Vec<&MetadataRecord>>::new();
+    for unit in units.into_iter().chain(users.into_values()) {
+        match requests.last_mut().filter(|last| last.len() + unit.len() <= records_max) {
+            Some(last) => last.extend(unit),
+            None => requests.push(unit),
+        }
+    }
+    requests
 }
 
 /// The bytes of a catalog, a marker, or the index of a tail.

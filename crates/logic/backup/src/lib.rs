@@ -19,7 +19,7 @@ mod history;
 mod source;
 mod topic;
 
-pub use catalog::{catalog_of, decode, encode, restored_records};
+pub use catalog::{catalog_of, decode, encode, in_requests, restored_records};
 pub use history::{AtGap, History, newest_segment};
 pub use source::{Source, choose_source};
 pub use topic::{RestoredSettings, id_of_copy, is_same_or_copy, restore_of, settings_of};

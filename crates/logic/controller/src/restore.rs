@@ -9,7 +9,7 @@ use backup::{RestoredSettings, restore_of};
 use metadata::{ConfigResourceType, MetadataImage, MetadataRecord, OWN_FEATURES, TopicImage};
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::partition_change_record::PartitionChangeRecord;
-use types::{LeaderEpoch, Uuid};
+use types::{ColdCollect, LeaderEpoch, Uuid};
 
 use crate::client_quotas::{QuotaAlteration, QuotaChange};
 use crate::configs::{ConfigChange, ConfigOperation, ResourceChanges};
@@ -32,7 +32,7 @@ pub enum RestoreStep {
 }
 
 impl Controller {
-    /// Decides a step of the restore `job`. The response says which settings and quotas are refused.
+    /// Decides a step of the restore `job`. The response says which settings, quotas and passwords are refused.
     ///
     /// # Errors
     /// If the topic cannot be created, or has changed; if a feature or an ACL is refused.
@@ -116,6 +116,7 @@ impl Controller {
     ) -> Result<Decision<Vec<String>>, ControllerError> {
         let (mut source, mut features, mut records, mut refusals) =
             (MetadataImage::default(), Vec::new(), Vec::new(), Vec::new());
+        let users: BTreeSet<&str> = self.image().scram.users().map(|(_, name)| name).cold_collect();
         for record in wanted {
             match record {
                 MetadataRecord::FeatureLevel(it) if OWN_FEATURES.contains(&&*it.name) => {
@@ -131,8 +132,11 @@ impl Controller {
                     records.extend(is_higher.then(|| record.clone()));
                 }
                 MetadataRecord::UserScramCredential(it) => {
-                    let exists = self.image().scram.users().any(|(_, name)| name == it.name);
-                    records.extend((!exists).then(|| record.clone()));
+                    if !users.contains(it.name.as_str()) {
+                        records.push(record.clone());
+                    } else if self.image().scram.get(it.mechanism, &it.name) != Some(it) {
+                        refusals.push(format!("the password of the user {}, who has one already", it.name));
+                    }
                 }
                 MetadataRecord::Config(_)
                 | MetadataRecord::ClientQuota(_)
@@ -214,6 +218,7 @@ fn invalid(reason: &str) -> ControllerError {
 mod tests {
     use metadata::ConfigResource;
     use protocol::records::remove_topic_record::RemoveTopicRecord;
+    use protocol::records::user_scram_credential_record::UserScramCredentialRecord;
 
     use super::*;
     use crate::fixture::{Cluster, new_topic};
@@ -244,6 +249,26 @@ mod tests {
         assert_eq!(restore_of(cluster.controller.image(), "t"), None);
         assert_eq!(cluster.partition("t", 0).leader_epoch, LeaderEpoch(52));
         assert!(!takes(cluster, 3, create()));
+    }
+
+    #[test]
+    fn a_password_that_is_not_restored_is_named() {
+        let cluster = &mut Cluster::of(1);
+        let add = |iterations| {
+            let user = UserScramCredentialRecord {
+                name: "ann".into(),
+                mechanism: 1,
+                iterations,
+                ..Default::default()
+            };
+            RestoreStep::Add(vec![user.into()])
+        };
+        assert!(takes(cluster, 1, add(4096)));
+        for (iterations, refusals) in [(4096, 0), (8192, 1)] {
+            let decided =
+                cluster.controller.decide_restore(ID, &add(iterations), &mut cluster.random()).unwrap();
+            assert_eq!((decided.records.len(), decided.response.len()), (0, refusals));
+        }
     }
 
     #[test]

@@ -59,9 +59,9 @@ impl Restore<'_> {
     #[io::boxed]
     pub(super) async fn add_records(&self, records: &[MetadataRecord]) -> Result<(), Failed> {
         let version = self.image().metadata_version();
-        for some in records.chunks(RECORDS_OF_REQUEST) {
+        for some in backup::in_requests(records, RECORDS_OF_REQUEST) {
             let records =
-                some.iter().map(|record| encode_record(record, version)).collect::<Result<_, _>>()?;
+                some.into_iter().map(|record| encode_record(record, version)).collect::<Result<_, _>>()?;
             self.ask_controller(RestoreMetadataRequest { step: ADD, records, ..Default::default() }).await?;
         }
         Ok(())
