@@ -106,6 +106,14 @@ fn only_named_stores_are_read_and_a_gap_needs_consent() {
     );
     assert_eq!([first(&new, "t", 1), first(&new, "u", 1)], ["c\n", "a\n"]);
     assert_eq!(new.done(&words("consume t --group g --count 1")), "c\n");
+
+    let namesake = place.path().join("bucket/t-Yw9vTqCbQ7mPpcb8rGdPXQ/0");
+    fs::create_dir_all(&namesake).expect("made");
+    for object in &objects[..3] {
+        fs::copy(object, namesake.join(object.file_name().expect("a file"))).expect("copied");
+    }
+    let told = new.ask(&words(&format!("{restore} --topic t --as v --dry-run")));
+    assert!(told.err.contains("Yw9vTqCbQ7mPpcb8rGdPXQ, is left out"), "{told:?}");
 }
 
 #[test]

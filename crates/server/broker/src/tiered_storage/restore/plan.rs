@@ -76,6 +76,8 @@ impl Restore<'_> {
             } else if named.is_none() && image.topics.by_id(topic_id).is_none() {
                 // Its objects may belong to another cluster that still runs.
                 self.note(format!("{name} is left out, because it is newer than the catalog, deleted, or of another cluster; --topic {name} copies it"));
+            } else if image.topics.by_id(topic_id).is_none() {
+                self.note(format!("{name}: the topic of the catalog is used, and another of this name, with the id {topic_id}, is left out"));
             }
         }
         if selected.is_empty() && source.is_none() {
