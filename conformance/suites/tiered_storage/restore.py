@@ -22,10 +22,13 @@ from harness.faults.store_proxy import StoreProxy
 from harness.nodes import brokers, moves
 from harness.nodes.clusters import random_id
 from harness.nodes.diskless import USERS, DisklessCluster, pointers
+from harness.nodes.registries import Registry
 from harness.nodes.tiers import SECONDS, TIERED, Bucket, TieredCluster, await_value, records
+from harness.security import protection
 from harness.services.seaweed import BUCKET, Seaweed
 from suites.diskless.parts import play
 from suites.diskless.parts.first_steps import block
+from suites.diskless.parts.protected import PASSWORD, SecuredDisklessCluster
 from suites.tiered_storage.cluster_tiered_mixed import encryption
 
 MILENA_ONLY = "Kafka cannot restore a cluster from its store"
@@ -87,6 +90,10 @@ class Site(DisklessCluster):
             yield
         finally:
             processes.kill(producer)
+
+
+class SecuredSite(SecuredDisklessCluster, Site):
+    """A site with TLS, logins and ACLs."""
 
 
 def planned(store: Bucket) -> None:
@@ -256,6 +263,82 @@ def interrupted(store: Bucket) -> None:
         new.check_logs()
 
 
+def secured(store: Bucket) -> None:
+    """with TLS and SASL, only an administrator saves and restores, and the restored ACLs allow and deny as before"""
+    alice = ("-X", "sasl.username=alice", "-X", f"sasl.password={PASSWORD}")
+
+    def is_denied(site: SecuredSite, line: str) -> None:
+        login = protection.write(site.scratch / "alice.properties", protection.client(site.authority, "PLAIN", "alice", PASSWORD))
+        done = processes.finish([brokers.Milena.binary(), *line.split(), "-b", site.bootstrap, "--command-config", str(login)])
+        equal(done.returncode, 5, f"the exit code of alice's {line}: {done.stderr.decode()}")
+
+    with SecuredSite(1, store) as old:
+        old.diskless_topic("guarded", [[1]])
+        old.send("guarded", 0, 3)
+        old.do("acl allow alice read --topic guarded")
+        old.do("group reset readers --execute -t guarded --to-offset 2")
+        is_denied(old, "backup")
+        old.do("backup")
+        acls = old.do("acl list")
+        old.erase()
+    with SecuredSite(2, store, old) as new:
+        is_denied(new, new.restoring)
+        search("passwords and secret settings that the catalog lacks", "\n".join(new.do(new.restoring)["notes"]))
+        equal((new.do("acl list"), new.positions("readers")), (acls, [("guarded", "0", "2")]), "the ACLs and offsets")
+        new.is_read("guarded", 0, 3, *alice)
+        written = processes.finish(kcat.command(new, ("-P", "-t", "guarded", *alice)), b"x\n")
+        search(b"Topic authorization failed", written.stderr)
+
+
+def schemas(store: Bucket) -> None:
+    """`backup` names the command that saves `_schemas`; after it, a restored registry has the same ids, and gives none again"""
+    registry = Registry()
+
+    def register(kind: str) -> int:
+        return registry.call("POST", f"/subjects/{kind}/versions", {"schema": json.dumps(kind)})["id"]
+
+    def serving(site: Site) -> contextlib.AbstractContextManager[Registry]:
+        return registry.alone({"kafkastore.bootstrap.servers": f"PLAINTEXT://{site.bootstrap}"})
+
+    with Site(1, store) as old:
+        with serving(old):
+            ids = {kind: register(kind) for kind in ("int", "long")}
+            old.do(search("milena (topic storage _schemas tiered)", old.refusal("backup"))[1])
+            ids["string"] = register("string")
+        true(old.do("backup")["complete"], "the backup is complete")
+        old.erase()
+    with Site(1, store, old) as new:
+        equal(new.do(new.restoring)["missing"], 0, "the missing records")
+        with serving(new):
+            equal({kind: registry.call("GET", f"/subjects/{kind}/versions/1")["id"] for kind in ids}, ids, "the ids")
+            true(register("bytes") > max(ids.values()), "a new schema has a new id")
+
+
+def mixed(store: Bucket) -> None:
+    """segments and partitions that are newer than the catalog come back; a newer topic is named, and `--topic` copies it"""
+    with Site(1, store) as old:
+        old.tiered_topic("early", [[1]])
+        old.create_topic("switched", [[1]], internal_segment_bytes=1500)
+        old.write("early", 0, 2)
+        old.write("switched", 0, 2)
+        old.do("group reset readers --execute -t early --to-offset 1")
+        old.do("backup --allow-local")
+        old.tool("kafka-topics", "--alter", "--topic", "early", "--partitions", 2)
+        old.tiered_topic("late", [[1]])
+        # The store's clock has whole seconds, and has to show that these segments are newer than the catalog.
+        time.sleep(1)
+        old.switch("switched", "tiered")
+        for topic, first, partition in (("early", 2, 0), ("early", 0, 1), ("switched", 2, 0), ("late", 0, 0)):
+            old.write(topic, first, 4, partition)
+        await_value(lambda: sum(key.endswith("manifest") for key in old.keys()), 12, "three segments of each partition")
+        old.erase()
+    with Site(1, store, old) as new:
+        new.restore(search("late is left out.*(--topic late)", "\n".join(new.do(new.restoring)["notes"]))[1])
+        for topic, partition in (("early", 0), ("early", 1), ("switched", 0), ("late", 0)):
+            new.is_read(topic, 0, 3, partition=partition)
+        equal(new.positions("readers"), [("early", "0", "1")], "the offsets")
+
+
 def from_kafka(store: Bucket) -> None:
     """segments that Kafka has written under another prefix are copied, if the brokers' files name that prefix"""
     source = f"s3://{BUCKET}/of-kafka"
@@ -332,4 +415,4 @@ def many(_: Bucket) -> None:
 def run(world: Any) -> None:
     results.note_selection("restore", "MILENA_SCENES")
     with Seaweed(USERS) as server:
-        play([planned, disaster, running, interrupted, from_kafka, page, many], Bucket(server))
+        play([planned, disaster, running, interrupted, secured, schemas, mixed, from_kafka, page, many], Bucket(server))
