@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use config::StorageMode;
 use metadata::{ConfigResource, MetadataImage, NO_REMOTE_STORAGE};
 use types::load::{BrokerLoad, DirectoryLoad, Rates, ReplicaLoad};
 use types::{NodeId, TopicPartition};
@@ -51,6 +52,8 @@ pub struct Partition {
     pub health: Health,
     /// Whether the topic has `remote.storage.enable=true`.
     pub is_tiered: bool,
+    /// Whether the topic is diskless: the leader sends its followers only pointers.
+    pub is_diskless: bool,
     /// The size of the largest replica, in bytes.
     pub bytes: u64,
     /// The bytes per second that are written to the partition and read from it. `bytes_in` is the highest rate among the replicas, and
@@ -89,6 +92,7 @@ impl Partition {
             leader: None,
             health,
             is_tiered: false,
+            is_diskless: false,
             bytes: 0,
             rates: Rates::default(),
             cpu: 0.0,
@@ -123,14 +127,16 @@ impl ClusterLoad {
             lacks_store: broker.supported_features.contains_key(NO_REMOTE_STORAGE),
         });
         let partitions = image.topics.iter().flat_map(|topic| {
-            let setting = image.configs.of(&ConfigResource::topic(&*topic.name)).get("remote.storage.enable");
+            let overrides = image.configs.of(&ConfigResource::topic(&*topic.name));
+            let is_diskless = StorageMode::of(overrides) == StorageMode::Diskless;
+            let setting = overrides.get(StorageMode::TIERED_KEY);
             let is_tiered = setting.is_some_and(|value| is_tiered(&topic.name, value));
             topic.partitions.iter().map(move |(index, it)| {
                 let health =
                     Health::of(it.leader.is_some(), it.is_reassigning(), it.replicas.len(), it.isr.len());
                 let staying = it.replicas.iter().copied().filter(|id| !it.removing_replicas.contains(id));
                 let name = TopicPartition::new(topic.name.clone(), *index);
-                Partition { is_tiered, ..Partition::new(name, staying.collect(), health) }
+                Partition { is_tiered, is_diskless, ..Partition::new(name, staying.collect(), health) }
             })
         });
         Self { brokers: brokers.collect(), partitions: partitions.collect() }

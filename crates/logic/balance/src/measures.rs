@@ -58,8 +58,8 @@ impl Load {
 
     /// The load that the leadership of a partition adds to its broker.
     pub(crate) fn of_leadership(partition: &Partition) -> Self {
-        let to_followers =
-            partition.rates.bytes_in as f64 * partition.replicas.len().saturating_sub(1) as f64;
+        let copies = if partition.is_diskless { 0 } else { partition.replicas.len().saturating_sub(1) };
+        let to_followers = partition.rates.bytes_in as f64 * copies as f64;
         Self([0.0, 0.0, 0.0, 1.0, partition.rates.bytes_out as f64 + to_followers, partition.cpu])
     }
 

@@ -249,3 +249,14 @@ fn an_empty_broker_without_a_store_does_not_unbalance_the_others() {
     cluster.partitions.iter_mut().for_each(|partition| partition.is_tiered = true);
     assert_eq!(even_out(&cluster).moves, []);
 }
+
+#[test]
+fn the_leader_of_a_diskless_partition_sends_records_only_to_consumers() {
+    let sent = |is_diskless| {
+        let idle =
+            Partition::new(TopicPartition::new("t", 0), [1, 2, 3].map(NodeId).to_vec(), Health::InSync);
+        let partition = Partition { is_diskless, rates: Rates { bytes_in: 100, bytes_out: 7 }, ..idle };
+        Load::of_leadership(&partition)[Measure::BytesOut] as u64
+    };
+    assert_eq!([false, true].map(sent), [207, 7]);
+}

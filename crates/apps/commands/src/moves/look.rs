@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use balance::{Availability, Broker, ClusterLoad, Health, Partition};
 use client::ClientError;
 use client::admin::{Admin, ClusterDescription, FencedBrokers, Reassignment};
+use config::StorageMode;
 use terminal::failure::Failure;
 use types::load::{BrokerLoad, DirectoryLoad, ReplicaLoad};
 use types::{NodeId, TopicPartition};
@@ -84,7 +85,7 @@ impl Look {
         Ok(load)
     }
 
-    /// Like [`Self::load`], and also marks the tiered partitions and the brokers without a store.
+    /// Like [`Self::load`], and also marks the tiered and diskless partitions, and the brokers without a store.
     pub(crate) async fn load_for_plan(&self, admin: &Admin) -> Result<ClusterLoad, ClientError> {
         let mut load = self.load(admin).await?;
         let mut names = Vec::from_iter(load.partitions.iter().map(|it| it.name.topic.to_string()));
@@ -92,6 +93,14 @@ impl Look {
         let tiering = Tiering::read(admin, &names, &|id| self.reports.contains_key(&id)).await?;
         load.partitions.iter_mut().for_each(|it| it.is_tiered = tiering.topics.contains(&*it.name.topic));
         load.brokers.iter_mut().for_each(|it| it.lacks_store = tiering.without_store.contains(&it.id));
+        names.retain(|name| tiering.topics.contains(name));
+        if names.is_empty() {
+            return Ok(load);
+        }
+        let flags = admin.topic_config_values(&names, StorageMode::DISKLESS_KEY).await.unwrap_or_default();
+        for it in &mut load.partitions {
+            it.is_diskless = flags.get(&*it.name.topic).is_some_and(|flag| flag == "true");
+        }
         Ok(load)
     }
 }
