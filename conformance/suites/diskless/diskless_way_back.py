@@ -97,6 +97,8 @@ def way_back() -> None:
     with without_features(2, "milena") as cluster:
         moves.milena(cluster, *RAISE)
         modes = fill(cluster)
+        warnings = [line for node in cluster.brokers for line in node.said("remote storage fails") if "Ledger" in line]
+        equal(warnings, [], "the warnings about the new ledger")
         delete_head_of_ledger(cluster)
         before = {topic: content(cluster, topic) for topic in modes}
         equal(list(map(len, before.values())), [7, 7, len(committed(5)), 4], "the numbers of records")

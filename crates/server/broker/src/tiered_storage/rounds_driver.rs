@@ -25,6 +25,8 @@ use crate::partition::{Partition, TierError};
 /// The shortest time between two rounds (runs of the periodic task), unless the configured interval is shorter. If a round could not read
 /// all of `__remote_log_metadata`, the round is repeated after this time.
 const PAUSE: Duration = Duration::from_secs(1);
+/// The time in which the leaders of a new `__remote_log_metadata` open its logs. Until then, a failed read is not reported.
+const LEDGER_OPENING: Duration = Duration::from_secs(10);
 /// The disk space that each replica of `__remote_log_metadata` reserves, so that a broker can recover from a full disk. Copying segments to
 /// remote storage frees space, but each copy must begin with a write to `__remote_log_metadata`, which itself needs space. A failed copy
 /// also writes to that topic; the reserve is large enough for one day of failed copies.
@@ -43,6 +45,8 @@ struct Rounds {
     /// The partitions that this broker led in the previous round.
     led: BTreeSet<TopicIdPartition>,
     next_sweep: Instant,
+    /// From when on all partitions of the ledger should be readable; `None` while it does not exist.
+    ledger_due: Option<Instant>,
 }
 
 /// Runs rounds until the future is dropped. If dropping the future interrupts a copy or a deletion, a later leader of the partition
@@ -61,6 +65,7 @@ pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
         orphans: BTreeMap::new(),
         led: BTreeSet::new(),
         next_sweep: Instant::now() + config.sweep_interval / 10,
+        ledger_due: Some(Instant::now()),
     };
     loop {
         let image = metadata.image();
@@ -94,7 +99,9 @@ impl Rounds {
         let tier = self.tier.clone();
         let hosted: Vec<Hosted> =
             tier.partitions.all().into_iter().map(|it| (it.clone(), it.led_epoch())).collect();
-        let created = match tier.ledger.exists() {
+        let exists = tier.ledger.exists();
+        self.ledger_due = self.ledger_due.filter(|_| exists);
+        let created = match exists {
             true => Ok(()),
             false if hosted.iter().any(|(partition, _)| partition.log().is_tiered()) => {
                 tier.ledger.create(creation).await
@@ -113,6 +120,12 @@ impl Rounds {
             self.next_sweep = Instant::now() + tier.config().sweep_interval;
         }
         let current: Vec<Arc<Shard>> = shards.iter().flatten().flatten().cloned().collect();
+        let is_complete = shards.as_ref().as_ref().is_ok_and(|shards| shards.len() == current.len());
+        let now = Instant::now();
+        if is_complete {
+            self.ledger_due = Some(now);
+        }
+        let is_opening = shards.is_ok() && now < *self.ledger_due.get_or_insert(now + LEDGER_OPENING);
         self.remove_due_orphans(&current, is_sweep_due);
         if tier.partitions.metadata().image().features.level(TIERING_FEATURE) > 0 {
             self.begin_recalls(&hosted);
@@ -126,14 +139,14 @@ impl Rounds {
         let inspecting = tier.clone();
         let read = shards.clone();
         for (partition, epoch, shard, due) in
-            tier.ports.blocking.run(move || inspecting.inspect_all(hosted, &read)).await
+            tier.ports.blocking.run(move || inspecting.inspect_all(hosted, &read, is_opening)).await
         {
             self.begin_work(partition, epoch, shard, due, is_sweep_due);
         }
         let image = tier.partitions.metadata().image();
         [&tier.copies, &tier.removals, &tier.reads].iter().for_each(|limits| limits.backoff.tidy());
         tier.counts.keep(|topic| image.topics.id_of(topic).is_some());
-        shards.as_ref().as_ref().is_ok_and(|shards| shards.len() == current.len())
+        is_complete
     }
 
     fn begin_work(
@@ -255,6 +268,7 @@ impl TieredStorage {
         &self,
         hosted: Vec<Hosted>,
         shards: &Shards,
+        is_ledger_opening: bool,
     ) -> Vec<(Arc<Partition>, LeaderEpoch, Arc<Shard>, DueWork)> {
         let mut all = Vec::new();
         for (partition, epoch) in hosted {
@@ -274,7 +288,9 @@ impl TieredStorage {
                 }
                 (Some(epoch), Ok(shard)) => self.inspect(&partition, epoch, shard).map(Some),
                 (Some(_), Err(_)) if is_tiered => {
-                    Self::report(&partition, TierWork::Ledger, &shard);
+                    if !is_ledger_opening {
+                        Self::report(&partition, TierWork::Ledger, &shard);
+                    }
                     continue;
                 }
                 _ => Ok(None),
