@@ -146,6 +146,9 @@ impl Controller {
             })
         };
         match (feature, level_after(feature)) {
+            (DISKLESS_FEATURE, 0) if self.default_storage_keys().contains(&DISKLESS) => {
+                Err(format!("new topics need it; remove {DEFAULT_MODE}=diskless first"))
+            }
             (DISKLESS_FEATURE, 0) => find(&|_, overrides| overrides.contains_key(DISKLESS), "tiered"),
             (DISKLESS_FEATURE, _)
                 if self.topic_layers().properties.get(IDLE_INTERVAL).map(str::trim) == Some("0") =>
@@ -232,6 +235,16 @@ mod tests {
         for (topic, expected) in [("new", StorageMode::Diskless), ("_schemas", StorageMode::Local)] {
             cluster.create(topic, 1, 1);
             assert_eq!(mode(cluster, topic), expected);
+        }
+    }
+
+    #[test]
+    fn the_feature_stays_on_while_new_topics_are_diskless() {
+        let cluster = &mut cluster().0;
+        assert!(sets_level(cluster, TIERING_FEATURE, 1) && sets_level(cluster, DISKLESS_FEATURE, 1));
+        for (default, is_lowered) in [("diskless", false), ("tiered", true)] {
+            cluster.controller.settings.properties.set(DEFAULT_MODE, default);
+            assert_eq!(sets_level(cluster, DISKLESS_FEATURE, 0), is_lowered);
         }
     }
 
