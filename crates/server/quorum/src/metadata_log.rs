@@ -84,7 +84,7 @@ pub struct MetadataLog {
     deleted: Vec<(PathBuf, i64)>,
     limits: RetentionLimits,
     delete_delay_ms: i64,
-    lowering: LastLowering,
+    pub(crate) lowering: LastLowering,
 }
 
 impl MetadataLog {
@@ -130,7 +130,8 @@ impl MetadataLog {
         }
         let reader = MetadataReader::new(log.clone(), disk.clone(), directory.clone(), recovered.kept);
         let (lowering, mut next) = (LastLowering::default(), Some(log.log_start_offset()));
-        while let Some(offset) = next
+        // The batches after the newest snapshot are searched when they are loaded.
+        while let Some(offset) = next.filter(|next| newest.is_some_and(|id| *next < id.offset))
             && let Some(region) = reader.read(offset, SEARCH_BYTES)?
         {
             next = lowering.search(region.read().map_err(io(directory.clone()))?).filter(|end| *end > offset);

@@ -13,7 +13,7 @@ use types::{Mutex, Offset};
 
 use crate::METADATA_LOG_DIRECTORY;
 use crate::inspection::log_scan::{self, Found};
-use crate::metadata_batch::data_values;
+use crate::metadata_batch::{BatchContent, MetadataBatch, data_values};
 use crate::snapshot_file::Snapshot;
 
 /// The type of FeatureLevelRecord, which is the second byte of a value.
@@ -28,6 +28,15 @@ pub(crate) struct LastLowering(Arc<Mutex<Option<Offset>>>);
 impl LastLowering {
     pub(crate) fn end(&self) -> Option<Offset> {
         *self.0.lock()
+    }
+
+    /// Searches a batch that is parsed already.
+    pub(crate) fn search_parsed(&self, batch: &MetadataBatch) {
+        if let BatchContent::Data(records) = &batch.content
+            && records.iter().any(|(_, value)| own_level(value) == Some(0))
+        {
+            *self.0.lock() = Some(batch.next_offset);
+        }
     }
 
     /// Searches batches of the log. Returns the offset after the last whole one.

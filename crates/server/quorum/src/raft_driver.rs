@@ -380,6 +380,7 @@ fn load<E: From<QuorumError> + From<MetadataLogError>>(
                 control_records.replay(*offset, record).map_err(QuorumError::from)?;
             }
         }
+        log.lowering.search_parsed(&batch);
         on_loaded(Loaded::Batch(&batch))
     })?;
     Ok(control_records)
