@@ -1,11 +1,14 @@
 """What three brokers in three zones spend on a local, a tiered and a diskless topic. The server of S3 is on the same machine."""
 
 import contextlib
+import os
+import shutil
 import statistics
 import subprocess
 import sys
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import processes
 from harness.checks import equal, true
@@ -39,7 +42,19 @@ def measured(megabytes: int) -> Iterator[tuple[str, Figure]]:
     for (mode, title, unit), figures in found.items():
         yield mode, (title, statistics.median(figures), unit)
     with made(4) as cluster:
-        yield from (("diskless", figure) for figure in new_broker(cluster, megabytes))
+        for title, figure, unit in new_broker(cluster, megabytes):
+            print(f"diskless: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True)
+            yield "diskless", (title, figure, unit)
+        remove_logs(cluster)
+
+
+def remove_logs(cluster: DisklessCluster) -> None:
+    """A file system with `discard` may wait for its disk at each file, and brokers that still run would keep that disk busy."""
+    for node in cluster.nodes:
+        node.kill()
+    if not os.environ.get("MILENA_KEEP"):
+        with ThreadPoolExecutor(16) as at_once:
+            list(at_once.map(shutil.rmtree, [log for node in cluster.nodes for log in node.data.glob(f"{TOPIC}-*")]))
 
 
 @contextlib.contextmanager
