@@ -144,6 +144,11 @@ class DisklessCluster(TieredCluster):
             found[node.node_id] = sum(map(float, counts))
         return found
 
+    def await_cause(self, topic: str, cause: str) -> None:
+        """Waits until `milena why` names this cause for partition 0."""
+        causes = lambda: [it["code"] for it in moves.milena(self, "why", "partition", f"{topic}-0")["waits"]]
+        processes.wait_until(lambda: f"partition.{cause}" in causes(), SECONDS, f"why names {cause}", pause=0.2)
+
     def storage_keys(self, topic: str) -> dict[str, str]:
         own = re.findall(r"(?m)^ +(\S+)=(\S+) sensitive", self.tool("kafka-configs", "--describe", "--topic", topic))
         return {key: value for key, value in own if key in (TIERED_KEY, DISKLESS_KEY, RECALL_KEY)}

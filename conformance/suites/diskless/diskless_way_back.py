@@ -23,7 +23,7 @@ OUTDATED_SEGMENTS = 120
 
 def run(world: Any) -> None:
     results.note_selection("diskless_way_back", "MILENA_SCENES")
-    play([way_back, from_format, java_broker, java_controller])
+    play([way_back, from_format, absent_node, java_broker, java_controller])
 
 
 def without_features(size: int, controller: str) -> DisklessCluster:
@@ -132,6 +132,37 @@ def from_format() -> None:
         hand_over(cluster)
         cluster.write("orders", 3, 5)
         cluster.is_read("orders", 0, 5)
+
+
+def begin_move(cluster: DisklessCluster, topic: str, replicas: list[int]) -> None:
+    """The replicas may be on a broker that is away."""
+    plan = {"version": 1, "partitions": [{"topic": topic, "partition": 0, "replicas": replicas}]}
+    (file := cluster.scratch / "plan.json").write_text(json.dumps(plan))
+    cluster.tool("kafka-reassign-partitions", "--execute", "--reassignment-json-file", file)
+
+
+def absent_node() -> None:
+    """a broker that was away during the way back replaces its pointers with records, and forgets the features"""
+    with without_features(2, "milena") as cluster:
+        moves.milena(cluster, *RAISE)
+        cluster.diskless_topic("orders", [[1, 2]])
+        cluster.send("orders", 0, 3)
+        node, is_ready = cluster.broker(2), lambda: is_fine("kafka", "-b", cluster.broker(1).bootstrap)
+        with node.away():
+            cluster.begin_switch("orders", "local")
+            cluster.await_cause("orders", "switch-needs-replicas")
+            begin_move(cluster, "orders", [1])
+            cluster.await_mode("orders", "local")
+            moves.milena(cluster, *LOWER)
+            begin_move(cluster, "orders", [1, 2])
+            true(pointers(node, "orders"), "the absent broker has pointers")
+            true(not is_ready() and not suits_kafka(node), "doctor says that Kafka cannot take over yet")
+        cluster.await_replicas(SECONDS)
+        equal(pointers(node, "orders"), [], "the pointers after its return")
+        processes.wait_until(lambda: is_ready() and suits_kafka(node), SECONDS, "Kafka can take over", pause=0.5)
+        cluster.move("orders", [[2, 1]])
+        cluster.is_read("orders", 0, 3)
+        cluster.check_logs()
 
 
 def java_broker() -> None:
