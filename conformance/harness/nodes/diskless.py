@@ -132,15 +132,16 @@ class DisklessCluster(TieredCluster):
         """The writer of each offset that has a pointer on the disk of a broker."""
         return {offset: it.writer for it in pointers(self.broker(broker), topic) for offset in it.offsets}
 
-    def metrics_of(self, node: Member) -> str:
-        with urllib.request.urlopen(f"http://{node.settings['milena.http.listener']}/metrics", timeout=60) as answer:
-            return str(answer.read().decode())
-
     def served(self, topic: str) -> dict[int, float]:
         """The bytes of a topic that each broker has sent to consumers."""
+        return self.metric(f'brokertopicmetrics_bytesout_total{{topic="{topic}"}}')
+
+    def metric(self, end_of_name: str) -> dict[int, float]:
+        """The value at each broker; 0 where it is missing."""
         found = {}
         for node in self.asked:
-            counts = re.findall(rf'brokertopicmetrics_bytesout_total{{topic="{topic}"}} (\S+)', self.metrics_of(node))
+            with urllib.request.urlopen(f"http://{node.settings['milena.http.listener']}/metrics", timeout=60) as answer:
+                counts = re.findall(rf"(?m)^\w*{re.escape(end_of_name)} (\S+)", answer.read().decode())
             found[node.node_id] = sum(map(float, counts))
         return found
 

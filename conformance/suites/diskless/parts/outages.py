@@ -58,6 +58,11 @@ def slow(cluster: DisklessCluster, proxy: StoreProxy) -> None:
         true(time.monotonic() - began >= SLOW_SECONDS, "the producer has waited")
         cluster.is_read("slow", 0, 3, *beside(3))
     equal(cluster.writers("slow"), dict.fromkeys(range(3), 2), "the writers")
+    puts, doubled = (cluster.metric(f"diskless_{name}_total")[2] for name in ("puts", "doubled_puts"))
+    true(1 <= doubled <= puts - 3, f"{doubled} of {puts} puts are counted as doubled")
+    for name in ("gets_total", "downloaded_bytes_total", "buffer_limit_bytes"):
+        true(any(cluster.metric(f"diskless_{name}").values()), f"{name} is above 0")
+    await_value(lambda: cluster.metric("diskless_buffered_bytes")[2], 0, "the buffered bytes")
 
 
 def away(cluster: DisklessCluster, proxy: StoreProxy) -> None:
@@ -74,6 +79,23 @@ def away(cluster: DisklessCluster, proxy: StoreProxy) -> None:
         cluster.into_tier(fault)
         cluster.check_tier(fault)
         cluster.is_read(fault, 0, 6, "-c", 6)
+    true(cluster.metric("diskless_failed_puts_total")[2] > 0, "failed puts are counted")
+
+
+def stalled_switch(cluster: DisklessCluster, proxy: StoreProxy) -> None:
+    """the store refuses: `milena why` says what the collector and a switch wait for, and the switch ends afterwards"""
+    cluster.diskless_topic("stalled")
+    cluster.send("stalled", 0, 3, 2)
+    with proxy.failing("denied"):
+        cluster.await_cause("stalled", "diskless-collection-fails")
+        cluster.begin_switch("stalled", "tiered")
+        cluster.await_cause("stalled", "switch-pointers-left")
+    cluster.await_mode("stalled", "tiered")
+    with proxy.failing("denied"):
+        cluster.begin_switch("stalled", "local")
+        cluster.await_cause("stalled", "switch-not-recalled")
+    cluster.await_mode("stalled", "local")
+    cluster.is_read("stalled", 0, 3)
 
 
 def backs_off(cluster: DisklessCluster, proxy: StoreProxy) -> None:
@@ -118,6 +140,7 @@ def unanswered(cluster: DisklessCluster, proxy: StoreProxy) -> None:
     with contextlib.ExitStack() as afterwards, proxy.holding("shared"):
         afterwards.enter_context(sending(cluster, "unanswered", 1, 2, *beside(2)))
         true(proxy.holds.wait(SECONDS), "a put begins")
+        cluster.await_cause("unanswered", "diskless-put")
         cluster.broker(2).kill()
     cluster.start().await_replicas(SECONDS)
     used = {cluster.object_of(it) for it in pointers(cluster.broker(1), "unanswered")}
@@ -158,4 +181,4 @@ def lost_zone(cluster: DisklessCluster, proxy: StoreProxy) -> None:
     cluster.is_read("zoned", 0, 6, *beside(2))
 
 
-SCENES = [slow, away, backs_off, no_fallback, unanswered, stale_listing, lost_zone]
+SCENES = [slow, away, stalled_switch, backs_off, no_fallback, unanswered, stale_listing, lost_zone]

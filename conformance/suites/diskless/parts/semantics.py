@@ -1,7 +1,6 @@
 """Times, producers, transactions, queues and compaction. Broker 1 leads; the others are stand-ins."""
 
 import contextlib
-import re
 import time
 from collections.abc import Iterator
 
@@ -169,8 +168,8 @@ def queue_quota(cluster: DisklessCluster) -> None:
         for count, value in enumerate(values, 1):
             queue.write(value)
             member.does(values[:count])
-        (rate,) = re.findall(r"kafka_server_fetch_byte_rate{.*metered.*} (\S+)", cluster.metrics_of(cluster.broker(2)))
-        true(float(rate) > 1000, f"the rate of {rate} bytes a second has both records")
+        rate = cluster.metric(f'fetch_byte_rate{{user="",client_id="{name}"}}')[2]
+        true(rate > 1000, f"the rate of {rate} bytes a second has both records")
 
 
 def compaction(cluster: DisklessCluster) -> None:

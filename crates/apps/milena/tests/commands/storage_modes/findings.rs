@@ -68,6 +68,8 @@ fn commands_in_the_zone_of_a_follower_reach_the_leader_and_see_all_brokers() {
     let told = tier(&node);
     assert!(told["unknown_zone_bytes"].as_i64() > Some(1_200_000), "{told}");
     assert!((30 * 2 * 104..600_000).contains(&told["cross_zone_bytes"].as_i64().expect("counted")), "{told}");
+    assert!(metric(&node, "milena_diskless_unknown_zone_bytes_total") > Some(1_200_000.0));
+    assert!(metric(&node, "milena_diskless_cross_zone_bytes_total") >= Some(30.0 * 104.0));
     let disks = |mode: usize| told["bills"][mode]["disks"].as_f64().expect("estimated");
     assert!((disks(0) / 0.08 * f64::from(1 << 30)) > 2_400_000.0 && told["mode"] == "diskless", "{told}");
     node.done(&words("partition producers t-0"));
@@ -89,6 +91,8 @@ fn a_stopped_replica_is_named_when_it_keeps_the_objects() {
         settings.join(",")
     )));
     shows(&node, "why partition t-0", "[partition.diskless-holds-floor]");
+    let floor = metric(&node, "milena_diskless_floor");
+    assert!(floor.is_some() && floor < metric(&node, "milena_diskless_generation"), "{floor:?}");
     second.stop();
     let found = shows(&node, "doctor", "t-0: replica 2 has not reported");
     assert!(found.contains("each day adds"), "{found}");
