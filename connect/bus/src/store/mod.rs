@@ -131,9 +131,37 @@ impl Store {
     }
 }
 
+/// Fails for a record that could not be written, or not be read again, which would stop the router of its bus.
 pub(crate) fn within_limit(records: Vec<Encoded>) -> Outcome<Vec<Encoded>> {
-    match records.iter().filter_map(|record| record.value.as_ref()).any(|it| it.len() > RECORD_BYTES_MAX) {
-        true => Err(Error::Limit(format!("the stored form would have more than {RECORD_BYTES_MAX} bytes"))),
-        false => Ok(records),
+    for value in records.iter().filter_map(|record| record.value.as_ref()) {
+        if value.len() > RECORD_BYTES_MAX {
+            return Err(Error::Limit(format!(
+                "the stored form would have more than {RECORD_BYTES_MAX} bytes"
+            )));
+        }
+        // The parser limits the depth, and notes lie deeper here than in their request.
+        if serde_json::from_slice::<serde_json::Value>(value).is_err() {
+            return Err(Error::invalid("notes: they are nested too deeply to be stored"));
+        }
+    }
+    Ok(records)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::version;
+    use crate::model::{Key, RuleEntry};
+
+    #[test]
+    fn a_rule_is_stored_only_if_it_can_be_read_again() {
+        for (depth, fits) in [(122, true), (123, false), (125, false)] {
+            let request = format!(r#"{{"notes":{{"a":{}{}}}}}"#, "[".repeat(depth), "]".repeat(depth));
+            let versions = vec![version(0, serde_json::from_str(&request).unwrap())];
+            let entry = RuleEntry { versions, ..RuleEntry::default() };
+            let record = Key::Rule("shop".into(), "a".into()).with(&entry);
+            assert_eq!(rules::parsed::<RuleEntry>(record.value.as_deref()).is_ok(), fits, "{depth}");
+            assert_eq!(within_limit(vec![record]).is_ok(), fits, "{depth}");
+        }
     }
 }
