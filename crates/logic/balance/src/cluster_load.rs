@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use config::StorageMode;
-use metadata::{ConfigResource, MetadataImage, NO_REMOTE_STORAGE};
+use metadata::{ConfigResource, MetadataImage};
 use types::load::{BrokerLoad, DirectoryLoad, Rates, ReplicaLoad};
 use types::{NodeId, TopicPartition};
 
@@ -124,7 +124,7 @@ impl ClusterLoad {
                 (true, true) => Availability::Serving,
             },
             room: u64::MAX,
-            lacks_store: broker.supported_features.contains_key(NO_REMOTE_STORAGE),
+            lacks_store: broker.lacks_remote_storage(),
         });
         let partitions = image.topics.iter().flat_map(|topic| {
             let overrides = image.configs.of(&ConfigResource::topic(&*topic.name));

@@ -2,7 +2,7 @@
 
 use core::net::IpAddr;
 
-use metadata::{BrokerRegistration, MetadataImage, NO_REMOTE_STORAGE, PartitionImage};
+use metadata::{BrokerRegistration, MetadataImage, PartitionImage};
 use security::acl::AddressRange;
 use types::{NodeId, murmur2};
 
@@ -71,9 +71,8 @@ pub fn stand_in(
 /// agree on one of them, by a rendezvous hash of the object's `id`.
 pub fn holder(image: &MetadataImage, reader: NodeId, writer: NodeId, id: &[u8]) -> NodeId {
     let zone = image.cluster.broker(reader).map(|broker| &broker.rack);
-    let can_hold = |it: &&BrokerRegistration| {
-        is_active(it) && Some(&it.rack) == zone && !it.supported_features.contains_key(NO_REMOTE_STORAGE)
-    };
+    let can_hold =
+        |it: &&BrokerRegistration| is_active(it) && Some(&it.rack) == zone && !it.lacks_remote_storage();
     let rank = |node: &NodeId| (*node == writer, murmur2(&[&node.0.to_be_bytes(), id].concat()));
     image
         .cluster

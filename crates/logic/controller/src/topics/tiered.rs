@@ -2,7 +2,7 @@
 //! While a topic is tiered, the ledger of remote segments cannot be deleted.
 
 use config::TopicOverrides;
-use metadata::{NO_REMOTE_STORAGE, PartitionImage, TopicImage};
+use metadata::{PartitionImage, TopicImage};
 use types::NodeId;
 
 use crate::{Controller, ControllerError};
@@ -16,7 +16,7 @@ impl Controller {
 
     pub(super) fn brokers_without_remote_storage(&self) -> Vec<NodeId> {
         let brokers = self.image().cluster.brokers();
-        brokers.filter(|it| it.supported_features.contains_key(NO_REMOTE_STORAGE)).map(|it| it.id).collect()
+        brokers.filter(|it| it.lacks_remote_storage()).map(|it| it.id).collect()
     }
 
     /// Checks the brokers of a tiered topic's partitions. The error names all brokers without remote storage.
@@ -83,7 +83,7 @@ mod tests {
         let mut cluster = Cluster::of(1);
         cluster.controller.settings.properties.set("remote.log.storage.system.enable", "true");
         cluster.register_with(NodeId(2), |broker| {
-            broker.features.insert(NO_REMOTE_STORAGE.to_owned(), VersionRange { min: 0, max: 0 });
+            broker.features.insert(metadata::NO_REMOTE_STORAGE.to_owned(), VersionRange { min: 0, max: 0 });
         });
         cluster.unfence(NodeId(2));
         let tiered = vec![("remote.storage.enable".to_owned(), Some("true".to_owned()))];

@@ -67,6 +67,11 @@ impl BrokerRegistration {
         !self.fenced && !self.in_controlled_shutdown
     }
 
+    /// Whether it has said that it has no remote storage. Brokers of Apache Kafka never say so.
+    pub fn lacks_remote_storage(&self) -> bool {
+        self.supported_features.contains_key(crate::NO_REMOTE_STORAGE)
+    }
+
     /// Whether a replica in this directory is online according to its directory.
     pub fn has_online_directory(&self, directory: Uuid) -> bool {
         DirectoryId::is_online(directory, &self.directories)

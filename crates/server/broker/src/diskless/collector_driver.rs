@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use diskless::{Floors, ReplicaReport, Reports, storage_modes};
 use futures_util::future::join_all;
-use metadata::{MetadataImage, NO_REMOTE_STORAGE};
+use metadata::MetadataImage;
 use protocol::private_messages::describe_replicas_request::DescribeReplicasRequest;
 use protocol::private_messages::finish_switch_request::FinishSwitchRequest;
 use tokio::time::{Instant, sleep, timeout};
@@ -84,10 +84,7 @@ async fn finish_switches(diskless: &Diskless) {
 
 impl Diskless {
     pub(super) fn is_collector(&self, image: &MetadataImage) -> bool {
-        let able = image
-            .cluster
-            .unfenced_brokers()
-            .filter(|broker| !broker.supported_features.contains_key(NO_REMOTE_STORAGE));
+        let able = image.cluster.unfenced_brokers().filter(|broker| !broker.lacks_remote_storage());
         able.map(|broker| broker.id).min() == Some(self.metadata().node_id())
     }
 

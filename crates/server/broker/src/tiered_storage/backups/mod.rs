@@ -16,7 +16,7 @@ mod tails;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use metadata::{MetadataImage, NO_REMOTE_STORAGE, TIERING_FEATURE};
+use metadata::{MetadataImage, TIERING_FEATURE};
 use protocol::Request;
 use tokio::time::Instant;
 use types::{LeaderEpoch, Mutex, NodeId, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, Uuid};
@@ -114,10 +114,10 @@ impl TieredStorage {
 
     /// Whether this broker writes the catalogs and deletes tails: it has the lowest id among those that can. Two keepers do no harm.
     fn is_keeper(&self, image: &MetadataImage) -> bool {
-        let able = image.cluster.unfenced_brokers().filter(|it| {
-            it.supported_features.contains_key(TIERING_FEATURE)
-                && !it.supported_features.contains_key(NO_REMOTE_STORAGE)
-        });
+        let able = image
+            .cluster
+            .unfenced_brokers()
+            .filter(|it| it.supported_features.contains_key(TIERING_FEATURE) && !it.lacks_remote_storage());
         able.map(|broker| broker.id).min() == Some(self.partitions.metadata().node_id())
     }
 }
