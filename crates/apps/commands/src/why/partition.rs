@@ -29,7 +29,11 @@ pub(crate) fn partition(arguments: &PartitionArguments, caller: &Caller<'_>) -> 
         if answer.facts.iter().any(|fact| fact.name == "storage mode") {
             let reports =
                 StorageReports::ask(&with_short_timeouts(admin), Some(&name.topic), Some(name.partition))
-                    .await?;
+                    .await
+                    .unwrap_or_else(|error| {
+                        caller.warn(format!("the reports of the other brokers are missing: {error}"));
+                        StorageReports::default()
+                    });
             reports.gaps().for_each(|gap| caller.warn(gap));
             answer.waits.retain(|wait| reports.waits.iter().all(|it| it.code != wait.code));
             answer.waits.splice(0..0, reports.waits);
