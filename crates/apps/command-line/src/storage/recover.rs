@@ -170,6 +170,11 @@ pub(super) fn restored(recovery: &Recovery) -> Vec<Value> {
             format!("set to {}, because its logs have records in remote storage", mode.name()),
         )
     }));
+    if !recovery.storage_modes().is_empty() {
+        let advice = "where these topics had no retention.ms or retention.bytes left, it is set to -1, so that no default \
+                      deletes their records; set both again, and check cleanup.policy and the storage mode";
+        items.push(item("remote storage", advice.to_owned()));
+    }
     let left = recovery.left().iter();
     items.extend(
         left.map(|left| item(&left.path.display().to_string(), format!("not restored: {}", left.reason))),

@@ -163,8 +163,13 @@ impl Recovery {
                 let found = found::partitions(&node)?;
                 let adoption = adopt(&mut kept, found.clone(), node.id);
                 if refusal.is_some() || !adoption.is_empty() {
-                    storage_modes =
-                        storage_modes::restore(&mut kept.image, &found, &adoption.topics, node.id);
+                    storage_modes = storage_modes::restore(
+                        &mut kept.image,
+                        &found,
+                        &adoption.topics,
+                        node.id,
+                        refusal.is_some(),
+                    );
                 }
                 adoption
             }

@@ -88,6 +88,7 @@ fn a_recovery_of_lost_metadata_keeps_the_records_in_the_store() {
     std::fs::remove_dir_all(place.path("a/__cluster_metadata-0")).expect("removed");
     let told = place.run("storage recover --data-dir a");
     assert!(told.out.contains("t: set to diskless") && told.out.contains("u: set to tiered"), "{told:?}");
+    assert!(told.out.contains("it is set to -1"), "{told:?}");
     let node = place.start("a", None, &[]);
     for topic in ["t", "u"] {
         assert_eq!(node.done(&["consume", topic, "--from-beginning", "--exit-at-end"]), "x\n");
