@@ -33,6 +33,7 @@ const FACTS: &[Column] = &[
     column("sent across zones", "cross_zone_bytes"),
     column("clients without a zone", "unknown_zone_bytes"),
     column("a restore would lose", "unsaved_offsets"),
+    column("the monthly estimates", "bills_note"),
 ];
 const PARTITIONS: &[Column] = &[
     column("PARTITION", "partition"),
@@ -199,7 +200,7 @@ fn item(
     let [remote, to_copy, cost] = figures(partitions);
     let (partitions, waits) =
         (("partitions", Value::list(partitions.iter().map(row))), ("waits", Value::list(waits)));
-    let [across, unknown, bills] = tier_costs::figures(&topic.name, mode, reports);
+    let [across, unknown, bills, bills_note] = tier_costs::figures(&topic.name, mode, reports);
     let others = reports.waits.iter().filter(|wait| !wait.code.starts_with("partition.tier-"));
     Value::object([
         ("name", topic.name.as_str().into()),
@@ -212,6 +213,7 @@ fn item(
         unknown,
         ("unsaved_offsets", tier_costs::unsaved(topic, saved)),
         bills,
+        bills_note,
         partitions,
         waits,
         ("diskless_waits", Value::list(others.map(wait_item))),

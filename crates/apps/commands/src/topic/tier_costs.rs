@@ -19,11 +19,14 @@ pub(super) const BILLS: &[Column] = &[
     column("ACROSS-ZONES", "cross_zone_bytes"),
 ];
 
+/// Brokers do not say for how long they have measured, so every bill has this note.
+const BILLS_NOTE: &str = "use recent rates: too low for some minutes after a start or a change of leader";
+
 pub(super) fn figures(
     topic: &str,
     current: StorageMode,
     reports: &StorageReports,
-) -> [(&'static str, Value); 3] {
+) -> [(&'static str, Value); 4] {
     let counted =
         reports.topics.get(topic).filter(|_| current.may_have_pointers() && reports.failures.is_empty());
     let bytes = |name| counted.map(|facts| Value::bytes(facts.sum(name) as i64)).into();
@@ -40,11 +43,14 @@ pub(super) fn figures(
             ("cross_zone_bytes", Value::bytes(bill.cross_zone_bytes as i64)),
         ])
     };
-    let bills = reports.bills(topic).into_iter().flat_map(|(_, bills)| MODES.into_iter().zip(bills));
+    let bills = reports.bills(topic);
+    let note = bills.is_some().then(|| Value::from(BILLS_NOTE));
+    let bills = bills.into_iter().flat_map(|(_, bills)| MODES.into_iter().zip(bills));
     [
         ("cross_zone_bytes", bytes("bytes across zones")),
         ("unknown_zone_bytes", bytes("bytes without zone")),
         ("bills", Value::list(bills.map(row))),
+        ("bills_note", note.into()),
     ]
 }
 

@@ -70,6 +70,7 @@ fn commands_in_the_zone_of_a_follower_reach_the_leader_and_see_all_brokers() {
     assert!((30 * 2 * 104..600_000).contains(&told["cross_zone_bytes"].as_i64().expect("counted")), "{told}");
     assert!(metric(&node, "milena_diskless_unknown_zone_bytes_total") > Some(1_200_000.0));
     assert!(metric(&node, "milena_diskless_cross_zone_bytes_total") >= Some(30.0 * 104.0));
+    assert!(told["bills_note"].as_str().is_some_and(|note| note.contains("too low")), "{told}");
     let disks = |mode: usize| told["bills"][mode]["disks"].as_f64().expect("estimated");
     assert!((disks(0) / 0.08 * f64::from(1 << 30)) > 2_400_000.0 && told["mode"] == "diskless", "{told}");
     node.done(&words("partition producers t-0"));
