@@ -157,6 +157,7 @@ def absent_node() -> None:
             begin_move(cluster, "orders", [1, 2])
             true(pointers(node, "orders"), "the absent broker has pointers")
             true(not is_ready() and not suits_kafka(node), "doctor says that Kafka cannot take over yet")
+            node.settings["remote.log.storage.system.enable"] = "false"
         cluster.await_replicas(SECONDS)
         equal(pointers(node, "orders"), [], "the pointers after its return")
         processes.wait_until(lambda: is_ready() and suits_kafka(node), SECONDS, "Kafka can take over", pause=0.5)

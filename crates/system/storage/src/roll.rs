@@ -10,7 +10,7 @@ use crate::segment::{Incoming, RollRules, Segment};
 use crate::{Log, LogError};
 
 /// Bounds the scratch file of a segment with pointers.
-const DISKLESS_SEGMENT_BYTES_MAX: u64 = 256 << 20;
+pub(crate) const DISKLESS_SEGMENT_BYTES_MAX: u64 = 256 << 20;
 
 impl Log {
     /// Begins a new segment independently of the rules, for retention and tests. Returns its base offset.
@@ -47,15 +47,15 @@ impl Log {
         first_offset: Offset,
         now_ms: i64,
     ) -> Result<bool, LogError> {
-        let bytes_max =
-            if config.storage_mode.may_have_pointers() { DISKLESS_SEGMENT_BYTES_MAX } else { u64::MAX };
+        let view = self.view();
+        let is_bounded = config.storage_mode.may_have_pointers() || view.active().pointers().is_some();
+        let bytes_max = if is_bounded { DISKLESS_SEGMENT_BYTES_MAX } else { u64::MAX };
         let rules = RollRules {
             segment_bytes: u64::from(config.segment_bytes.unsigned_abs()).min(bytes_max),
             segment_ms: segment_ms(config),
             index_bytes: config.segment_index_bytes.unsigned_abs() as usize,
             now_ms,
         };
-        let view = self.view();
         let should_roll = view.active().should_roll(rules, incoming)?;
         if should_roll {
             // Offsets that compaction has removed at the leader are missing between the log's end and the first batch. After a crash,

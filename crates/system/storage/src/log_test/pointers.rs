@@ -214,3 +214,17 @@ fn a_skipped_batch_keeps_its_offsets_and_a_producer_cannot_send_a_pointer() {
         diskless(&mut simulated()).append_as_leader(forged, AppendContext::client(LeaderEpoch(0), NOW_MS));
     assert!(matches!(appended, Err(AppendError::Invalid(_))));
 }
+
+#[test]
+fn a_node_without_a_store_serves_no_pointer_of_a_topic_that_became_local() {
+    let mut place = simulated();
+    drop(Pair::new(&mut place, &Entropy::from_seed(1)));
+    place.options.settings.has_remote_storage = false;
+    place.configure(|config| {
+        (config.remote_storage_enable, config.storage_mode) = (false, StorageMode::Local)
+    });
+    let log = place.recover(Offset(0));
+    log.update_high_watermark(log.offsets().log_end);
+    assert_eq!(log.pointers_start(), Some(Offset(0)));
+    assert!(matches!(read(&log, 0, 1000), Err(ReadError::Log(LogError::NotFilled(_)))));
+}

@@ -218,8 +218,14 @@ impl Log {
             let first = segments.partition_point(|segment| segment.base_offset <= recovery_point);
             segments[first.saturating_sub(1)..].iter().try_for_each(|segment| segment.hold_until_synced())?;
         }
-        if options.settings.has_remote_storage {
-            segments.iter().try_for_each(|segment| segment.load_pointers())?;
+        // A node without a store may have had one, and would serve pointers that it does not know of. Full segments of the default size
+        // are too large to have any, so its start does not read them.
+        for segment in &segments {
+            if options.settings.has_remote_storage
+                || segment.size() <= 2 * crate::roll::DISKLESS_SEGMENT_BYTES_MAX
+            {
+                segment.load_pointers()?;
+            }
         }
         // Most logs are not used immediately.
         segments.iter().for_each(|segment| segment.close_files());
