@@ -154,7 +154,7 @@ impl From<&DisklessWait> for Explanation {
                 "partition.switch-pointers-left",
                 "replicas still have pointers",
                 format!("from offset {from} on; {bytes} bytes are not copied"),
-                "the copy of their segments, which waits for open transactions and for remote.copy.lag.ms",
+                "the copy of their segments, which waits for open transactions",
             ),
             DisklessWait::NotRecalled { offsets } => Self::of(
                 "partition.switch-not-recalled",
