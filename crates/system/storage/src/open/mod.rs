@@ -218,11 +218,12 @@ impl Log {
             let first = segments.partition_point(|segment| segment.base_offset <= recovery_point);
             segments[first.saturating_sub(1)..].iter().try_for_each(|segment| segment.hold_until_synced())?;
         }
-        // A node without a store may have had one, and would serve pointers that it does not know of. Full segments of the default size
-        // are too large to have any, so its start does not read them.
+        // A node without a store may have had one, and would serve pointers that it does not know of. A clean stop leaves a checkpointed
+        // start for each tiered log, and full segments of the default size are too large for pointers. So most starts read nothing here.
+        let may_have_been_tiered = options.log_start.is_some() || !options.had_clean_shutdown;
         for segment in &segments {
             if options.settings.has_remote_storage
-                || segment.size() <= 2 * crate::roll::DISKLESS_SEGMENT_BYTES_MAX
+                || may_have_been_tiered && segment.size() <= 2 * crate::roll::DISKLESS_SEGMENT_BYTES_MAX
             {
                 segment.load_pointers()?;
             }
