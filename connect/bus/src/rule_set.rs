@@ -11,6 +11,8 @@ use crate::rights::{Acls, needs};
 use crate::store::{BusState, StoredRule};
 
 const HOPS_MAX: u32 = 8;
+/// Each target gets a copy of the list of headers.
+const HEADERS_MAX: usize = 1000;
 /// The largest event in a queue or a dead letter.
 pub(crate) const EVENT_BYTES_MAX: usize = 15 << 20;
 /// For what all rules make of one event.
@@ -77,6 +79,9 @@ impl RuleSet {
     }
 
     pub fn route(&self, event: &Viewed<'_>, scope: Scope<'_>) -> Vec<Output> {
+        if let Some(letter) = too_many_headers(event.original) {
+            return vec![letter];
+        }
         let (ticket, mut outputs, mut bytes) = (&event.original.ticket, Vec::new(), 0);
         let Route { rule: only_rule, target: only_target } = &ticket.route;
         if !only_rule.is_empty() {
@@ -163,6 +168,21 @@ impl Candidate {
         };
         Output::Letter(Failure::new(reason), routed(event.original))
     }
+}
+
+/// The letters of an event that cannot be decoded. Those of a replay go back only to the rules of the replay.
+pub(crate) fn undecoded(event: Event, reason: &str, scope: Scope<'_>) -> Vec<Output> {
+    let letter = |event| Output::Letter(Failure::new(reason), event);
+    match (too_many_headers(&event), scope) {
+        (Some(letter), _) => vec![letter],
+        (None, Scope::Replay(rules)) => rules.iter().map(|rule| letter(on(&event, rule, ""))).collect(),
+        (None, Scope::Live | Scope::Again) => vec![letter(event)],
+    }
+}
+
+fn too_many_headers(event: &Event) -> Option<Output> {
+    let failure = || Failure::new(format!("the event has more than {HEADERS_MAX} headers"));
+    (event.message.headers.len() > HEADERS_MAX).then(|| Output::Letter(failure(), event.clone()))
 }
 
 fn on(event: &Event, rule: &str, target: &str) -> Event {

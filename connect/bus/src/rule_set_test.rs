@@ -86,3 +86,20 @@ fn each_rule_sees_its_own_view() {
     ]);
     assert_eq!(outputs(&rules, &event(0, "", r#"{"n": 1}"#), Scope::Live), "data detail");
 }
+
+#[test]
+fn an_event_with_too_many_headers_is_one_letter() {
+    let (rules, mut wide) = (rule_set(&[("a", &[(0, to("a"))]), ("b", &[(0, to("b"))])]), event(0, "", "{}"));
+    wide.message.headers.resize(HEADERS_MAX, ("h".into(), None));
+    assert_eq!(outputs(&rules, &wide, Scope::Live), "a b");
+    wide.message.headers.push(("h".into(), None));
+    assert_eq!(outputs(&rules, &wide, Scope::Live), "letter:/");
+}
+
+#[test]
+fn an_undecoded_event_of_a_replay_goes_back_only_to_its_rules() {
+    let rules = rule_set(&[("a", &[(0, to("a"))]), ("b", &[(0, to("b"))])]);
+    let letters = undecoded(event(0, "", "{}"), "unknown schema", Scope::Replay(&["b".into()]));
+    let [Output::Letter(_, letter)] = &letters[..] else { panic!("{letters:?}") };
+    assert_eq!(outputs(&rules, letter, Scope::Again), "b");
+}

@@ -20,11 +20,11 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use types::Mutex;
 
-use crate::event::{Event, Failure};
+use crate::event::Event;
 use crate::names::{self, ROUTER_PREFIX};
 use crate::plan::Viewed;
 use crate::reader::{Polled, Reader};
-use crate::rule_set::{Output, RuleSet, Scope};
+use crate::rule_set::{RuleSet, Scope, undecoded};
 use crate::session::Buses;
 use crate::settings::BusSettings;
 use crate::store::Store;
@@ -202,7 +202,7 @@ async fn pass(
         Ok(decoded) => {
             rules.route(&Viewed::new(&rules.bus.name, &settings.account, &event, decoded.as_ref()), scope)
         }
-        Err(reason) => vec![Output::Letter(Failure::new(reason), event)],
+        Err(reason) => undecoded(event, &reason, scope),
     };
     outputs.into_iter().for_each(|output| ledger.add(output));
     Ok(())
