@@ -54,7 +54,7 @@ class Site(DisklessCluster):
 
     def restore(self, options: str = "") -> dict[str, dict[str, Any]]:
         """The report by partition."""
-        report = self.do(f"{self.restoring} --allow-missing {options}")
+        report = self.do(f"{self.restoring} {options}")
         return {f"{it['topic']}-{it['partition']}": it for it in report["partitions"]}
 
     def keys(self) -> list[str]:
@@ -303,7 +303,7 @@ def schemas(store: Bucket) -> None:
     with Site(1, store) as old:
         with serving(old):
             ids = {kind: register(kind) for kind in ("int", "long")}
-            old.do(search("milena (topic storage _schemas tiered)", old.refusal("backup"))[1])
+            old.do(search("milena (topic storage _schemas tiered)", old.refusal("backup", "--require-all"))[1])
             ids["string"] = register("string")
         true(old.do("backup")["complete"], "the backup is complete")
         old.erase()
@@ -322,7 +322,7 @@ def mixed(store: Bucket) -> None:
         old.write("early", 0, 2)
         old.write("switched", 0, 2)
         old.do("group reset readers --execute -t early --to-offset 1")
-        old.do("backup --allow-local")
+        old.do("backup")
         old.tool("kafka-topics", "--alter", "--topic", "early", "--partitions", 2)
         old.tiered_topic("late", [[1]])
         # The store's clock has whole seconds, and has to show that these segments are newer than the catalog.

@@ -34,9 +34,9 @@ pub struct BackupArguments {
     #[arg(long, value_name = "DURATION", default_value = "2m", value_parser = duration::parse)]
     pub wait: Duration,
 
-    /// Exit with 0 although local topics have records, which are not saved.
+    /// Exit with 1 if anything is left out, such as the records of local topics.
     #[arg(long)]
-    pub allow_local: bool,
+    pub require_all: bool,
 
     /// The cluster, and the format of the report.
     #[command(flatten)]
@@ -91,9 +91,9 @@ pub fn backup(arguments: &BackupArguments, caller: &Caller<'_>) -> Result<(), Fa
                 some_of(&local),
                 tiering_command(first)
             );
-            match arguments.allow_local {
-                true => caller.warn(reason),
-                false => reasons.push(format!("{reason}, or add --allow-local")),
+            match arguments.require_all {
+                true => reasons.push(reason),
+                false => caller.warn(reason),
             }
         }
         match reasons.is_empty() {

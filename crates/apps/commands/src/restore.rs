@@ -63,9 +63,9 @@ pub struct RestoreArguments {
     #[arg(long, value_name = "RULE")]
     pub at_gap: Option<GapRule>,
 
-    /// Exit with 0 although records are missing, such as those of local topics.
+    /// Exit with 1 if any record is left out, such as those of local topics.
     #[arg(long)]
-    pub allow_missing: bool,
+    pub require_all: bool,
 
     /// The cluster, the format of the report, and `--dry-run`.
     #[command(flatten)]
@@ -92,7 +92,7 @@ fn parse_url(text: &str) -> Result<String, &'static str> {
 
 /// Runs the command.
 pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let RestoreArguments { from, topic, new_name, source, at_gap, allow_missing, change } = arguments.clone();
+    let RestoreArguments { from, topic, new_name, source, at_gap, require_all, change } = arguments.clone();
     let at_gap = match at_gap {
         None => AtGap::Refuse,
         Some(GapRule::KeepOlder) => AtGap::KeepOlder,
@@ -141,12 +141,12 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
         );
     }
     let Some(losses) = losses(&restored.partitions) else { return Ok(()) };
-    if allow_missing {
+    if !require_all {
         caller.warn(losses);
         return Ok(());
     }
     let outcome = if change.dry_run { "nothing was changed" } else { "the restore is finished" };
-    Err(Failure::runtime("restore", format!("{losses}; {outcome}, and --allow-missing accepts this loss")))
+    Err(Failure::runtime("restore", format!("{losses}; {outcome}")))
 }
 
 /// Which records are missing; `None` if none are known to be.

@@ -37,7 +37,7 @@ fn first(node: &Node, topic: &str, count: usize) -> String {
 
 /// Topic, start, end and missing offsets of each partition.
 fn extents(node: &Node, line: &str) -> Value {
-    let report = node.answer(&words(&format!("{line} --allow-missing")));
+    let report = node.answer(&words(line));
     let partitions = report["partitions"].as_array().expect("a list").iter();
     partitions.map(|it| json!([it["topic"], it["start_offset"], it["end_offset"], it["missing"]])).collect()
 }
@@ -56,8 +56,8 @@ fn a_lost_node_comes_back_with_its_tail_and_its_groups_and_says_what_is_missing(
     }
     ["d", "l"].iter().for_each(|topic| produce(&old, topic, "a\nb\n"));
     old.done(&words("group reset g --execute -t d --to-offset 1"));
-    old.refused(&["backup"], 1, "the records of local topics are not saved: l;");
-    let saved = old.answer(&words("backup --allow-local"));
+    old.refused(&["backup", "--require-all"], 1, "the records of local topics are not saved: l;");
+    let saved = old.answer(&words("backup"));
     assert_eq!(saved["complete"], false);
     assert_eq!(saved["partitions"][1]["help"], "milena topic storage l tiered");
     produce(&old, "d", "c\n");
@@ -67,7 +67,7 @@ fn a_lost_node_comes_back_with_its_tail_and_its_groups_and_says_what_is_missing(
 
     let new = start(place.path(), "new", "bucket");
     new.done(&["backup"]);
-    new.refused(&words(&format!("{restore} --dry-run")), 1, "records are missing in l-0;");
+    new.refused(&words(&format!("{restore} --dry-run --require-all")), 1, "records are missing in l-0;");
     assert_eq!(extents(&new, &restore), expected);
     produce(&new, "d", "d\n");
     assert_eq!(extents(&new, &restore), json!([]));
@@ -126,11 +126,11 @@ fn a_cluster_with_topics_is_told_what_they_lack_and_what_changes_for_them() {
     }
     produce(&old, "_schemas", "a\nb\n");
     old.done(&words("config set broker all log.retention.ms=3600000"));
-    old.done(&words("backup --allow-local"));
-    new.refused(&words(&format!("{restore} --dry-run")), 1, "log.retention.ms also applies");
+    old.done(&words("backup"));
+    new.refused(&words(&format!("{restore} --dry-run --require-all")), 1, "log.retention.ms also applies");
 
     let told = new.ask(&words(&restore));
-    assert_eq!(told.code, Some(1), "{told:?}");
+    assert_eq!(told.code, Some(0), "{told:?}");
     let report: Value = serde_json::from_str(&told.out).expect("JSON");
     assert_eq!(report["missing"], 2);
     assert_eq!(report["partitions"][0]["help"], "milena topic storage _schemas tiered");
