@@ -333,6 +333,9 @@ def mixed(store: Bucket) -> None:
         await_value(lambda: sum(key.endswith("manifest") for key in old.keys()), 12, "three segments of each partition")
         old.erase()
     with Site(1, store, old) as new:
+        report = new.do(f"{new.restoring} --dry-run")
+        equal((report["missing"], report["left_out"]), (None, ["late"]), "the missing records and topics")
+        equal(new.restore("--dry-run")["early-1"]["missing"], None, "what a partition lacks that is in no catalog")
         new.restore(search("late is left out.*(--topic late)", "\n".join(new.do(new.restoring)["notes"]))[1])
         for topic, partition in (("early", 0), ("early", 1), ("switched", 0), ("late", 0)):
             new.is_read(topic, 0, 3, partition=partition)

@@ -116,6 +116,9 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
         (false, true) => "adopted",
         (false, false) => "copied",
     };
+    let total = restored.partitions.iter().map(missing).fold(0, i64::saturating_add);
+    let has_uncounted =
+        !restored.left_out.is_empty() || restored.partitions.iter().any(|it| it.is_source_end_unknown);
     let report = Value::object([
         ("from", options.from.into()),
         ("objects", change.done(objects).into()),
@@ -126,7 +129,8 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
         ("quotas", restored.quotas.into()),
         ("users", restored.users.into()),
         ("groups", restored.groups.into()),
-        ("missing", restored.partitions.iter().map(missing).fold(0, i64::saturating_add).into()),
+        ("missing", count(total, has_uncounted)),
+        ("left_out", Value::list(restored.left_out.clone())),
         ("partitions", Value::list(restored.partitions.iter().map(row))),
         ("notes", Value::list(restored.notes.clone())),
     ]);
@@ -140,7 +144,7 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
             "records that the source took after its last catalog may be missing without being counted",
         );
     }
-    let Some(losses) = losses(&restored.partitions) else { return Ok(()) };
+    let Some(losses) = losses(&restored.partitions, &restored.left_out) else { return Ok(()) };
     if !require_all {
         caller.warn(losses);
         return Ok(());
@@ -149,13 +153,29 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
     Err(Failure::runtime("restore", format!("{losses}; {outcome}")))
 }
 
-/// Which records are missing; `None` if none are known to be.
-fn losses(partitions: &[RestoredPartition]) -> Option<String> {
+/// Which records are missing or cannot be counted; `None` if there are none.
+fn losses(partitions: &[RestoredPartition], left_out: &[String]) -> Option<String> {
     let lacking = some_of(partitions.iter().filter(|it| missing(it) > 0).map(|it| &it.name));
     let advice = partitions.iter().find_map(help).map(|command| {
         format!("; no backup has the records of a local topic until the source makes it tiered ({command})")
     });
-    (!lacking.is_empty()).then(|| format!("records are missing in {lacking}{}", advice.unwrap_or_default()))
+    let unknown = some_of(partitions.iter().filter(|it| it.is_source_end_unknown).map(|it| &it.name));
+    let mut losses = Vec::new();
+    if !lacking.is_empty() {
+        losses.push(format!("records are missing in {lacking}{}", advice.unwrap_or_default()));
+    }
+    if !unknown.is_empty() {
+        losses.push(format!("no catalog has the end of {unknown}, so it is unknown what is missing there"));
+    }
+    if !left_out.is_empty() {
+        losses.push(format!("topics in the store are left out: {}", some_of(left_out)));
+    }
+    (!losses.is_empty()).then(|| losses.join(". Also, "))
+}
+
+/// A number of missing offsets, or null where 0 would claim too much.
+fn count(missing: i64, has_uncounted: bool) -> Value {
+    (missing > 0 || !has_uncounted).then_some(missing).into()
 }
 
 /// The command that lets later backups have the records of a local partition.
@@ -178,7 +198,7 @@ fn row(partition: &RestoredPartition) -> Value {
         ("end_offset", partition.offsets.end.into()),
         ("source_start_offset", partition.source_offsets.start.into()),
         ("source_end_offset", partition.source_offsets.end.into()),
-        ("missing", missing(partition).into()),
+        ("missing", count(missing(partition), partition.is_source_end_unknown)),
         ("help", help(partition).into()),
         ("segments", partition.segments.into()),
         ("aborted_transactions", partition.aborted.into()),

@@ -60,6 +60,8 @@ pub struct RestoreReport {
     pub groups: i32,
     /// What differs from the source, and what is left to do.
     pub notes: Vec<String>,
+    /// The topics that have objects in the store and are not restored, because the catalog lacks them.
+    pub left_out: Vec<String>,
     /// The partitions, except those of topics that existed.
     pub partitions: Vec<RestoredPartition>,
 }
@@ -76,6 +78,8 @@ pub struct RestoredPartition {
     pub offsets: Range<i64>,
     /// The offsets that the source is known to have had. The source may have taken more records later.
     pub source_offsets: Range<i64>,
+    /// Whether no catalog has its end: it had no leader, or is in no catalog.
+    pub is_source_end_unknown: bool,
     /// The number of its segments in the source's tier.
     pub segments: i32,
     /// The number of transactions that were open at its end. Their abort markers follow `offsets`.
@@ -139,6 +143,7 @@ fn report(answer: RestoreResponse) -> RestoreReport {
         storage: it.storage,
         offsets: it.start_offset..it.end_offset,
         source_offsets: it.source_start..it.source_end,
+        is_source_end_unknown: it.is_source_end_unknown,
         segments: it.segments,
         aborted: it.aborted,
         lowered_groups: it.lowered_groups,
@@ -153,6 +158,7 @@ fn report(answer: RestoreResponse) -> RestoreReport {
         users: answer.users,
         groups: answer.groups,
         notes: answer.notes,
+        left_out: answer.left_out,
         partitions: partitions.collect(),
     }
 }

@@ -33,10 +33,11 @@ impl Restore<'_> {
     /// The topics of the source that the request names, with their objects.
     pub(super) fn select(
         &self,
+        image: &MetadataImage,
         source: Option<&Source>,
         mut found: Found,
     ) -> Result<Vec<(CatalogTopic, FoundTopic)>, Failed> {
-        let (image, named, mut selected) = (self.image(), self.request.topic.as_ref(), Vec::new());
+        let (named, mut selected) = (self.request.topic.as_ref(), Vec::new());
         let (topics, catalog_ms) = source.map_or((&[][..], 0), |it| (&it.catalog.topics, it.modified_ms));
         for topic in topics.iter().filter(|topic| named.is_none_or(|name| *name == topic.name)) {
             // A local topic may have objects that were about to be deleted.
@@ -47,7 +48,7 @@ impl Restore<'_> {
         // An unfinished copy is no source.
         let is_copy = |id| {
             !self.is_in_place()
-                && image.topics.by_id(id).is_some_and(|it| restore_of(&image, &it.name).is_some())
+                && image.topics.by_id(id).is_some_and(|it| restore_of(image, &it.name).is_some())
         };
         let mut others: Vec<_> = found.into_iter().filter(|(id, _)| !is_copy(*id)).collect();
         others.cold_sort_by(|(_, a), (_, b)| (&a.name, b.modified_ms).cmp(&(&b.name, a.modified_ms)));
@@ -76,8 +77,10 @@ impl Restore<'_> {
             } else if named.is_none() && image.topics.by_id(topic_id).is_none() {
                 // Its objects may belong to another cluster that still runs.
                 self.note(format!("{name} is left out, because it is newer than the catalog, deleted, or of another cluster; --topic {name} copies it"));
+                self.report.lock().left_out.push(name);
             } else if image.topics.by_id(topic_id).is_none() {
                 self.note(format!("{name}: the topic of the catalog is used, and another of this name, with the id {topic_id}, is left out"));
+                self.report.lock().left_out.push(name);
             }
         }
         if selected.is_empty() && source.is_none() {
@@ -94,7 +97,7 @@ impl Restore<'_> {
         let storage = StorageMode::of(&settings_of(topic));
         for (partition, known) in (0..).zip(&topic.partitions) {
             let start = known.start_offset.max(0);
-            if known.end_offset > start {
+            if known.end_offset > start || known.end_offset < 0 {
                 self.report.lock().partitions.push(RestoredPartition {
                     topic: topic.name.clone(),
                     partition,
@@ -102,7 +105,8 @@ impl Restore<'_> {
                     start_offset: start,
                     end_offset: start,
                     source_start: start,
-                    source_end: known.end_offset,
+                    source_end: known.end_offset.max(start),
+                    is_source_end_unknown: known.end_offset < 0,
                     ..Default::default()
                 });
             }

@@ -98,6 +98,7 @@ impl Restore<'_> {
                 end_offset: end.0,
                 source_start: survey.source_offsets.start,
                 source_end: survey.source_offsets.end,
+                is_source_end_unknown: topic.source.partitions[partition as usize].end_offset < 0,
                 segments: survey.history.segments.len() as i32,
                 aborted: (log.end().0 - end.0) as i32,
                 ..Default::default()

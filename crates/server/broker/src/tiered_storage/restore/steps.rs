@@ -39,7 +39,7 @@ impl Restore<'_> {
             self.note("the catalog is this cluster's own, so the report shows what a new cluster would get");
             image = Default::default();
         }
-        let selected = self.select(source.as_ref(), found)?;
+        let selected = self.select(&image, source.as_ref(), found)?;
         let pieces =
             selected.iter().flat_map(|(_, found)| found.partitions.values()).flat_map(|it| &it.pieces);
         let writers: Vec<_> =
