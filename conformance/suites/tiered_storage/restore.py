@@ -278,7 +278,8 @@ def secured(store: Bucket) -> None:
         old.do("acl allow alice read --topic guarded")
         old.do("group reset readers --execute -t guarded --to-offset 2")
         is_denied(old, "backup")
-        old.do("backup")
+        equal(old.do("backup")["complete"], False, "whether a backup without the passwords is complete")
+        search("passwords and secret settings", old.refusal("backup", "--require-all"))
         acls = old.do("acl list")
         old.erase()
     with SecuredSite(2, store, old) as new:

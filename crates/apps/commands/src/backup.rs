@@ -56,7 +56,7 @@ pub fn backup(arguments: &BackupArguments, caller: &Caller<'_>) -> Result<(), Fa
         });
         let mut seen: Seen = names.map(|name| (name, None)).cold_collect();
         let status = copy(admin, caller, &mut seen, arguments.wait).await?;
-        write_catalog(admin, &status).await?;
+        let omissions = write_catalog(admin, &status).await?;
 
         let in_state = |wanted: fn(&str) -> bool| {
             seen.iter().filter(move |(_, seen)| wanted(state(seen))).map(|(name, _)| name)
@@ -66,7 +66,8 @@ pub fn backup(arguments: &BackupArguments, caller: &Caller<'_>) -> Result<(), Fa
         local.dedup();
         let report = Value::object([
             ("store", status.store.as_str().into()),
-            ("complete", (unsaved.is_empty() && local.is_empty()).into()),
+            ("complete", (unsaved.is_empty() && local.is_empty() && omissions.is_empty()).into()),
+            ("omissions", Value::list(omissions.clone())),
             ("partitions", Value::list(seen.iter().map(|(name, seen)| row(name, seen)))),
         ]);
         caller.show(
@@ -85,12 +86,14 @@ pub fn backup(arguments: &BackupArguments, caller: &Caller<'_>) -> Result<(), Fa
                 "the store may lack records of {unsaved}; milena why partition says what waits"
             ));
         }
-        if let Some(first) = local.first() {
-            let reason = format!(
+        let of_local = local.first().map(|first| {
+            format!(
                 "the records of local topics are not saved: {}; make each tiered ({})",
                 some_of(&local),
                 tiering_command(first)
-            );
+            )
+        });
+        for reason in of_local.into_iter().chain(omissions) {
             match arguments.require_all {
                 true => reasons.push(reason),
                 false => caller.warn(reason),
@@ -149,7 +152,7 @@ async fn copy(
 }
 
 /// Tries a few times, because a coordinator may just be loading its groups.
-async fn write_catalog(admin: &Admin, status: &BackupStatus) -> Result<(), Failure> {
+async fn write_catalog(admin: &Admin, status: &BackupStatus) -> Result<Vec<String>, Failure> {
     let node = admin
         .describe_cluster(FencedBrokers::Excluded)
         .await?

@@ -86,7 +86,7 @@ fn only_named_stores_are_read_and_a_gap_needs_consent() {
         assert_eq!(old.answer(&["backup"])["complete"], true);
     }
     old.done(&words("group reset g --execute -t t --to-offset 1"));
-    old.done(&["backup"]);
+    old.done(&["backup", "--require-all"]);
     let id = old.answer(&words("topic describe t"))[0]["id"].take();
     let directory = place.path().join(format!("bucket/t-{}/0", id.as_str().expect("a text")));
     let mut objects: Vec<_> =

@@ -104,13 +104,15 @@ impl Admin {
         Ok(status)
     }
 
-    /// Has a broker write the catalog now. Needs ALTER on the cluster.
+    /// Has a broker write the catalog now, and returns what it lacks, in sentences. Needs ALTER on the cluster.
     ///
     /// # Errors
     /// [`ClientError::NotMilena`]; [`ClientError::Topic`] with the broker's reason.
     #[io::boxed]
-    pub async fn write_catalog(&self, node: NodeId) -> Result<(), ClientError> {
-        self.call_backup(node, &BackupRequest { writes_catalog: true, ..Default::default() }).await.map(drop)
+    pub async fn write_catalog(&self, node: NodeId) -> Result<Vec<String>, ClientError> {
+        self.call_backup(node, &BackupRequest { writes_catalog: true, ..Default::default() })
+            .await
+            .map(|answer| answer.omissions)
     }
 
     async fn call_backup(

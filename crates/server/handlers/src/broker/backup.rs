@@ -37,7 +37,7 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
     }
     shard_replies::answer_later(&request.header, async move {
         match tier.back_up(body, &creation).await {
-            Ok(()) => status,
+            Ok(omissions) => BackupResponse { omissions, ..status },
             Err(reason) => refused(ErrorCode::UnknownServerError, Some(reason)),
         }
     })

@@ -1,6 +1,7 @@
 //! The offsets in a catalog. They come from Kafka's requests, so the other brokers may be Apache Kafka.
 
 use metadata::MetadataImage;
+use protocol::messages::describe_cluster_request::DescribeClusterRequest;
 use protocol::messages::describe_share_group_offsets_request::{
     DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequestGroup,
 };
@@ -17,6 +18,8 @@ use crate::tiered_storage::TieredStorage;
 const OFFSETS_TOPIC: &str = "__consumer_offsets";
 const EARLIEST: i64 = -2;
 const LATEST: i64 = -1;
+/// DESCRIBE in a set of authorized operations.
+const DESCRIBE: i32 = 1 << 8;
 
 impl TieredStorage {
     /// Adds the log starts and ends to `topics`, which are sorted by name. A partition without a leader keeps −1.
@@ -84,6 +87,29 @@ impl TieredStorage {
             before @ Some(_) if before == coordinators(&self.partitions.metadata().image()) => Ok(groups),
             _ => Err(format!("a partition of {OFFSETS_TOPIC} has no leader, or a new one").into()),
         }
+    }
+
+    /// Fails if ListGroups may leave out groups, which it does without an error.
+    #[io::boxed]
+    pub(super) async fn check_groups_are_listed(&self, image: &MetadataImage) -> Result<(), Failed> {
+        let Some(topic) = image.topics.by_name(OFFSETS_TOPIC) else { return Ok(()) };
+        let request =
+            DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
+        for node in brokers(image) {
+            if self.ask(node, &request).await?.cluster_authorized_operations & DESCRIBE == 0 {
+                return Err("the brokers' user may not DESCRIBE the cluster".into());
+            }
+        }
+        let leaders: Vec<_> = topic.partitions.values().map(|shard| shard.leader).collect();
+        // The hash of a group id of one character is its code, so these ids reach each shard once.
+        for id in ('A'..='\u{d7ff}').take(leaders.len()) {
+            let index = id as usize % leaders.len();
+            let node = leaders[index].ok_or_else(|| format!("{OFFSETS_TOPIC}-{index} has no leader"))?;
+            self.committed_offsets(image, node, id.to_string())
+                .await
+                .map_err(|Failed(reason)| format!("{OFFSETS_TOPIC}-{index}: {reason}"))?;
+        }
+        Ok(())
     }
 
     async fn committed_offsets(

@@ -57,19 +57,37 @@ impl TieredStorage {
         copied_end(partition).max(tail.map_or(Offset(0), |(_, end)| end))
     }
 
-    /// Begins the wanted copies of partitions that this broker leads, and writes the catalog if the request says so.
+    /// Begins the wanted copies of partitions that this broker leads, and writes the catalog if the request says so. Returns what that
+    /// catalog lacks, in sentences.
     ///
     /// # Errors
     /// The reason for the operator.
     #[io::boxed]
-    pub async fn back_up(&self, request: BackupRequest, creation: &TopicCreation) -> Result<(), String> {
+    pub async fn back_up(
+        &self,
+        request: BackupRequest,
+        creation: &TopicCreation,
+    ) -> Result<Vec<String>, String> {
         for wanted in &request.wanted {
             self.begin_copy(wanted).await.map_err(|Failed(reason)| reason)?;
         }
+        let mut omissions = Vec::new();
         if request.writes_catalog {
             self.write_catalog(creation).await.map_err(|Failed(reason)| reason)?;
+            let image = self.partitions.metadata().image();
+            let secrets = backup::catalog_of(&image, self.segments.encrypts())
+                .map_err(|error| error.to_string())?
+                .omitted_secrets;
+            if secrets > 0 {
+                omissions.push(format!(
+                    "passwords and secret settings are not saved without encryption: {secrets}"
+                ));
+            }
+            if let Err(Failed(reason)) = self.check_groups_are_listed(&image).await {
+                omissions.push(format!("the offsets of some groups may not be saved: {reason}"));
+            }
         }
-        Ok(())
+        Ok(omissions)
     }
 
     /// Whether the next segment is copied regardless of `remote.copy.lag.ms` and `remote.copy.lag.bytes`.
