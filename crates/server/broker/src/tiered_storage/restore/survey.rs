@@ -41,10 +41,11 @@ impl Restore<'_> {
         pieces: &[FoundPiece],
     ) -> Result<Survey, Failed> {
         let mut segments = Vec::new();
+        // Only very long partitions get more reads, because several partitions are surveyed at once.
+        let at_once = (stored.len() / 1000).clamp(READS_AT_ONCE, 4 * READS_AT_ONCE);
         for some in stored.chunks(1024) {
             self.tell(format!("reading the manifests of {name}: {} of {}", segments.len(), stored.len()));
-            let described =
-                all(some.iter().map(|stored| self.describe(stored)).collect(), READS_AT_ONCE).await?;
+            let described = all(some.iter().map(|stored| self.describe(stored)).collect(), at_once).await?;
             segments.extend(described.into_iter().flatten());
         }
         let damaged = || format!("{name}: an index of its newest segment is damaged");
