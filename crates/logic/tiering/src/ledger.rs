@@ -1,10 +1,10 @@
 //! The ledger: the segments in remote storage, built from the events of one partition of `__remote_log_metadata`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use types::{Offset, TopicIdPartition, Uuid};
+use types::{ColdSort, Offset, TopicIdPartition, Uuid};
 
 use crate::records::Remark;
 use crate::records::{Change, Event};
@@ -26,8 +26,8 @@ pub struct Ledger {
 pub struct Tier {
     entries: BTreeMap<(Offset, Uuid), Entry>,
     starts: BTreeMap<Uuid, Offset>,
-    /// The most offsets that any segment of the partition has spanned. Bounds the search for the segments with an offset.
-    longest: i64,
+    /// The keys of `entries` by their [`reach`], so that a wide segment does not lengthen the search among the narrow ones.
+    by_reach: BTreeMap<i64, BTreeSet<(Offset, Uuid)>>,
     /// Segments that were deleted before their copy had finished, each with the time of the deletion.
     pub(crate) abandoned: Vec<(Arc<RemoteSegment>, i64)>,
 }
@@ -45,8 +45,12 @@ pub struct Entry {
     pub finished: Option<u64>,
 }
 
-static NO_TIER: Tier =
-    Tier { entries: BTreeMap::new(), starts: BTreeMap::new(), longest: 0, abandoned: Vec::new() };
+static NO_TIER: Tier = Tier {
+    entries: BTreeMap::new(),
+    starts: BTreeMap::new(),
+    by_reach: BTreeMap::new(),
+    abandoned: Vec::new(),
+};
 
 impl Ledger {
     /// Applies the next event. An event that repeats the segment's state, or that the state does not allow, is ignored.
@@ -112,10 +116,15 @@ impl Tier {
 
     /// The finished copies that end after `offset`, sorted by their first offsets.
     pub fn finished_after(&self, offset: Offset) -> impl Iterator<Item = &Entry> {
-        let entries = self.entries.range((Offset(offset.0.saturating_sub(self.longest)), Uuid::ZERO)..);
+        let (bound, mut earlier) = ((offset, Uuid::ZERO), Vec::<(Offset, Uuid)>::new());
+        for (reach, keys) in &self.by_reach {
+            earlier.extend(keys.range((Offset(offset.0.saturating_sub(*reach)), Uuid::ZERO)..bound));
+        }
+        earlier.cold_sort_by(|a, b| a.cmp(b));
+        let later = self.entries.range(bound..).map(|(_, entry)| entry);
         let is_wanted =
             move |entry: &&Entry| entry.state == SegmentState::CopyFinished && entry.segment.end > offset;
-        entries.map(|(_, entry)| entry).filter(is_wanted)
+        earlier.into_iter().filter_map(move |key| self.entries.get(&key)).chain(later).filter(is_wanted)
     }
 
     fn add(&mut self, mut segment: RemoteSegment) {
@@ -128,9 +137,9 @@ impl Tier {
         {
             segment.id.topic = other.segment.id.topic.clone();
         }
-        self.longest = self.longest.max(segment.end.0 - segment.start.0);
         self.starts.insert(segment.id.id, segment.start);
         let key = (segment.start, segment.id.id);
+        self.by_reach.entry(reach(&segment)).or_default().insert(key);
         let state = SegmentState::CopyStarted;
         self.entries
             .insert(key, Entry { segment: Arc::new(segment), state, custom_metadata: None, finished: None });
@@ -150,6 +159,9 @@ impl Tier {
         match change.state {
             SegmentState::CopyFinished => entry.finished = Some(finished),
             SegmentState::DeleteFinished => {
+                if let Some(keys) = self.by_reach.get_mut(&reach(&entry.segment)) {
+                    keys.remove(&key);
+                }
                 self.starts.remove(&change.id.id);
                 let unfinished = self.entries.remove(&key).filter(|entry| entry.finished.is_none());
                 if unfinished.is_some() {
@@ -161,4 +173,9 @@ impl Tier {
             SegmentState::CopyStarted | SegmentState::DeleteStarted => {}
         }
     }
+}
+
+/// The number of offsets of a segment, rounded up to one less than a power of two.
+fn reach(segment: &RemoteSegment) -> i64 {
+    (u64::MAX >> (segment.end.0 - segment.start.0).max(1).leading_zeros()).cast_signed()
 }

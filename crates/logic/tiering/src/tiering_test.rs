@@ -342,3 +342,13 @@ fn a_replica_of_a_compacted_log_finds_segments_with_epochs_that_it_has_seen_late
     let diverged = World::of(&[(0, 0), (1, 5), (5, 45)], &segments);
     assert_eq!(diverged.lineage().covered_until(Offset(0)), Offset(15));
 }
+
+#[test]
+fn wide_and_narrow_segments_are_found_in_the_order_of_their_starts() {
+    let world = World::of(&[(0, 0)], &[(900, &[(0, 0)]), (12, &[(0, 5)]), (9, &[(0, 8)]), (40, &[(0, 8)])]);
+    let tier = world.0.tier(&partition());
+    for offset in -1..=900 {
+        let found = tier.finished_after(Offset(offset)).map(|it| it.segment.end.0);
+        assert!(found.eq([900, 12, 9, 40].into_iter().filter(|end| *end > offset)), "{offset}");
+    }
+}
