@@ -135,3 +135,29 @@ fn a_cluster_with_topics_is_told_what_they_lack_and_what_changes_for_them() {
     assert_eq!(report["missing"], 2);
     assert_eq!(report["partitions"][0]["help"], "milena topic storage _schemas tiered");
 }
+
+#[test]
+fn the_advice_copies_a_topic_that_was_created_again_after_the_catalog() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let restore = format!("restore --from file://{}/bucket", place.path().display());
+    let old = start(place.path(), "old", "bucket");
+    for line in [
+        "feature set milena.tiering=1 milena.diskless=1",
+        "topic create t -p 1",
+        "backup",
+        "topic delete t --yes",
+        "topic create t -p 1 -c remote.storage.enable=true -c milena.diskless.enable=true",
+    ] {
+        old.done(&words(line));
+    }
+    produce(&old, "t", "a\n");
+    let dry_run = format!("{restore} --dry-run");
+    wait_until("the tail is saved", &|| old.answer(&words(&dry_run))["left_out"] == json!(["t"]));
+    let id = old.answer(&words("topic describe t"))[0]["id"].take();
+    let advice = format!("--topic {} --as t-new", id.as_str().expect("a text"));
+
+    let new = start(place.path(), "new", "other");
+    new.refused(&words(&format!("{restore} --require-all")), 1, &advice);
+    assert_eq!(extents(&new, &format!("{restore} {advice}")), json!([["t-new", 0, 1, null]]));
+    assert_eq!(first(&new, "t-new", 1), "a\n");
+}

@@ -106,8 +106,9 @@ impl Restore<'_> {
     #[io::boxed]
     pub(super) async fn find_objects(&self) -> Result<Found, Failed> {
         let (mut found, mut shared) = (Found::new(), BTreeMap::new());
-        let is_wanted = |name: &str| {
-            self.request.topic.as_ref().is_none_or(|topic| topic == name)
+        let named_id = self.request.topic.as_ref().and_then(|topic| topic.parse::<Uuid>().ok());
+        let is_wanted = |name: &str, id: Uuid| {
+            self.request.topic.as_ref().is_none_or(|topic| topic == name || named_id == Some(id))
                 && !config::INTERNAL_TOPICS.contains(&name)
         };
         let listed = retried(|| self.store.list_parcels(ParcelKind::Tail, None)).await?;
@@ -123,7 +124,7 @@ impl Restore<'_> {
                 for mut piece in index.pieces {
                     part = part.next(piece.length.unsigned_abs());
                     let name = std::mem::take(&mut piece.topic);
-                    if is_wanted(&name) {
+                    if is_wanted(&name, piece.topic_id) {
                         let partition = found.entry(piece.topic_id).or_default().partition(
                             &name,
                             piece.partition,
@@ -139,10 +140,15 @@ impl Restore<'_> {
                 }
             }
         }
-        let beginning = self.request.topic.as_ref().map_or_else(String::new, |topic| format!("{topic}-"));
+        let beginning = self
+            .request
+            .topic
+            .as_ref()
+            .filter(|_| named_id.is_none())
+            .map_or_else(String::new, |topic| format!("{topic}-"));
         for segment in retried(|| self.store.stored_segments(&beginning)).await? {
             let id = segment.id.partition;
-            if is_wanted(&segment.id.topic) {
+            if is_wanted(&segment.id.topic, id.topic_id) {
                 found
                     .entry(id.topic_id)
                     .or_default()

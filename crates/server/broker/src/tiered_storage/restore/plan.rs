@@ -68,6 +68,8 @@ impl Restore<'_> {
                 // The topic was created again after the catalog.
                 selected.retain(|(_, objects)| !objects.partitions.is_empty());
             }
+            let is_taken = image.topics.by_name(&name).is_some() || topics.iter().any(|it| it.name == name);
+            let choice = if is_taken { format!("{topic_id} --as {name:.245}-new") } else { name.clone() };
             if source.is_none() || named.is_some() && selected.is_empty() {
                 self.note(format!("{name} is in no catalog: its settings, ACLs and group offsets are missing, and so are its last partitions if they have no objects"));
                 selected.push((
@@ -76,10 +78,10 @@ impl Restore<'_> {
                 ));
             } else if named.is_none() && image.topics.by_id(topic_id).is_none() {
                 // Its objects may belong to another cluster that still runs.
-                self.note(format!("{name} is left out, because it is newer than the catalog, deleted, or of another cluster; --topic {name} copies it"));
+                self.note(format!("{name} is left out, because it is newer than the catalog, deleted, or of another cluster; --topic {choice} copies it"));
                 self.report.lock().left_out.push(name);
             } else if image.topics.by_id(topic_id).is_none() {
-                self.note(format!("{name}: the topic of the catalog is used, and another of this name, with the id {topic_id}, is left out"));
+                self.note(format!("{name}: the topic of the catalog is used, and another of this name, with the id {topic_id}, is left out; --topic {choice} copies it"));
                 self.report.lock().left_out.push(name);
             }
         }
