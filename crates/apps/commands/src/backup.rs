@@ -57,6 +57,8 @@ pub fn backup(arguments: &BackupArguments, caller: &Caller<'_>) -> Result<(), Fa
         let mut seen: Seen = names.map(|name| (name, None)).cold_collect();
         let status = copy(admin, caller, &mut seen, arguments.wait).await?;
         let omissions = write_catalog(admin, &status).await?;
+        // Writing the catalog may have found or ended a problem.
+        let problems = admin.backup_status().await.map_or(status.problems, |now| now.problems);
 
         let in_state = |wanted: fn(&str) -> bool| {
             seen.iter().filter(move |(_, seen)| wanted(state(seen))).map(|(name, _)| name)
@@ -78,7 +80,7 @@ pub fn backup(arguments: &BackupArguments, caller: &Caller<'_>) -> Result<(), Fa
             .failures
             .values()
             .map(ToString::to_string)
-            .chain(status.problems)
+            .chain(problems)
             .for_each(|problem| caller.warn(problem));
         let mut reasons = Vec::new();
         if !unsaved.is_empty() {

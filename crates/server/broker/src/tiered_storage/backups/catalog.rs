@@ -71,9 +71,14 @@ impl TieredStorage {
         let id = ParcelId { kind: ParcelKind::Catalog, source, name: format!("{ms:020}") };
         self.segments.put_parcel(id, vec![backup::encode(&catalog)?]).await?;
         self.backups.state.lock().catalog_ms = Some(ms);
+        let mut deleted = Ok(());
         for old in earlier.iter().rev().skip(KEPT_CATALOGS - 1) {
-            self.segments.delete_parcel(&old.id).await?;
+            if let Err(error) = self.segments.delete_parcel(&old.id).await {
+                deleted = Err(Failed::from(error));
+                break;
+            }
         }
+        self.backups.note("old catalogs cannot be deleted", deleted);
         Ok(())
     }
 
