@@ -162,9 +162,14 @@ impl Restore<'_> {
 
     #[io::boxed]
     async fn open_tail(&self, tail: &ListedParcel) -> Result<Option<(TailIndex, ParcelPart)>, Failed> {
+        let is_foreign = !self.request.source_id.is_zero() && self.request.source_id != tail.id.source;
         match retried(|| self.store.open_parcel(&tail.id, Some(tail.bytes))).await {
             Ok((index, part)) => Ok(Some((backup::decode(index)?, part))),
             Err(error) if error.cause == Cause::NotFound => Ok(None),
+            Err(error) if is_foreign => {
+                self.note(format!("a tail of another source is skipped: {error}"));
+                Ok(None)
+            }
             Err(error) if error.cause == Cause::Damaged => self.accept_loss(error.to_string()).map(|()| None),
             Err(error) => Err(error.into()),
         }
