@@ -207,6 +207,10 @@ def running(store: Bucket) -> None:
         await_value(lambda: old.restore("--dry-run")["orders-0"]["end_offset"], 50_003, "the saved end")
         expected = old.read("orders")
 
+        unguarded = Site(1, store, old)
+        unguarded.overrides = {key: value for key, value in old.overrides.items() if not re.search("authorizer|super", key)}
+        with unguarded:
+            search("ACLs protect nothing", "\n".join(unguarded.do(f"{old.restoring} --dry-run")["notes"]))
         search("still runs", new.refusal(*old.restoring.split()))
         search("milena feature set", new.refusal(*old.restoring.split(), "--topic", "orders"))
         search(r"milena\.restore\.sources", new.refusal("restore", "--from", f"s3://{BUCKET}/other"))

@@ -21,14 +21,19 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
     let tier = handlers.tier_if(
         !body.job_id.is_zero() || authorizer.allows(&request.connection, Operation::Alter, Resource::Cluster),
     );
+    let keeps_acls = authorizer.keeps_acls();
     shard_replies::answer_later(&request.header, async move {
         let answer = async {
             tier?.restore(body).await.map_err(|reason| (ErrorCode::UnknownServerError, Some(reason)))
         };
-        answer.await.unwrap_or_else(|(error, error_message)| RestoreResponse {
+        let mut response = answer.await.unwrap_or_else(|(error, error_message)| RestoreResponse {
             error_code: error.code(),
             error_message,
             ..Default::default()
-        })
+        });
+        if response.acls > 0 && !keeps_acls {
+            response.notes.push("the ACLs protect nothing until authorizer.class.name is set".to_owned());
+        }
+        response
     })
 }
