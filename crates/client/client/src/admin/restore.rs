@@ -62,7 +62,8 @@ pub struct RestoreReport {
     pub notes: Vec<String>,
     /// The topics that have objects in the store and are not restored, because the catalog lacks them.
     pub left_out: Vec<String>,
-    /// The partitions, except those of topics that existed.
+    /// The partitions, except those of topics that an earlier restore has finished. It also lists those of a lost
+    /// topic whose name is taken in this cluster: their `offsets` are empty, and the existing topic is unchanged.
     pub partitions: Vec<RestoredPartition>,
 }
 
