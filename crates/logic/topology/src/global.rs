@@ -21,15 +21,38 @@ pub struct GlobalTable<K, V> {
 
 impl<K, V> GlobalTable<K, V> {
     /// The handle with which any processor can read the rows. A write stops its task.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// let prices = app.global_table::<i32, i32>("prices", "prices").store();
+    /// let orders = app.table::<i32, i32>("orders", "in");
+    /// orders.transform_values(&[&prices], move |cx, key, _| Ok(prices.get(cx, key)?)).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send("prices", 1, 100)?;
+    /// driver.send_all("in", [(1, 3)])?;
+    /// assert_eq!(driver.read::<i32, i32>("out")?, [(1, 100)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn store(&self) -> KeyValueStore<K, V> {
         self.store
     }
 }
 
 impl Builder {
-    /// Reads all of a topic in each instance. Null values delete, and null keys are dropped. [`Stream::join_global`] has an example.
+    /// Reads all of a topic in each instance. Null values delete, and null keys are dropped.
     ///
     /// The store has no cache and no changelog. A policy with dead letters only skips a record, because each instance reads it.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// app.global_table::<i32, i32>("prices", "in");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send_all("in", [(30, 100), (30, 120)])?;
+    /// assert_eq!(driver.store::<i32, i32>("prices")?.get(&30)?, Some(120));
+    /// # Ok::<(), BoxError>(())
+    /// ```
     #[track_caller]
     pub fn global_table<K: 'static, V: 'static>(
         &self,

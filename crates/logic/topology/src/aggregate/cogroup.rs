@@ -42,7 +42,20 @@ impl<K: Clone + 'static, V: Item> Grouped<K, V> {
 }
 
 impl<K: Clone + 'static, A: Item> Cogrouped<K, A> {
-    /// Adds another stream. [`Grouped::cogroup`] has an example.
+    /// Adds another stream.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// let payments = app.stream::<i32, i32>("in").group_by_key().cogroup(|_, paid, sum: i32| sum + paid);
+    /// let refunds = app.stream::<i32, i32>("refunds").group_by_key();
+    /// payments.cogroup(refunds, |_, refund, sum| sum - refund).aggregate("sums", || 0).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send("in", 7, 50)?;
+    /// driver.send("refunds", 7, 30)?;
+    /// assert_eq!(driver.read::<i32, i32>("out")?, [(7, 50), (7, 20)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn cogroup<V: Item>(
         mut self,
         other: Grouped<K, V>,
@@ -57,7 +70,18 @@ impl<K: Clone + 'static, A: Item> Cogrouped<K, A> {
         self
     }
 
-    /// Keeps the aggregates in one store. Each begins as `init()`. [`Grouped::cogroup`] has an example.
+    /// Keeps the aggregates in one store. Each begins as `init()`.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// let sales = app.stream::<i32, i32>("in").group_by_key().cogroup(|_, sold, stock: i32| stock - sold);
+    /// sales.aggregate("stock", || 100).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send_all("in", [(1, 3), (2, 5), (1, 4)])?;
+    /// assert_eq!(driver.read::<i32, i32>("out")?, [(1, 97), (2, 95), (1, 93)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     #[track_caller]
     pub fn aggregate(
         self,

@@ -20,7 +20,17 @@ pub struct Grouped<K: 'static, V: 'static> {
 }
 
 impl<K: 'static, V: 'static, P> Stream<K, V, P> {
-    /// Groups the records by the keys that they have. [`Grouped::count`] has an example.
+    /// Groups the records by the keys that they have.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// app.stream::<i32, i32>("in").group_by_key().reduce("sums", |sum, value| sum + value).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send_all("in", [(7, 5), (8, 1), (7, 3)])?;
+    /// assert_eq!(driver.read::<i32, i32>("out")?, [(7, 5), (8, 1), (7, 8)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn group_by_key(self) -> Grouped<K, V>
     where
         V: Item,

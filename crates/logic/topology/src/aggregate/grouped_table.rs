@@ -25,7 +25,17 @@ pub struct GroupedTable<K: 'static, V: 'static> {
 
 impl<K: Clone + 'static, V: Item> Table<K, V> {
     /// Gives each row a group and a value, which travel through a repartition topic. If either is null, the row is in no
-    /// group. [`GroupedTable::count`] has an example.
+    /// group.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// app.table::<i32, i32>("rows", "in").group_by("by-city", |user, city| (city, *user)).count("residents").to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send_all("in", [(1, 30), (2, 30), (1, 40)])?;
+    /// assert_eq!(driver.read::<i32, i64>("out")?, [(30, 1), (30, 2), (30, 1), (40, 1)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     #[track_caller]
     pub fn group_by<L: PartialEq + 'static, W: Item>(
         &self,

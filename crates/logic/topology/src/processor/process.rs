@@ -15,7 +15,28 @@ use crate::store::AnyStore;
 use crate::stream::{Rekeyed, Stream};
 
 impl<K: 'static, V: 'static, P> Stream<K, V, P> {
-    /// Passes the records to a processor that uses `stores`. `make` creates one for each task. [`Processor`] has an example.
+    /// Passes the records to a processor that uses `stores`. `make` creates one for each task.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// struct Swap;
+    ///
+    /// impl Processor<i32, i32> for Swap {
+    ///     type Key = i32;
+    ///     type Value = i32;
+    ///
+    ///     fn process(&mut self, cx: &mut ProcessorContext<i32, i32>, record: Record<i32, i32>) -> Result<(), BoxError> {
+    ///         Ok(cx.forward(Record::new(record.value, record.key, record.timestamp))?)
+    ///     }
+    /// }
+    ///
+    /// app.stream::<i32, i32>("in").process(&[], || Swap).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// driver.send_all("in", [(1, 30), (2, 40)])?;
+    /// assert_eq!(driver.read::<i32, i32>("out")?, [(30, 1), (40, 2)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     #[track_caller]
     pub fn process<R: Processor<K, V>>(
         self,

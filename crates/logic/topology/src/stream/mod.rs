@@ -62,6 +62,14 @@ impl Partitioned for KeyKept {}
 
 impl<K: 'static, V: 'static, P> Stream<K, V, P> {
     /// Names the last operator in the description of the topology (KIP-307).
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// app.stream::<i32, i32>("in").filter(|_, value| *value > 0).named("positive").to("out");
+    /// assert!(app.build()?.describe().to_string().contains("-> positive"));
+    /// # Ok::<(), BoxError>(())
+    /// ```
     #[track_caller]
     pub fn named(self, name: &str) -> Self {
         self.plan.graph().claim("operator", name);

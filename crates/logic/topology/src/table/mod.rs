@@ -113,6 +113,14 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
     }
 
     /// Names the last operator in the description of the topology (KIP-307).
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let app = Builder::new("app");
+    /// app.table::<i32, i32>("rows", "in").filter(|_, value| *value > 0).named("positive").to("out");
+    /// assert!(app.build()?.describe().to_string().contains("-> positive"));
+    /// # Ok::<(), BoxError>(())
+    /// ```
     #[track_caller]
     pub fn named(self, name: &str) -> Self {
         Self { changes: self.changes.named(name), ..self }

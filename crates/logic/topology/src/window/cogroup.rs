@@ -46,7 +46,21 @@ impl<K: Clone + 'static, A: Item> Cogrouped<K, A> {
 }
 
 impl<K: Clone + 'static, A: Item> WindowedCogroup<Windowed<K>, A> {
-    /// Keeps the aggregates in one store. Each begins as `init()`. [`Cogrouped::window`] has an example.
+    /// Keeps the aggregates in one store. Each begins as `init()`.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let (app, ms) = (Builder::new("app"), std::time::Duration::from_millis);
+    /// let payments = app.stream::<i32, i32>("in").group_by_key().cogroup(|_, paid, sum: i32| sum + paid);
+    /// let sums = payments.window(Tumbling::of(ms(10))).aggregate("sums", || 0);
+    /// sums.to_stream().select_key(|window, _| window.start).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// for (key, value, time) in [(7, 5, 1), (7, 3, 9), (7, 4, 10)] {
+    ///     driver.send_at("in", key, value, time)?;
+    /// }
+    /// assert_eq!(driver.read::<i64, i32>("out")?, [(0, 5), (0, 8), (10, 4)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     #[track_caller]
     pub fn aggregate(
         self,

@@ -24,13 +24,39 @@ pub struct WindowedGroup<W: WindowKey, V: 'static> {
 
 impl<K: Clone + 'static, V: Item> Grouped<K, V> {
     /// Divides the records of each key by their times: Java's `windowedBy`. Each kind of [`Windows`] has an example.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let (app, ms) = (Builder::new("app"), std::time::Duration::from_millis);
+    /// let windows = app.stream::<i32, i32>("in").group_by_key().window(Tumbling::of(ms(10)));
+    /// windows.reduce("sums", |sum, value| sum + value).to_stream().select_key(|window, _| window.start).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// for (key, value, time) in [(7, 5, 1), (7, 3, 9), (7, 4, 10)] {
+    ///     driver.send_at("in", key, value, time)?;
+    /// }
+    /// assert_eq!(driver.read::<i64, i32>("out")?, [(0, 5), (0, 8), (10, 4)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     pub fn window<S: Windows<K>>(self, windows: S) -> WindowedGroup<S::Key, V> {
         WindowedGroup { group: self, division: windows.division() }
     }
 }
 
 impl<W: WindowKey, V: Item> WindowedGroup<W, V> {
-    /// Counts the records of each key and window. [`Hopping`](crate::Hopping) has an example.
+    /// Counts the records of each key and window.
+    ///
+    /// ```
+    /// # use topology::*;
+    /// # let (app, ms) = (Builder::new("app"), std::time::Duration::from_millis);
+    /// let windows = app.stream::<i32, i32>("in").group_by_key().window(Tumbling::of(ms(10)));
+    /// windows.count("counts").to_stream().select_key(|window, _| window.start).to("out");
+    /// let mut driver = TestDriver::new(&app.build()?);
+    /// for (key, value, time) in [(7, 5, 1), (7, 3, 9), (7, 4, 10)] {
+    ///     driver.send_at("in", key, value, time)?;
+    /// }
+    /// assert_eq!(driver.read::<i64, i64>("out")?, [(0, 1), (0, 2), (10, 1)]);
+    /// # Ok::<(), BoxError>(())
+    /// ```
     #[track_caller]
     pub fn count(self, store: impl Into<Store<W::Key, i64>>) -> Table<W, i64> {
         let merge: Merge<W::Key, i64> = Arc::new(|_, total, next| next.wrapping_add(total.unwrap_or(0)));
