@@ -134,13 +134,6 @@ def from_format() -> None:
         cluster.is_read("orders", 0, 5)
 
 
-def begin_move(cluster: DisklessCluster, topic: str, replicas: list[int]) -> None:
-    """The replicas may be on a broker that is away."""
-    plan = {"version": 1, "partitions": [{"topic": topic, "partition": 0, "replicas": replicas}]}
-    (file := cluster.scratch / "plan.json").write_text(json.dumps(plan))
-    cluster.tool("kafka-reassign-partitions", "--execute", "--reassignment-json-file", file)
-
-
 def absent_node() -> None:
     """a broker that was away during the way back replaces its pointers with records, and forgets the features"""
     with without_features(2, "milena") as cluster:
@@ -151,10 +144,10 @@ def absent_node() -> None:
         with node.away():
             cluster.begin_switch("orders", "local")
             cluster.await_cause("orders", "switch-needs-replicas")
-            begin_move(cluster, "orders", [1])
+            moves.milena(cluster, "partition", "reassign", "orders-0=1")
             cluster.await_mode("orders", "local")
             moves.milena(cluster, *LOWER)
-            begin_move(cluster, "orders", [1, 2])
+            moves.milena(cluster, "partition", "reassign", "orders-0=1,2")
             true(pointers(node, "orders"), "the absent broker has pointers")
             true(not is_ready() and not suits_kafka(node), "doctor says that Kafka cannot take over yet")
             node.settings["remote.log.storage.system.enable"] = "false"

@@ -168,7 +168,7 @@ def queue_quota(cluster: DisklessCluster) -> None:
         for count, value in enumerate(values, 1):
             queue.write(value)
             member.does(values[:count])
-        rate = cluster.metric(f'fetch_byte_rate{{user="",client_id="{name}"}}')[2]
+        rate = cluster.metric(f'fetch_byte_rate{{client_id="{name}"}}')[2]
         true(rate > 1000, f"the rate of {rate} bytes a second has both records")
 
 
