@@ -1,12 +1,15 @@
 """Processes that the harness starts: bounded waits, ended by id, nothing left behind."""
 
 import atexit
+import fcntl
+import functools
 import os
 import random
 import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 
@@ -83,6 +86,14 @@ def wait_until(condition, seconds, what, alive=None, pause=0.002):
 given_ports: set[int] = set()
 
 
+@functools.cache
+def port_locks() -> int:
+    """A file in which a process locks one byte for each of its ports, so that parallel suites get different ones."""
+    return os.open(
+        os.path.join(tempfile.gettempdir(), f"milena-ports-{os.getuid()}"), os.O_CREAT | os.O_WRONLY | os.O_NOFOLLOW, 0o600
+    )
+
+
 def free_port():
     """A port of the loopback address that nobody listens on.
 
@@ -98,6 +109,7 @@ def free_port():
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             try:
                 probe.bind(("127.0.0.1", port))
+                fcntl.lockf(port_locks(), fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
                 given_ports.add(port)
                 return port
             except OSError:
