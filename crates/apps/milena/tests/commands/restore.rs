@@ -143,7 +143,7 @@ fn the_advice_copies_a_topic_that_was_created_again_after_the_catalog() {
     let old = start(place.path(), "old", "bucket");
     for line in [
         "feature set milena.tiering=1 milena.diskless=1",
-        "topic create t -p 1",
+        "topic create t -p 1 -c remote.storage.enable=true",
         "backup",
         "topic delete t --yes",
         "topic create t -p 1 -c remote.storage.enable=true -c milena.diskless.enable=true",
