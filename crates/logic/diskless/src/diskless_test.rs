@@ -120,6 +120,8 @@ fn a_floor_rises_only_when_all_replicas_agree() {
         assert_eq!(floors.update(&image, &with(outdated)), (5, third(true)));
         assert!(!with(outdated).is_switched(topic, StorageMode::Draining));
     }
+    let former_leader = ReplicaReport { log_start: Offset(8), floor: 6, ..ready };
+    assert_eq!(floors.update(&image, &with(Some(former_leader))), (6, third(false)));
     assert_eq!(
         floors.update(&image, &with(Some(ready))),
         (9, None),

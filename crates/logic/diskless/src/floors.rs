@@ -3,8 +3,8 @@
 //! 1. An object has the *generation* of the metadata that its writer knew.
 //! 2. A leader accepts only pointers from [`oldest_accepted`] on.
 //! 3. The *floor* of a replica is the lower of that bound and its oldest pointer that the tier does not cover.
-//! 4. The floor of a partition counts only if all replicas report, at the same partition epoch and log start: any of them may lead later,
-//!    with pointers that the leader lacks.
+//! 4. The floor of a partition counts only if all replicas report, at the same partition epoch: any of them may lead later, with pointers
+//!    that the leader lacks. No log may start below the leader's, because earlier pointers may still be on their way to it.
 //!
 //! Later replicas and topics come with later metadata, so a floor stays true for ever.
 
@@ -93,9 +93,11 @@ impl Reports {
         let report = |node: &NodeId| {
             self.0.get(&(id, *node)).filter(|it| it.partition_epoch == partition.partition_epoch)
         };
-        let log_start = partition.replicas.iter().filter_map(report).map(|it| it.log_start).max();
+        // A former leader can keep a higher log start, of which the present one has never heard.
+        let highest = || partition.replicas.iter().filter_map(report).map(|it| it.log_start).max();
+        let log_start = partition.leader.as_ref().and_then(report).map(|it| it.log_start).or_else(highest);
         let current = |node: &NodeId| {
-            Ok((*node, *report(node).filter(|it| Some(it.log_start) == log_start).ok_or(*node)?))
+            Ok((*node, *report(node).filter(|it| Some(it.log_start) >= log_start).ok_or(*node)?))
         };
         partition.replicas.iter().map(current).collect()
     }
