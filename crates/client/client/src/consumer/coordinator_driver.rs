@@ -8,14 +8,14 @@ use io::TaskSet;
 use protocol::messages::offset_commit_request::OffsetCommitRequest;
 use protocol::messages::offset_fetch_request::OffsetFetchRequest;
 use tokio::sync::mpsc;
-use types::TopicName;
+use types::{ErrorCode, TopicName};
 
 use crate::broker_connection::BrokerConnection;
 use crate::call::Call;
 use crate::consumer::consumer_driver::ended;
 use crate::consumer::machine::{CoordinatorCall, Event};
-use crate::consumer::topic_ids::{TopicIds, refused_ids, with_unknown_ids};
-use crate::error::ClientError;
+use crate::consumer::topic_ids::TopicIds;
+use crate::error::{ClientError, error_code};
 use crate::network_client::{AutoCreate, NetworkClient};
 
 /// The address of the group coordinator, and a request for it.
@@ -138,13 +138,34 @@ impl CoordinatorCalls {
 
 /// Returns the topics whose metadata the event shows to be outdated.
 fn pass_on(event: Event, events: &mpsc::UnboundedSender<Event>) -> Vec<TopicName> {
-    let outdated = match &event {
-        Event::CommittedOffsets { answer: Ok(answer), .. } => with_unknown_ids(answer),
-        Event::Committed { answer: Ok(answer), .. } => refused_ids(answer),
-        _ => Vec::new(),
-    };
+    let outdated = with_unknown_ids(&event);
     drop(events.send(event));
     outdated
+}
+
+/// The topics of a response that were deleted or created again.
+fn with_unknown_ids(event: &Event) -> Vec<TopicName> {
+    let mut names: Vec<TopicName> = Vec::new();
+    let mut note = |topic: &str, code| {
+        if error_code(code) == ErrorCode::UnknownTopicId {
+            names.push(topic.into());
+        }
+    };
+    match event {
+        Event::CommittedOffsets { answer: Ok(answer), .. } => {
+            for topic in answer.groups.iter().flat_map(|group| &group.topics) {
+                topic.partitions.iter().for_each(|it| note(&topic.name, it.error_code));
+            }
+        }
+        Event::Committed { answer: Ok(answer), .. } => {
+            for topic in &answer.topics {
+                topic.partitions.iter().for_each(|it| note(&topic.name, it.error_code));
+            }
+        }
+        _ => {}
+    }
+    names.dedup();
+    names
 }
 
 fn newest<R: Call>(_: &R) -> i16 {

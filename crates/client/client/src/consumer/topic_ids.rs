@@ -7,9 +7,8 @@ use protocol::messages::offset_commit_request::OffsetCommitRequest;
 use protocol::messages::offset_commit_response::OffsetCommitResponse;
 use protocol::messages::offset_fetch_request::OffsetFetchRequest;
 use protocol::messages::offset_fetch_response::OffsetFetchResponse;
-use types::{ErrorCode, TopicName, Uuid};
+use types::Uuid;
 
-use crate::error::error_code;
 use crate::metadata::ClusterMetadata;
 
 /// The last version of both APIs with topic names.
@@ -71,25 +70,6 @@ impl TopicIds {
         }
         answer
     }
-}
-
-/// The topics that were deleted or created again, in a response that has their names.
-pub(super) fn with_unknown_ids(answer: &OffsetFetchResponse) -> Vec<TopicName> {
-    let mut names = Vec::new();
-    for topic in answer.groups.iter().flat_map(|group| &group.topics) {
-        if topic.partitions.iter().any(|it| error_code(it.error_code) == ErrorCode::UnknownTopicId) {
-            names.push(topic.name.as_str().into());
-        }
-    }
-    names
-}
-
-/// The topics that were deleted or created again, in the response to a commit that has their names.
-pub(super) fn refused_ids(answer: &OffsetCommitResponse) -> Vec<TopicName> {
-    let refused = answer.topics.iter().filter(|topic| {
-        topic.partitions.iter().any(|it| error_code(it.error_code) == ErrorCode::UnknownTopicId)
-    });
-    refused.map(|topic| topic.name.as_str().into()).collect()
 }
 
 #[cfg(test)]
