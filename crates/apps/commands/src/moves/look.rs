@@ -97,7 +97,7 @@ impl Look {
         if names.is_empty() {
             return Ok(load);
         }
-        let flags = admin.topic_config_values(&names, StorageMode::DISKLESS_KEY).await.unwrap_or_default();
+        let flags = admin.topic_config_values(&names, StorageMode::DISKLESS_KEY).await?;
         for it in &mut load.partitions {
             it.is_diskless = flags.get(&*it.name.topic).is_some_and(|flag| flag == "true");
         }
