@@ -97,18 +97,31 @@ impl ShareGroups {
         forgotten: &[TopicIdPartition],
     ) -> Result<Vec<TopicIdPartition>, SessionError> {
         let mut registry = self.registry();
+        let partitions = self.fetch_in(&mut registry, member, (epoch, connection.id), added, forgotten)?;
+        if epoch == OPEN_EPOCH {
+            self.watch(&mut registry, connection, None);
+        }
+        Ok(partitions)
+    }
+
+    /// Opens or continues a session. The caller has to watch the connection of a new session.
+    fn fetch_in(
+        &self,
+        registry: &mut Registry,
+        member: &ShareMember,
+        (epoch, connection_id): (i32, u64),
+        added: &[TopicIdPartition],
+        forgotten: &[TopicIdPartition],
+    ) -> Result<Vec<TopicIdPartition>, SessionError> {
         let is_new =
             |partition: &_| epoch == OPEN_EPOCH || !registry.sessions.has_partition(member, partition);
         let new: Vec<_> = added.iter().copied().filter(is_new).collect();
-        let partitions = registry.sessions.fetch(member, (epoch, connection.id), added, forgotten)?;
+        let partitions = registry.sessions.fetch(member, (epoch, connection_id), added, forgotten)?;
         for share_partition in new.iter().filter_map(|partition| registry.get(&member.group_id, partition)) {
             share_partition.request_state_check(self.parts.ports.uptime_ms());
         }
         if let Some(links) = registry.links.get(member) {
             new.iter().for_each(|partition| _ = links.announced.lock().remove(partition));
-        }
-        if epoch == OPEN_EPOCH {
-            self.watch(&mut registry, connection, None);
         }
         Ok(partitions)
     }
@@ -124,11 +137,14 @@ impl ShareGroups {
         connection: &Arc<ConnectionContext>,
         added: &[TopicIdPartition],
     ) -> Result<(), SessionError> {
-        self.watch(&mut self.registry(), connection, Some(member.group_id.clone()));
-        self.continue_fetching(member, (OPEN_EPOCH, connection), added, &[]).map(drop)
+        let mut registry = self.registry();
+        self.fetch_in(&mut registry, member, (OPEN_EPOCH, connection.id), added, &[])?;
+        self.watch(&mut registry, connection, Some(member.group_id.clone()));
+        Ok(())
     }
 
-    /// Ends the sessions of a connection when it closes, or after the lock duration of the group `locks_of`. Only the first call counts.
+    /// Ends the sessions of a connection when it closes, or after the lock duration of the group `locks_of`.
+    /// Does nothing if the connection is watched already.
     fn watch(
         self: &Arc<Self>,
         registry: &mut Registry,
