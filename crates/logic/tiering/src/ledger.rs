@@ -1,10 +1,11 @@
 //! The ledger: the segments in remote storage, built from the events of one partition of `__remote_log_metadata`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use types::{ColdSort, Offset, TopicIdPartition, Uuid};
+use types::{Offset, TopicIdPartition, Uuid};
 
 use crate::records::Remark;
 use crate::records::{Change, Event};
@@ -101,30 +102,52 @@ impl Tier {
         self.abandoned.iter().map(|(segment, _)| segment)
     }
 
-    /// The segments after which a new follower can start, the best first, if `last` is the last offset that the leader does not send.
+    /// The best segment after which a new follower can start, or the next best after `refused`. `last` is the last offset that the leader
+    /// does not send.
     ///
     /// Later segments follow those with `last`: compaction can leave the leader without the last epoch of a segment, and the leader then
     /// cannot confirm that segment.
-    pub fn follower_starts(&self, last: Offset) -> Vec<Arc<RemoteSegment>> {
-        let mut segments: Vec<_> = self.finished_after(last).map(|entry| entry.segment.clone()).collect();
-        match segments.partition_point(|segment| segment.start <= last) {
-            0 => segments.clear(),
-            holding => segments[..holding].reverse(),
-        }
-        segments
+    pub fn follower_start(
+        &self,
+        last: Offset,
+        refused: Option<&RemoteSegment>,
+    ) -> Option<Arc<RemoteSegment>> {
+        let found = match refused {
+            None => self.finished_after(last).take_while(|entry| entry.segment.start <= last).last(),
+            Some(refused) if refused.start <= last => {
+                let earlier =
+                    self.finished_after(last).take_while(|entry| key_of(&entry.segment) < key_of(refused));
+                earlier.last().or_else(|| self.finished_after(last).find(|entry| entry.segment.start > last))
+            }
+            Some(refused) => {
+                let later = self.entries.range((Excluded(key_of(refused)), Unbounded));
+                later.map(|(_, entry)| entry).find(|entry| entry.state == SegmentState::CopyFinished)
+            }
+        };
+        found.map(|entry| entry.segment.clone())
     }
 
     /// The finished copies that end after `offset`, sorted by their first offsets.
     pub fn finished_after(&self, offset: Offset) -> impl Iterator<Item = &Entry> {
-        let (bound, mut earlier) = ((offset, Uuid::ZERO), Vec::<(Offset, Uuid)>::new());
-        for (reach, keys) in &self.by_reach {
-            earlier.extend(keys.range((Offset(offset.0.saturating_sub(*reach)), Uuid::ZERO)..bound));
-        }
-        earlier.cold_sort_by(|a, b| a.cmp(b));
+        let bound = (offset, Uuid::ZERO);
+        let earlier = std::iter::successors(self.next_reaching(offset, None), move |key| {
+            self.next_reaching(offset, Some(*key))
+        })
+        .take_while(move |key| *key < bound);
         let later = self.entries.range(bound..).map(|(_, entry)| entry);
         let is_wanted =
             move |entry: &&Entry| entry.state == SegmentState::CopyFinished && entry.segment.end > offset;
-        earlier.into_iter().filter_map(move |key| self.entries.get(&key)).chain(later).filter(is_wanted)
+        earlier.filter_map(move |key| self.entries.get(&key)).chain(later).filter(is_wanted)
+    }
+
+    /// The lowest key above `after` of a segment whose [`reach`] does not end before `offset`.
+    fn next_reaching(&self, offset: Offset, after: Option<(Offset, Uuid)>) -> Option<(Offset, Uuid)> {
+        let firsts = self.by_reach.iter().filter_map(|(reach, keys)| {
+            let lowest = (Offset(offset.0.saturating_sub(*reach)), Uuid::ZERO);
+            let from = after.filter(|after| *after >= lowest).map_or(Included(lowest), Excluded);
+            keys.range((from, Unbounded)).next().copied()
+        });
+        firsts.min()
     }
 
     fn add(&mut self, mut segment: RemoteSegment) {
@@ -138,7 +161,7 @@ impl Tier {
             segment.id.topic = other.segment.id.topic.clone();
         }
         self.starts.insert(segment.id.id, segment.start);
-        let key = (segment.start, segment.id.id);
+        let key = key_of(&segment);
         self.by_reach.entry(reach(&segment)).or_default().insert(key);
         let state = SegmentState::CopyStarted;
         self.entries
@@ -173,6 +196,10 @@ impl Tier {
             SegmentState::CopyStarted | SegmentState::DeleteStarted => {}
         }
     }
+}
+
+fn key_of(segment: &RemoteSegment) -> (Offset, Uuid) {
+    (segment.start, segment.id.id)
 }
 
 /// The number of offsets of a segment, rounded up to one less than a power of two.

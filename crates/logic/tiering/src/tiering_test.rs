@@ -86,7 +86,11 @@ impl World {
 fn a_follower_may_start_after_a_later_segment_but_not_after_a_gap() {
     let world = World::of(&[(0, 0)], &[(10, &[(0, 0)]), (12, &[(0, 5)]), (20, &[(0, 12)]), (40, &[(0, 30)])]);
     let ends = |last| {
-        Vec::from_iter(world.0.tier(&partition()).follower_starts(Offset(last)).iter().map(|it| it.end.0))
+        let (tier, last) = (world.0.tier(&partition()), Offset(last));
+        let starts = std::iter::successors(tier.follower_start(last, None), |it| {
+            tier.follower_start(last, Some(it.as_ref()))
+        });
+        Vec::from_iter(starts.map(|it| it.end.0))
     };
     assert_eq!(ends(9), [12, 10, 20, 40]);
     assert!(ends(25).is_empty());

@@ -56,8 +56,8 @@ impl TieredStorage {
         }
         let shard = self.ledger.current(partition.id()).await?;
         let last = fetch_start.plus(-1);
-        let candidates = shard.state().ledger.tier(&partition.id()).follower_starts(last);
-        for segment in &candidates {
+        let mut candidate = shard.state().ledger.tier(&partition.id()).follower_start(last, None);
+        while let Some(segment) = &candidate {
             if self
                 .leader_has_segment(partition, (leader, epoch), segment)
                 .await
@@ -68,6 +68,8 @@ impl TieredStorage {
                     .await
                     .map(Some);
             }
+            candidate =
+                shard.state().ledger.tier(&partition.id()).follower_start(last, Some(segment.as_ref()));
         }
         Err(TierError::NoSegment(last))
     }
