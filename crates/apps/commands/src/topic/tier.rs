@@ -10,8 +10,8 @@ use client::consumer::IsolationLevel;
 use config::StorageMode;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
-use types::{ColdCollect, TopicPartition};
-use waits::FactValue;
+use types::{ColdCollect, NodeId, TopicPartition};
+use waits::{Explanation, FactValue};
 
 use super::storage_plan::Storage;
 use super::tier_costs::{self, BILLS};
@@ -69,9 +69,10 @@ pub struct TierArguments {
 /// What a leader has told of a partition.
 struct Told {
     index: i32,
+    leader: Option<NodeId>,
     /// In the order of [`OFFSETS`].
     offsets: Vec<Option<i64>>,
-    /// Empty if the leader is not one of Milena's.
+    /// Empty if the leader is not one of Milena's, or has not answered.
     why: waits::Report,
 }
 
@@ -98,7 +99,7 @@ pub(crate) fn tier(arguments: &TierArguments, caller: &Caller<'_>) -> Result<(),
             let told = match mode {
                 StorageMode::Local if arguments.topics.is_empty() => continue,
                 StorageMode::Local => Vec::new(),
-                _ => ask(&impatient, &topic).await?,
+                _ => ask(&impatient, &topic, caller).await?,
             };
             let reports = match mode != StorageMode::Local || has_prices(&impatient, &topic).await {
                 true => StorageReports::ask(&impatient, Some(&name), None).await?,
@@ -131,22 +132,30 @@ async fn has_prices(admin: &Admin, topic: &TopicDescription) -> bool {
     broker_setting(admin, leader, HAS_STORE).await.as_deref() != Some("false")
 }
 
-async fn ask(admin: &Admin, topic: &TopicDescription) -> Result<Vec<Told>, ClientError> {
+async fn ask(admin: &Admin, topic: &TopicDescription, caller: &Caller<'_>) -> Result<Vec<Told>, ClientError> {
     let partitions = || topic.partitions.iter().map(|it| TopicPartition::new(topic.name.as_str(), it.index));
     let mut listed = Vec::new();
     for spec in OFFSETS {
         let queries: BTreeMap<_, _> = partitions().map(|partition| (partition, spec)).cold_collect();
         listed.push(admin.list_offsets(&queries, IsolationLevel::ReadUncommitted).await?);
     }
-    let mut all = Vec::new();
-    for partition in partitions() {
-        let why = match admin.why_partition(&partition).await {
-            Err(ClientError::NotMilena { .. }) => waits::Report::default(),
-            answer => answer?,
-        };
+    let (mut all, mut silent) = (Vec::new(), Vec::new());
+    for (partition, leader) in partitions().zip(topic.partitions.iter().map(|it| it.leader)) {
+        let mut why = waits::Report::default();
+        // Otherwise each partition of such a leader would wait for the timeout.
+        if !silent.contains(&leader) {
+            match admin.why_partition(&partition).await {
+                Ok(answer) => why = answer,
+                Err(ClientError::NotMilena { .. }) => {}
+                Err(error) => {
+                    caller.warn(format!("the report of the leader of {partition} is missing: {error}"));
+                    silent.extend(error.is_about_connection().then_some(leader));
+                }
+            }
+        }
         let offsets =
             listed.iter().map(|listed| Some(listed.get(&partition)?.as_ref().ok()?.offset?.0)).collect();
-        all.push(Told { index: partition.partition.0, offsets, why });
+        all.push(Told { index: partition.partition.0, leader, offsets, why });
     }
     Ok(all)
 }
@@ -166,6 +175,29 @@ fn figures(partitions: &[Told]) -> [(&'static str, Value); 3] {
         ("bytes_to_copy", sum("bytes to copy").map(Value::bytes).into()),
         ("monthly_cost", cost.map(|cost| Value::Float(cost).in_words(format!("{cost:.2}"))).into()),
     ]
+}
+
+fn is_of_tier(wait: &Explanation) -> bool {
+    wait.code.starts_with("partition.tier-")
+}
+
+/// The waits of a partition's leader, and then those of its followers. The brokers' reports name the partition and the node only in
+/// their evidence.
+fn tier_waits(topic: &str, told: &Told, reports: &StorageReports) -> Vec<Explanation> {
+    let mut all = told.why.waits.clone();
+    let partition = format!("{topic}-{}: ", told.index);
+    for wait in &reports.waits {
+        let is_told = told.why.waits.iter().any(|it| it.code == wait.code);
+        let repeated = told.leader.filter(|_| is_told).map(|leader| format!("at node {leader},"));
+        let lines = wait.evidence.iter().filter_map(|line| line.strip_prefix(partition.as_str()));
+        let new = lines.filter(|line| repeated.as_deref().is_none_or(|start| !line.starts_with(start)));
+        let evidence: Vec<_> = new.map(str::to_owned).collect();
+        if !evidence.is_empty() {
+            all.push(Explanation { evidence, ..wait.clone() });
+        }
+    }
+    all.retain(is_of_tier);
+    all
 }
 
 fn item(
@@ -188,7 +220,7 @@ fn item(
         Value::object([("partition", told.index.into()), earliest, local, tiered, end, remote, to_copy, cost])
     };
     let waits = partitions.iter().flat_map(|told| {
-        told.why.waits.iter().filter(|wait| wait.code.starts_with("partition.tier-")).map(|wait| {
+        tier_waits(&topic.name, told, reports).into_iter().map(|wait| {
             Value::object([
                 ("partition", told.index.into()),
                 ("code", wait.code.as_ref().into()),
@@ -201,7 +233,7 @@ fn item(
     let (partitions, waits) =
         (("partitions", Value::list(partitions.iter().map(row))), ("waits", Value::list(waits)));
     let [across, unknown, bills, bills_note] = tier_costs::figures(&topic.name, mode, reports);
-    let others = reports.waits.iter().filter(|wait| !wait.code.starts_with("partition.tier-"));
+    let others = reports.waits.iter().filter(|wait| !is_of_tier(wait));
     Value::object([
         ("name", topic.name.as_str().into()),
         ("tiered", (mode != StorageMode::Local).into()),
@@ -218,4 +250,27 @@ fn item(
         waits,
         ("diskless_waits", Value::list(others.map(wait_item))),
     ])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_waits_of_followers_are_added_and_those_of_the_leader_are_not_repeated() {
+        let wait = |lines: &[&str]| Explanation {
+            code: "partition.tier-read-fails".into(),
+            cause: String::new(),
+            evidence: lines.iter().copied().map(str::to_owned).collect(),
+            freed_by: String::new(),
+            left_ms: None,
+        };
+        let of_all = wait(&["t-1: at node 1, a", "t-1: at node 12, b", "t-10: at node 2, c"]);
+        let reports = StorageReports { waits: vec![of_all], ..StorageReports::default() };
+        let mut told =
+            Told { index: 1, leader: Some(NodeId(1)), offsets: Vec::new(), why: waits::Report::default() };
+        assert_eq!(tier_waits("t", &told, &reports), [wait(&["at node 1, a", "at node 12, b"])]);
+        told.why.waits.push(wait(&["a"]));
+        assert_eq!(tier_waits("t", &told, &reports), [wait(&["a"]), wait(&["at node 12, b"])]);
+    }
 }
