@@ -23,7 +23,7 @@ OUTDATED_SEGMENTS = 120
 
 def run(world: Any) -> None:
     results.note_selection("diskless_way_back", "MILENA_SCENES")
-    play([way_back, from_format, absent_node, java_broker, java_controller])
+    play([way_back, from_format, absent_node, absent_node_with_store, java_broker, java_controller])
 
 
 def without_features(size: int, controller: str) -> DisklessCluster:
@@ -134,7 +134,7 @@ def from_format() -> None:
         cluster.is_read("orders", 0, 5)
 
 
-def absent_node() -> None:
+def absent_node(keeps_store: bool = False) -> None:
     """a broker that was away during the way back replaces its pointers with records, and forgets the features"""
     with without_features(2, "milena") as cluster:
         moves.milena(cluster, *RAISE)
@@ -150,13 +150,18 @@ def absent_node() -> None:
             moves.milena(cluster, "partition", "reassign", "orders-0=1,2")
             true(pointers(node, "orders"), "the absent broker has pointers")
             true(not is_ready() and not suits_kafka(node), "doctor says that Kafka cannot take over yet")
-            node.settings["remote.log.storage.system.enable"] = "false"
+            node.settings["remote.log.storage.system.enable"] = str(keeps_store).lower()
         cluster.await_replicas(SECONDS)
         equal(pointers(node, "orders"), [], "the pointers after its return")
         processes.wait_until(lambda: is_ready() and suits_kafka(node), SECONDS, "Kafka can take over", pause=0.5)
         cluster.move("orders", [[2, 1]])
         cluster.is_read("orders", 0, 3)
         cluster.check_logs()
+
+
+def absent_node_with_store() -> None:
+    """a broker that was away during the way back also replaces its pointers if it still has its store"""
+    absent_node(keeps_store=True)
 
 
 def java_broker() -> None:

@@ -29,9 +29,17 @@ class Partition(RawClient):
 
     def produce(self, *batches: bytes) -> list[tuple[int, int]]:
         """The base offsets. Each batch has a request, and all requests are in flight together."""
+        self.send(*batches)
+        return self.produced(len(batches))
+
+    def send(self, *batches: bytes) -> None:
+        """Does not wait for the answers."""
         bodies = (struct.pack(">hhi", -1, -1, 30_000) + self.place + sample_files.sized(it) for it in batches)
         self.socket.sendall(b"".join(self.request(PRODUCE, 7, body) for body in bodies))
-        return [struct.unpack_from(">hq", self.answer(), len(self.place)) for _ in batches]
+
+    def produced(self, count: int) -> list[tuple[int, int]]:
+        """The base offsets in the next answers."""
+        return [struct.unpack_from(">hq", self.answer(), len(self.place)) for _ in range(count)]
 
     def fetch(self, offset: int, wait_ms: int = 3000) -> tuple[int, bytes]:
         """The batches. Version 4 is the oldest, and knows no racks."""

@@ -61,6 +61,7 @@ def full_buffer(store: Bucket, proxy: StoreProxy) -> None:
         with proxy.failing("slow"):
             # Each file is a record. Without idempotence, kcat does not wait for answers.
             producer = kcat.start(cluster, "-P", "-t", "flood", "-X", "socket.timeout.ms=300000", *[file] * 1400)
+            cluster.await_cause("flood", "diskless-buffer-full")
 
             def has_ended() -> bool:
                 nonlocal peak
