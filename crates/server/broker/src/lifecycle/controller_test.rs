@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use controller_channel::{ControllerChannel, LocalController};
+use controller_channel::{ChannelError, ControllerChannel, LocalController};
 use io::disk::SimulatedDisk;
 use io::{Disk, Entropy};
 use net::client::{ApiConnectionSettings, ConnectionSettings, Connector};
@@ -19,7 +19,7 @@ use quorum::QuorumInfo;
 use storage::LogSettings;
 use storage::log_dirs::{DataDirectory, LogDirs};
 use tokio::sync::watch;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 use types::{BrokerEpoch, ErrorCode, NodeId, Offset, Uuid};
 
 use super::{BrokerLifecycle, LifecycleError, Registration, register, shut_down};
@@ -67,9 +67,13 @@ fn refusing(error: ErrorCode, refused_for: Duration) -> (ControllerChannel, watc
     (controller, quorum)
 }
 
-/// What comes of a registration that is refused for so long, where a minute is allowed.
+/// What comes of a registration that is refused for so long.
 async fn check(error: ErrorCode, refused_for: Duration, expect: Result<BrokerEpoch, LifecycleError>) {
     let (controller, _quorum) = refusing(error, refused_for);
+    assert_eq!(register_within_a_minute(&controller).await, expect, "{error}");
+}
+
+async fn register_within_a_minute(controller: &ControllerChannel) -> Result<BrokerEpoch, LifecycleError> {
     let new = Registration {
         cluster_id: "c".to_owned(),
         id: NodeId(1),
@@ -80,7 +84,7 @@ async fn check(error: ErrorCode, refused_for: Duration, expect: Result<BrokerEpo
         directories: vec![Uuid::from_halves(2, 2)],
         previous_epoch: BrokerEpoch(-1),
     };
-    assert_eq!(register(&controller, &new, Duration::from_secs(60)).await, expect, "{error}");
+    register(controller, &new, Duration::from_secs(60)).await
 }
 
 #[tokio::test(start_paused = true)]
@@ -88,6 +92,21 @@ async fn a_broker_waits_for_the_session_of_its_earlier_process() {
     let error = ErrorCode::DuplicateBrokerRegistration;
     check(error, Duration::from_secs(9), Ok(BrokerEpoch(5))).await;
     check(error, Duration::from_secs(3600), Err(LifecycleError::Refused { error })).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_id_counts_as_taken_if_the_controller_falls_silent_late_but_not_if_early() {
+    let error = ErrorCode::DuplicateBrokerRegistration;
+    let silence = LifecycleError::from(ChannelError::NoController { last: None });
+    for (seconds, expected) in [(58, LifecycleError::Refused { error }), (2, silence)] {
+        let (controller, quorum) = refusing(error, Duration::from_secs(3600));
+        let lose_leader = async {
+            sleep(Duration::from_secs(seconds)).await;
+            quorum.send_modify(|info| info.leader_id = None);
+        };
+        let (result, ()) = tokio::join!(register_within_a_minute(&controller), lose_leader);
+        assert_eq!(result, Err(expected), "silent after {seconds} s");
+    }
 }
 
 #[tokio::test(start_paused = true)]
