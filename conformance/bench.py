@@ -51,7 +51,8 @@ tiers       one node with a server of S3 (needs `weed`): CPU-seconds, requests a
             that is read from there, in rounds of N megabytes, with and without TLS; the time of a deletion; the latency of
             a producer meanwhile; the threads while consumers wait for S3; a start with 100,000 segments in the ledger
 diskless    three brokers of Milena with a server of S3: CPU-seconds for a gigabyte and memory at 20 MB/s, for a local, a tiered
-            and a diskless topic, in three rounds of N megabytes; the time until a new broker serves its share of 1,000 partitions
+            and a diskless topic, in three rounds of N megabytes
+newcomer    the time until a fourth broker of Milena serves its share of 1,000 diskless partitions, which have N megabytes
 queues      a share group: CPU-seconds for a million records of 1 KB that 10 workers of Java accept, and their rate, in rounds of
             N megabytes; Milena's memory for 2,000 locks on each of 1,000 partitions, taken 100 at a time
 failover    three brokers and three controllers of each, with Kafka's timeouts, and a producer of Java with acks=all: its longest
@@ -144,7 +145,7 @@ from harness.rules import judges
 
 MEASUREMENTS = [
     *("cpu", "lz4", "tls", "start", "partitions", "groups", "commits", "rebalance", "transactions", "list", "describe"),
-    *("cluster", "idle", "many", "moves", "tiers", "diskless", "queues", "librdkafka", "cold", "crowded", "scaling"),
+    *("cluster", "idle", "many", "moves", "tiers", "diskless", "newcomer", "queues", "librdkafka", "cold", "crowded", "scaling"),
     *(
         "failover",
         "synced",
@@ -536,6 +537,12 @@ def diskless(megabytes: int) -> None:
     for mode, (title, figure, unit) in diskless_costs.measured(megabytes):
         rows.setdefault(title, (unit, {}))[1][mode] = figure
     table(rows, [*diskless_costs.MODES])
+
+
+def newcomer(kind, megabytes):
+    """Kafka has no diskless topics."""
+    if kind is brokers.Milena:
+        yield from diskless_costs.joining(megabytes)
 
 
 def connect(kinds: Sequence[str], parts: Iterable[str], amount: int) -> None:

@@ -41,10 +41,12 @@ def measured(megabytes: int) -> Iterator[tuple[str, Figure]]:
                     found.setdefault((mode, title, unit), []).append(figure)
     for (mode, title, unit), figures in found.items():
         yield mode, (title, statistics.median(figures), unit)
+
+
+def joining(megabytes: int) -> Iterator[Figure]:
+    """The figures of a new broker. They come before the logs are removed, which can take minutes."""
     with made(4) as cluster:
-        for title, figure, unit in new_broker(cluster, megabytes):
-            print(f"diskless: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True)
-            yield "diskless", (title, figure, unit)
+        yield from new_broker(cluster, megabytes)
         remove_logs(cluster)
 
 
