@@ -99,6 +99,8 @@ fn only_named_stores_are_read_and_a_gap_needs_consent() {
     new.refused(&words(&format!("{restore} --topic u")), 1, "no segment with the topic u");
     new.refused(&words(&restore), 1, "t-0: the store lacks the offsets 1 to 1");
     assert_eq!(new.answer(&words("topic list")), json!([]));
+    let told = new.ask(&words(&format!("{restore} --at-gap keep-newer --dry-run")));
+    assert!(told.err.contains("the group g are raised to the start of t, by 1 in total"), "{told:?}");
     assert_eq!(extents(&new, &format!("{restore} --at-gap keep-newer")), json!([["t", 2, 3, 2]]));
     assert_eq!(
         extents(&new, &format!("{restore} --at-gap keep-older --topic t --as u")),

@@ -18,7 +18,7 @@ use super::{Failed, READS_AT_ONCE, Restore, all, patiently};
 use crate::leaders::{checked, only};
 
 impl Restore<'_> {
-    /// `built` has the partitions of each topic, and gets the groups whose offsets are lowered.
+    /// `built` has the partitions of each topic, and gets the groups whose offsets are lowered. Raised offsets get a note.
     #[io::boxed]
     pub(super) async fn restore_groups(
         &self,
@@ -34,19 +34,27 @@ impl Restore<'_> {
             let earlier = commits.len();
             for of_topic in group.offsets.chunk_by(|a, b| a.topic_id == b.topic_id) {
                 let Some(&number) = numbers.get(&of_topic[0].topic_id) else { continue };
-                let mut offsets = Vec::new();
+                let (mut offsets, mut skipped) = (Vec::new(), 0_i64);
                 for offset in of_topic {
                     let Some(Built { report, .. }) = built[number].get_mut(offset.partition as usize) else {
                         continue;
                     };
                     if offset.offset > report.end_offset {
                         report.lowered_groups.push(group.group_id.clone());
+                    } else if offset.offset < report.start_offset {
+                        skipped = skipped.saturating_add(report.start_offset.saturating_sub(offset.offset));
                     }
                     // Below the start, `auto.offset.reset=latest` would skip all restored records.
                     offsets.push(CatalogOffset {
                         offset: offset.offset.max(report.start_offset).min(report.end_offset),
                         ..offset.clone()
                     });
+                }
+                if skipped > 0 {
+                    self.note(format!(
+                        "the offsets of the group {} are raised to the start of {}, by {skipped} in total",
+                        group.group_id, topics[number].name
+                    ));
                 }
                 commits.push(self.commit(group, &topics[number], offsets));
             }
