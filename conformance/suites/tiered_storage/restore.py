@@ -347,6 +347,19 @@ def mixed(store: Bucket) -> None:
         equal(new.positions("readers"), [("early", "0", "1")], "the offsets")
 
 
+def foreign(store: Bucket) -> None:
+    """`--source` skips a damaged tail of another cluster, but not one that the store fails to send"""
+    with StoreProxy(int(store.url.rpartition(":")[2])) as proxy, Site(1, Bucket(store.server, proxy.url)) as site:
+        site.do("backup")
+        source = search("milena/catalogs/([^/]+)/", "\n".join(site.keys()))[1]
+        store.ask("PUT", f"{site.prefix}milena/tails/Yw9vTqCbQ7mPpcb8rGdPXQ/stranger", b"no tail")
+        line = f"{site.restoring} --dry-run --source={source}"
+        search("--at-gap", site.refusal(*site.restoring.split()))
+        search("a tail of another source is skipped", "\n".join(site.do(line)["notes"]))
+        with proxy.failing("expired", "stranger"):
+            search("credentials are not valid", site.refusal(*line.split()))
+
+
 def from_kafka(store: Bucket) -> None:
     """segments that Kafka has written under another prefix are copied, if the brokers' files name that prefix"""
     source = f"s3://{BUCKET}/of-kafka"
@@ -423,4 +436,4 @@ def many(_: Bucket) -> None:
 def run(world: Any) -> None:
     results.note_selection("restore", "MILENA_SCENES")
     with Seaweed(USERS) as server:
-        play([planned, disaster, running, interrupted, secured, schemas, mixed, from_kafka, page, many], Bucket(server))
+        play([planned, disaster, running, interrupted, secured, schemas, mixed, foreign, from_kafka, page, many], Bucket(server))
