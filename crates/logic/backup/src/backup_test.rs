@@ -10,6 +10,7 @@ use protocol::private_messages::tail_index::{TailEpoch, TailPiece};
 use protocol::records::access_control_entry_record::AccessControlEntryRecord;
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::feature_level_record::FeatureLevelRecord;
+use protocol::records::topic_record::TopicRecord;
 use protocol::records::user_scram_credential_record::UserScramCredentialRecord;
 use replication::LeaderEpochs;
 use tiering::{Cleaned, RemoteSegment, SegmentId};
@@ -227,4 +228,23 @@ fn the_credentials_of_a_user_are_in_one_request() {
         MetadataRecord::from(UserScramCredentialRecord { name: name.into(), mechanism, ..Default::default() })
     });
     assert_eq!(in_requests(&records, 3), [[&records[0], &records[2]], [&records[1], &records[3]]]);
+}
+
+#[test]
+fn defaults_of_logs_are_noted_if_the_cluster_has_topics_of_its_own() {
+    let restored = ["log.retention.ms", "num.io.threads"].map(|name| {
+        MetadataRecord::from(ConfigRecord { resource_type: 4, name: name.into(), ..Default::default() })
+    });
+    let mut image = MetadataImage::default();
+    for (number, name, notes) in [(7, "__consumer_offsets", 0), (8, "t", 1)] {
+        let topic = TopicRecord { name: name.into(), topic_id: id(number), ..Default::default() };
+        image.replay(&topic.into()).unwrap();
+        assert_eq!(notes_on_defaults(&image, &restored).len(), notes);
+    }
+}
+
+#[test]
+fn acls_are_noted_if_nothing_enforces_them() {
+    assert!(note_on_acls(1, false).is_some());
+    assert_eq!([note_on_acls(0, false), note_on_acls(1, true)], [None, None]);
 }

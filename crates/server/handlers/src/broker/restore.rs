@@ -24,16 +24,15 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
     let keeps_acls = authorizer.keeps_acls();
     shard_replies::answer_later(&request.header, async move {
         let answer = async {
-            tier?.restore(body).await.map_err(|reason| (ErrorCode::UnknownServerError, Some(reason)))
+            tier?
+                .restore(body, keeps_acls)
+                .await
+                .map_err(|reason| (ErrorCode::UnknownServerError, Some(reason)))
         };
-        let mut response = answer.await.unwrap_or_else(|(error, error_message)| RestoreResponse {
+        answer.await.unwrap_or_else(|(error, error_message)| RestoreResponse {
             error_code: error.code(),
             error_message,
             ..Default::default()
-        });
-        if response.acls > 0 && !keeps_acls {
-            response.notes.push("the ACLs protect nothing until authorizer.class.name is set".to_owned());
-        }
-        response
+        })
     })
 }

@@ -66,12 +66,20 @@ impl TieredStorage {
     /// # Errors
     /// The reason for the operator.
     #[io::boxed]
-    pub async fn restore(&self, request: RestoreRequest) -> Result<RestoreResponse, String> {
+    pub async fn restore(
+        &self,
+        request: RestoreRequest,
+        has_authorizer: bool,
+    ) -> Result<RestoreResponse, String> {
         let job = self.job_for(request)?;
         _ = tokio::time::timeout(ANSWER_WAIT, job.outcome.subscribe().wait_for(Option::is_some)).await;
         let (outcome, report) = (job.outcome.borrow().clone(), job.report.lock());
         match outcome {
-            Some(outcome) => outcome.map(|()| RestoreResponse { is_done: true, ..report.clone() }),
+            Some(outcome) => outcome.map(|()| {
+                let mut done = RestoreResponse { is_done: true, ..report.clone() };
+                done.notes.extend(backup::note_on_acls(done.acls, has_authorizer));
+                done
+            }),
             None => Ok(RestoreResponse {
                 job_id: job.id,
                 progress: report.progress.clone(),

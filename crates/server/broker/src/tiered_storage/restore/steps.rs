@@ -2,7 +2,7 @@
 //! all else again.
 
 use backup::{Source, restored_records};
-use metadata::{ConfigResourceType, MetadataImage, MetadataRecord, OWN_FEATURES, TIERING_FEATURE};
+use metadata::{MetadataImage, MetadataRecord, OWN_FEATURES, TIERING_FEATURE};
 use protocol::private_messages::catalog::Catalog;
 use protocol::private_messages::marker::Marker;
 use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
@@ -57,7 +57,8 @@ impl Restore<'_> {
         let catalog =
             (!topics.is_empty() || !was_restored).then(|| source.map(|it| it.catalog).unwrap_or_default());
         if let Some(catalog) = catalog.as_ref().filter(|_| request.topic.is_none()) {
-            self.note_defaults(&image, catalog)?;
+            let notes = backup::notes_on_defaults(&image, &restored_records(catalog, None)?);
+            self.report.lock().notes.extend(notes);
         }
         if request.is_dry_run {
             return self.fill(&topics, catalog).await;
@@ -156,26 +157,6 @@ impl Restore<'_> {
                 self.note("without a catalog, nothing tells whether the source still runs; it must never run with this store again, or each cluster deletes the other's segments");
             }
             None => {}
-        }
-        Ok(())
-    }
-
-    /// A restored default such as `log.retention.ms` can delete records of topics that the cluster had before.
-    fn note_defaults(&self, image: &MetadataImage, catalog: &Catalog) -> Result<(), Failed> {
-        let own = image.topics.iter().find(|it| {
-            !config::INTERNAL_TOPICS.contains(&&*it.name) && backup::restore_of(image, &it.name).is_none()
-        });
-        let Some(own) = own else { return Ok(()) };
-        for record in restored_records(catalog, None)? {
-            if let MetadataRecord::Config(setting) = record
-                && setting.resource_type == ConfigResourceType::Broker.id()
-                && setting.name.starts_with("log.")
-            {
-                self.note(format!(
-                    "the source's {} also applies to this cluster's own topics, such as {}",
-                    setting.name, own.name
-                ));
-            }
         }
         Ok(())
     }
