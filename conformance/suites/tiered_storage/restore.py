@@ -360,6 +360,21 @@ def foreign(store: Bucket) -> None:
             search("credentials are not valid", site.refusal(*line.split()))
 
 
+def undeletable(store: Bucket) -> None:
+    """an old catalog that cannot be deleted fails no backup, and the next backup deletes it"""
+    with StoreProxy(int(store.url.rpartition(":")[2])) as proxy, Site(1, Bucket(store.server, proxy.url)) as site:
+        catalogs = lambda: [key for key in site.keys() if "/catalogs/" in key]
+        site.do("backup")
+        directory = catalogs()[0].rpartition("/")[0]
+        for number in range(59):
+            store.ask("PUT", f"{directory}/{number:020}", b"old")
+        with proxy.failing("denied", f"{0:020}"):
+            equal((site.do("backup")["complete"], len(catalogs())), (True, 61), "the outcome and the catalogs")
+        await_value(lambda: bool(site.broker(1).said("old catalogs cannot be deleted")), True, "whether the broker warns")
+        site.do("backup")
+        equal(len(catalogs()), 60, "the catalogs")
+
+
 def from_kafka(store: Bucket) -> None:
     """segments that Kafka has written under another prefix are copied, if the brokers' files name that prefix"""
     source = f"s3://{BUCKET}/of-kafka"
@@ -436,4 +451,7 @@ def many(_: Bucket) -> None:
 def run(world: Any) -> None:
     results.note_selection("restore", "MILENA_SCENES")
     with Seaweed(USERS) as server:
-        play([planned, disaster, running, interrupted, secured, schemas, mixed, foreign, from_kafka, page, many], Bucket(server))
+        play(
+            [planned, disaster, running, interrupted, secured, schemas, mixed, foreign, undeletable, from_kafka, page, many],
+            Bucket(server),
+        )

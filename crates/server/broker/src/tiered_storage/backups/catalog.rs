@@ -39,19 +39,19 @@ impl TieredStorage {
                 || tried_at.elapsed() >= SOON && !written.as_deref().is_some_and(has_same_topics)
             {
                 tried_at = Instant::now();
-                let outcome = self.write_catalog(creation).await;
+                let outcome = self.write_catalog(creation).await.map(drop);
                 written = outcome.is_ok().then_some(image);
                 self.backups.note(NOT_WRITTEN, outcome);
             }
         }
     }
 
-    /// Writes a catalog, or nothing if the offsets of a group cannot be had.
+    /// Writes a catalog, or nothing if the offsets of a group cannot be had. Returns the number of secrets that it leaves out.
     #[io::boxed]
     pub(in crate::tiered_storage) async fn write_catalog(
         &self,
         creation: &TopicCreation,
-    ) -> Result<(), Failed> {
+    ) -> Result<i32, Failed> {
         self.segments.source("")?;
         let (source, metadata) = (self.become_source(creation).await?, self.partitions.metadata());
         self.check_not_adopted().await?;
@@ -79,7 +79,7 @@ impl TieredStorage {
             }
         }
         self.backups.note("old catalogs cannot be deleted", deleted);
-        Ok(())
+        Ok(catalog.omitted_secrets)
     }
 
     /// This cluster's catalogs, oldest first. Notes the time of the newest.

@@ -73,11 +73,8 @@ impl TieredStorage {
         }
         let mut omissions = Vec::new();
         if request.writes_catalog {
-            self.write_catalog(creation).await.map_err(|Failed(reason)| reason)?;
+            let secrets = self.write_catalog(creation).await.map_err(|Failed(reason)| reason)?;
             let image = self.partitions.metadata().image();
-            let secrets = backup::catalog_of(&image, self.segments.encrypts())
-                .map_err(|error| error.to_string())?
-                .omitted_secrets;
             if secrets > 0 {
                 omissions.push(format!(
                     "passwords and secret settings are not saved without encryption: {secrets}"

@@ -76,7 +76,8 @@ impl Restore<'_> {
             self.fill(&topics, catalog).await?;
             if self.is_in_place() {
                 self.tell("writing the catalog of this cluster");
-                patiently(&|| self.tier.write_catalog(creation)).await?;
+                patiently(&|| Box::pin(async move { self.tier.write_catalog(creation).await.map(drop) }))
+                    .await?;
             }
             self.mark(&owners, Marker { id: own, is_complete: true, ..Default::default() }).await
         };
