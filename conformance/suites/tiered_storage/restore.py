@@ -375,6 +375,19 @@ def undeletable(store: Bucket) -> None:
         equal(len(catalogs()), 60, "the catalogs")
 
 
+def hidden(store: Bucket) -> None:
+    """a broker that may not list all groups warns when it writes a regular catalog"""
+    site = Site(1, store)
+    site.overrides |= {"super.users": "User:nobody", "allow.everyone.if.no.acl.found": "true", "milena.backup.interval.ms": 1000}
+    with site:
+        site.tiered_topic("read", [[1]])
+        site.do("group reset readers --execute -t read --to-latest")
+        await_value(lambda: site.do("backup")["omissions"], [], "what a catalog lacks with all rights")
+        for rule, operation in (("--allow-principal", "All"), ("--deny-principal", "Describe")):
+            site.tool("kafka-acls", "--add", "--cluster", rule, "User:ANONYMOUS", "--operation", operation)
+        await_value(lambda: bool(site.broker(1).said("may not DESCRIBE the cluster")), True, "whether the broker warns")
+
+
 def from_kafka(store: Bucket) -> None:
     """segments that Kafka has written under another prefix are copied, if the brokers' files name that prefix"""
     source = f"s3://{BUCKET}/of-kafka"
@@ -452,6 +465,20 @@ def run(world: Any) -> None:
     results.note_selection("restore", "MILENA_SCENES")
     with Seaweed(USERS) as server:
         play(
-            [planned, disaster, running, interrupted, secured, schemas, mixed, foreign, undeletable, from_kafka, page, many],
+            [
+                planned,
+                disaster,
+                running,
+                interrupted,
+                secured,
+                schemas,
+                mixed,
+                foreign,
+                undeletable,
+                hidden,
+                from_kafka,
+                page,
+                many,
+            ],
             Bucket(server),
         )

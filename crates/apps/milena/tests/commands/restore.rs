@@ -163,3 +163,15 @@ fn the_advice_copies_a_topic_that_was_created_again_after_the_catalog() {
     assert_eq!(extents(&new, &format!("{restore} {advice}")), json!([["t-new", 0, 1, null]]));
     assert_eq!(first(&new, "t-new", 1), "a\n");
 }
+
+#[test]
+fn regular_backups_have_the_newest_schemas() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let dry_run = format!("restore --from file://{}/bucket --dry-run", place.path().display());
+    let node = start(place.path(), "old", "bucket");
+    node.done(&words("topic create _schemas -p 1 -c remote.storage.enable=true"));
+    node.done(&["backup"]);
+    produce(&node, "_schemas", "a\n");
+    node.done(&words("config set broker all milena.backup.interval.ms=1000"));
+    wait_until("the schema is saved", &|| extents(&node, &dry_run) == json!([["_schemas", 0, 1, 0]]));
+}

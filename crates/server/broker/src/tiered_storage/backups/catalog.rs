@@ -16,6 +16,7 @@ const KEPT_CATALOGS: usize = 60;
 /// The next catalog follows this soon after a failure, or after a topic was created or deleted.
 const SOON: Duration = Duration::from_secs(5);
 const NOT_WRITTEN: &str = "no catalog can be written";
+pub(super) const HIDDEN_GROUPS: &str = "the offsets of some groups may not be saved";
 
 impl TieredStorage {
     pub(super) async fn write_catalogs(&self, creation: &TopicCreation) {
@@ -25,6 +26,7 @@ impl TieredStorage {
             let (interval, image) = (self.config().catalog_interval, self.partitions.metadata().image());
             if interval.is_zero() || !self.is_keeper(&image) {
                 self.backups.note(NOT_WRITTEN, Ok(()));
+                self.backups.note(HIDDEN_GROUPS, Ok(()));
                 written = None;
                 continue;
             }
@@ -40,6 +42,9 @@ impl TieredStorage {
             {
                 tried_at = Instant::now();
                 let outcome = self.write_catalog(creation).await.map(drop);
+                if outcome.is_ok() {
+                    self.backups.note(HIDDEN_GROUPS, self.check_groups_are_listed(&image).await);
+                }
                 written = outcome.is_ok().then_some(image);
                 self.backups.note(NOT_WRITTEN, outcome);
             }

@@ -81,8 +81,9 @@ impl TieredStorage {
     /// Writes catalogs and tails, and answers claims, until the future is dropped.
     pub(super) async fn keep_backups(&self, creation: &TopicCreation) {
         if self.segments.source("").is_ok() {
-            futures_util::future::join4(
+            futures_util::future::join5(
                 self.write_catalogs(creation),
+                self.copy_schemas(),
                 self.write_tails(),
                 self.delete_tails(),
                 self.watch_markers(),

@@ -1,7 +1,7 @@
 //! The offsets in a catalog. They come from Kafka's requests, so the other brokers may be Apache Kafka.
 
 use metadata::MetadataImage;
-use protocol::messages::describe_cluster_request::DescribeClusterRequest;
+use protocol::messages::describe_log_dirs_request::DescribeLogDirsRequest;
 use protocol::messages::describe_share_group_offsets_request::{
     DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequestGroup,
 };
@@ -18,8 +18,6 @@ use crate::tiered_storage::TieredStorage;
 const OFFSETS_TOPIC: &str = "__consumer_offsets";
 const EARLIEST: i64 = -2;
 const LATEST: i64 = -1;
-/// DESCRIBE in a set of authorized operations.
-const DESCRIBE: i32 = 1 << 8;
 
 impl TieredStorage {
     /// Adds the log starts and ends to `topics`, which are sorted by name. A partition without a leader keeps −1.
@@ -93,14 +91,15 @@ impl TieredStorage {
     #[io::boxed]
     pub(super) async fn check_groups_are_listed(&self, image: &MetadataImage) -> Result<(), Failed> {
         let Some(topic) = image.topics.by_name(OFFSETS_TOPIC) else { return Ok(()) };
-        let request =
-            DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
+        // This request needs the same right as a complete list, and says if it is missing.
+        let request = DescribeLogDirsRequest { topics: Some(Vec::new()), ..Default::default() };
         for node in brokers(image) {
-            if self.ask(node, &request).await?.cluster_authorized_operations & DESCRIBE == 0 {
+            if self.ask(node, &request).await?.error_code == ErrorCode::ClusterAuthorizationFailed.code() {
                 return Err("the brokers' user may not DESCRIBE the cluster".into());
             }
         }
         let leaders: Vec<_> = topic.partitions.values().map(|shard| shard.leader).collect();
+        // Only a request about a group tells whether its shard is loaded.
         // The hash of a group id of one character is its code, so these ids reach each shard once.
         for id in ('A'..='\u{d7ff}').take(leaders.len()) {
             let index = id as usize % leaders.len();

@@ -3,9 +3,11 @@
 use config::INTERNAL_TOPICS;
 use protocol::private_messages::backup_request::{BackupRequest, WantedCopy};
 use protocol::private_messages::backup_response::{BackupResponse, LedPartition};
+use tokio::time::{Instant, sleep};
 use types::{Offset, PartitionIndex, TopicIdPartition};
 
-use super::Failed;
+use super::catalog::HIDDEN_GROUPS;
+use super::{Failed, PAUSE};
 use crate::TopicCreation;
 use crate::partition::Partition;
 use crate::tiered_storage::TieredStorage;
@@ -81,10 +83,31 @@ impl TieredStorage {
                 ));
             }
             if let Err(Failed(reason)) = self.check_groups_are_listed(&image).await {
-                omissions.push(format!("the offsets of some groups may not be saved: {reason}"));
+                omissions.push(format!("{HIDDEN_GROUPS}: {reason}"));
             }
         }
         Ok(omissions)
+    }
+
+    /// Has new records of a tiered `_schemas` copied as often as catalogs are written. They rarely fill a segment, and saved records of other
+    /// topics cannot be read without them.
+    pub(super) async fn copy_schemas(&self) {
+        let wanted = WantedCopy {
+            topic: "_schemas".to_owned(),
+            partition: 0,
+            end_offset: i64::MAX,
+            ..Default::default()
+        };
+        let mut began = Instant::now();
+        loop {
+            sleep(PAUSE).await;
+            let interval = self.config().catalog_interval;
+            if began.elapsed() >= interval {
+                began = Instant::now();
+                let outcome = if interval.is_zero() { Ok(()) } else { self.begin_copy(&wanted).await };
+                self.backups.note("the newest schemas cannot be saved", outcome);
+            }
+        }
     }
 
     /// Whether the next segment is copied regardless of `remote.copy.lag.ms` and `remote.copy.lag.bytes`.
