@@ -175,3 +175,18 @@ fn regular_backups_have_the_newest_schemas() {
     node.done(&words("config set broker all milena.backup.interval.ms=1000"));
     wait_until("the schema is saved", &|| extents(&node, &dry_run) == json!([["_schemas", 0, 1, 0]]));
 }
+
+#[test]
+fn a_restore_that_goes_on_reports_the_losses_of_the_topics_that_are_open() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let restore = format!("restore --from file://{}/bucket", place.path().display());
+    let (old, new) = (start(place.path(), "old", "bucket"), start(place.path(), "new", "other"));
+    old.done(&words("topic create l -p 1"));
+    old.done(&words("topic create m -p 1"));
+    produce(&old, "l", "a\nb\n");
+    old.done(&["backup"]);
+    new.done(&words(&restore));
+    new.done(&words("topic delete m --yes"));
+    assert_eq!(extents(&new, &restore), json!([["l", 0, 0, 2], ["m", 0, 0, 0]]));
+    assert_eq!(extents(&new, &restore), json!([]));
+}

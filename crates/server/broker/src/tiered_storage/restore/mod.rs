@@ -6,6 +6,7 @@
 //! | `job` | the restore that runs on this broker, and the requests that ask about it |
 //! | `steps` | the order of the steps |
 //! | `found`, `survey`, `plan` | what the store has; what of it is a partition's log; which topics are restored |
+//! | `finished` | reports the topics that an earlier attempt has opened |
 //! | `adoption` | takes the objects over from a source that no longer runs |
 //! | `segments`, `tail` | writes the ledger, copies segments, and turns tails into segments |
 //! | `groups`, `topics` | commits offsets; creates topics, prepares their replicas and opens them |
@@ -14,6 +15,7 @@
 //! *Invariant:* a topic exists before the ledger has its segments, which would otherwise be deleted as orphans.
 
 mod adoption;
+mod finished;
 mod found;
 mod groups;
 mod job;
