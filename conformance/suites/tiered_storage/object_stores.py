@@ -145,7 +145,7 @@ def follows_the_page(server: Seaweed) -> None:
 
 def other_clouds() -> None:
     with (
-        case("GCS: a topic is tiered, read and deleted at a server with a part of its XML API"),
+        case("GCS: a topic is tiered, read, saved, restored and deleted at a server with a part of its XML API"),
         Seaweed({"anonymous": USERS["kafka"]}) as server,
     ):
         own = {"bucket.name": BUCKET, "endpoint.url": server.url, "credentials.default": "false"}
@@ -194,5 +194,10 @@ def is_tiered(backend: str, settings: Mapping[str, object]) -> None:
         kcat.produce(cluster, "t", values := tiers.records(0, 30_000))
         tiers.await_value(lambda: cluster.offset("t", -4) > 0, True, "whether a segment has left the disk")
         true(kcat.consume(cluster, "t") == values, "the records are the same")
+        saved = moves.milena(cluster, "backup", "--require-all")
+    with tiers.TieredCluster(["milena"], overrides=own) as cluster:
+        report = moves.milena(cluster, "restore", "--from", saved["store"])
+        equal((report["objects"], report["missing"]), ("adopted", 0), "the objects and the missing records")
+        true(kcat.consume(cluster, "t") == values, "the restored records are the same")
         cluster.delete_records("t", 30_000)
         tiers.await_value(lambda: moves.milena(cluster, "topic", "tier")[0]["remote_bytes"], 0, "the bytes in the store")
