@@ -31,7 +31,7 @@ pub enum Cause {
     /// The store has refused a signature because of its time.
     #[error("the clocks of this machine and of the store differ too much")]
     Clock,
-    /// The credentials lack this right.
+    /// The credentials lack this right, or the key of an encrypted parcel is missing.
     #[error("it is not allowed")]
     Denied,
     /// The store asks for fewer requests.

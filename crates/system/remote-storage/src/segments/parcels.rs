@@ -180,7 +180,7 @@ impl RemoteSegments {
             let key = wrapped.map(|wrapped| DataKey::new(&keyring.decrypt(&wrapped)?, id.to_string().into()));
             let key = key
                 .transpose()
-                .map_err(|reason| Cause::Other.because(format!("{id} is encrypted: {reason}")))?;
+                .map_err(|reason| Cause::Denied.because(format!("{id} is encrypted: {reason}")))?;
             let part = ParcelPart {
                 parcel: Arc::new((id, Transform { compresses: false, key })),
                 position: 0,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use backup::{Source, choose_source};
 use protocol::private_messages::tail_index::{TailIndex, TailPiece};
-use remote_storage::{Cause, ListedParcel, ParcelKind, ParcelPart, SharedObjects, StoreError, StoredSegment};
+use remote_storage::{Cause, ListedParcel, ParcelKind, ParcelPart, SharedObjects, StoredSegment};
 use types::Uuid;
 
 use super::{Failed, READS_AT_ONCE, Restore, all, is_lost, retried};
@@ -166,7 +166,8 @@ impl Restore<'_> {
         match retried(|| self.store.open_parcel(&tail.id, Some(tail.bytes))).await {
             Ok((index, part)) => Ok(Some((backup::decode(index)?, part))),
             Err(error) if error.cause == Cause::NotFound => Ok(None),
-            Err(error) if is_foreign && stays_unreadable(&error) => {
+            // A repeated restore could not read it either.
+            Err(error) if is_foreign && matches!(error.cause, Cause::Damaged | Cause::Denied) => {
                 self.note(format!("a tail of another source is skipped: {error}"));
                 Ok(None)
             }
@@ -174,11 +175,6 @@ impl Restore<'_> {
             Err(error) => Err(error.into()),
         }
     }
-}
-
-/// Whether a parcel is damaged, forbidden, or has another key, so that a repeated restore could not read it either.
-fn stays_unreadable(error: &StoreError) -> bool {
-    matches!(error.cause, Cause::Damaged | Cause::Denied) || error.detail.contains(" is encrypted: ")
 }
 
 impl FoundTopic {

@@ -119,7 +119,7 @@ impl Remains {
         }
         let request =
             RestoreRequest { topic: topic.map(str::to_owned), at_gap: KEEP_OLDER, ..Default::default() };
-        // A restore that is resumed does not report the topics that are open already.
+        // A restore that is resumed reports only the present offsets of the topics that are open already.
         let plan = perform(client, RestoreRequest { is_dry_run: true, ..request.clone() }).await;
         let (node, after) = (
             client.draw_node(),
