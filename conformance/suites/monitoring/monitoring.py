@@ -18,6 +18,7 @@ from harness.clients import streams, wire
 from harness.clients.libraries import CLIENTS
 from harness.nodes import brokers, kafka
 from harness.nodes.clusters import Cluster
+from harness.nodes.diskless import DisklessCluster
 from harness.services import prometheus
 from suites.console.parts import queues, stock
 from suites.faults.full_disk import Small
@@ -57,10 +58,9 @@ def run(world):
                 with case("a collector gets the numbers of the page"):
                     collected(collector)
                 fired = faults(server, cluster, disks, crowded)
-        with case("each alert has fired, except those of buses and of diskless topics"):
-            equal(
-                sorted(fired), sorted(name for name in prometheus.alerts() if not name.startswith(("Bus", "Diskless"))), "alerts"
-            )
+    fired |= diskless_faults()
+    with case("each alert has fired, except those of buses"):
+        equal(sorted(fired), sorted(name for name in prometheus.alerts() if not name.startswith("Bus")), "alerts")
 
 
 def dashboards(server, load):
@@ -110,6 +110,30 @@ def faults(server, cluster, disks, crowded):
     fires("KafkaRunningOutOfSpace", crowded.fill)
     fires("ConsumerGroupLag", lambda: lag(cluster))
     fires("AbnormalControllerState", cluster.controllers[0].kill)
+    return fired
+
+
+def diskless_faults():
+    """The store of one node is missing for a while; the names of the alerts that have fired."""
+    names, fired = ("DisklessStoreAway", "DisklessObjectsPileUp"), set()
+    with (
+        DisklessCluster(1) as cluster,
+        prometheus.Prometheus({"milena": [cluster.broker(1).settings["milena.http.listener"]]}) as server,
+    ):
+        healthy = "milena_diskless_store_away + milena_diskless_collection_stopped == 0"
+        is_silent = lambda: server.series(healthy) and server.firing().isdisjoint(names)
+        cluster.diskless_topic("clicks", [[1]], min_insync_replicas=1)
+        with case("no alert of diskless topics fires while the store works"):
+            processes.wait_until(is_silent, 90, "silence", pause=0.3)
+        moved = cluster.store.root.rename(cluster.scratch / "moved")
+        cluster.send("clicks", 0, 1)
+        for name in names:
+            with case(f"alert {name}"):
+                server.await_alert(name)
+                fired.add(name)
+        with case("the alerts of diskless topics end when the store works again"):
+            moved.rename(cluster.store.root)
+            processes.wait_until(is_silent, 90, "silence", pause=0.3)
     return fired
 
 
