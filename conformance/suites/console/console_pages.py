@@ -12,6 +12,7 @@ from harness.clients.feeder import ClusterFeeder, Feeder
 from harness.nodes import consoles
 from harness.nodes.clusters import Cluster
 from suites.console.parts import (
+    bills,
     change_table,
     changes,
     faults,
@@ -45,6 +46,7 @@ def run(world: Any) -> None:
         consoles.started("-b", ours.bootstrap, "-b", kafkas.bootstrap) as console,
         chromium() as browser,
     ):
+        bills.play(browser)
         moved = moving.play(browser)
         for title, cluster in (("Milena", ours), ("Kafka", kafkas)):
             with titled(title), case("all was tried"), under_load(cluster):
