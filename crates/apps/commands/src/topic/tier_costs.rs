@@ -11,7 +11,7 @@ use crate::tiering::reports::{MODES, StorageReports};
 
 pub(super) const BILLS: &[Column] = &[
     column("MODE", "mode"),
-    column("MONTHLY-ESTIMATE", "total"),
+    column("MONTHLY-COST", "total"),
     column("ZONES", "zones"),
     column("DISKS", "disks"),
     column("BUCKET", "bucket"),
