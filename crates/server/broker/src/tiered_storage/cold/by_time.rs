@@ -142,15 +142,34 @@ impl TieredStorage {
     async fn search_in(
         &self,
         partition: &Arc<Partition>,
-        Span { segment, end }: &Span,
+        span: &Span,
         from: Offset,
         timestamp_ms: i64,
     ) -> Result<Option<FoundOffset>, TierError> {
+        let segment = &span.segment;
         let decode = |content: &[u8]| copied::offset_before(content, segment.start, timestamp_ms);
         let permit = self.reads.acquire_permit(self.config().reads_max, 0).await;
-        let mut offset = from.max(self.index(partition, segment, Index::Times, decode).await?);
-        let mut after: Option<Arc<LoadedWindow>> = None;
+        let indexed = self.index(partition, segment, Index::Times, decode).await?;
         drop(permit);
+        let found = self.scan_for_time(partition, span, from.max(indexed), timestamp_ms).await?;
+        // The index has no checksum. A correct entry names a record of this segment that is older than the wanted time.
+        let is_index_wrong = indexed >= segment.end || found.is_some_and(|found| found.offset <= indexed);
+        if is_index_wrong && indexed > from {
+            return self.scan_for_time(partition, span, from, timestamp_ms).await;
+        }
+        Ok(found)
+    }
+
+    #[io::boxed]
+    async fn scan_for_time(
+        &self,
+        partition: &Arc<Partition>,
+        span: &Span,
+        from: Offset,
+        timestamp_ms: i64,
+    ) -> Result<Option<FoundOffset>, TierError> {
+        let (Span { segment, end }, mut offset) = (span, from);
+        let mut after: Option<Arc<LoadedWindow>> = None;
         while offset < *end {
             // The search goes through the cache, because the consumer is likely to fetch from the found offset next.
             let entry = self.cold.cache().window(segment, offset);
