@@ -200,6 +200,7 @@ impl Ending {
         while !self.is_complete() {
             let has_again = !self.again.is_empty();
             tokio::select! {
+                biased;
                 (partition, outcome) = first_outcome(&mut self.waiting), if !self.waiting.is_empty() => {
                     self.note(partition, outcome);
                     if !has_again {
