@@ -54,9 +54,10 @@ pub(super) async fn tell(cluster: &Rc<Cluster>) -> Option<Remains> {
     let operator = &mut Client::new(cluster, "operator".to_owned());
     operator::set_features(operator, 1).await;
     plan::make_topics(cluster).await;
-    spawn_local(watch::run(cluster.clone()));
+    let table = Rc::<Table>::default();
+    spawn_local(watch::run(cluster.clone(), table.clone()));
 
-    let (table, mut clients) = (Rc::<Table>::default(), story::spawn_clients(cluster));
+    let mut clients = story::spawn_clients(cluster);
     let client = |who: &str| Client::new(cluster, who.to_owned());
     let in_zone =
         |who: &str| Client::in_zone(cluster, who.to_owned(), Some(plan::any(&cluster.entropy, &ZONES)));

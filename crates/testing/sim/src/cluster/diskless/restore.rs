@@ -125,7 +125,7 @@ impl Remains {
             client.draw_node(),
             Duration::from_millis(entropy.below(if topic.is_some() { 2_000 } else { 9_000 })),
         );
-        tokio::join!(perform(client, request), async {
+        let (done, ()) = tokio::join!(perform(client, request), async {
             sleep(after).await;
             fall_and_rise(
                 cluster,
@@ -139,7 +139,12 @@ impl Remains {
         for planned in
             plan.partitions.iter().filter(|it| [MAIN, TABLE, TOPICS[0], TOPICS[1]].contains(&&*it.topic))
         {
-            self.check(client, planned).await;
+            // A dry run reads no shared objects, and those of a topic that has become local may be deleted before its tails.
+            let name = (planned.topic.clone(), planned.partition);
+            let reported = done.partitions.iter().find(|it| it.topic == name.0 && it.partition == name.1);
+            let shorter =
+                reported.filter(|it| it.end_offset < planned.end_offset && !self.copied.contains_key(&name));
+            self.check(client, shorter.unwrap_or(planned)).await;
         }
         story::audit_nodes(cluster).await;
         if cluster.counts.borrow().partitions_restored == 0 {

@@ -1,13 +1,16 @@
 //! A compacted topic with tombstones and aborted transactions. One client writes it, and another one reads it from its start, again and again.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 
+use config::StorageMode;
+use metadata::MetadataImage;
 use record::BatchOptions;
 use types::{ProducerEpoch, ProducerId, Sequence};
 
+use super::operator::modes;
 use crate::actors::batch::build_with;
 use crate::actors::transaction_audit::committed;
 use crate::actors::transactional_producer::Producer;
@@ -20,9 +23,13 @@ use crate::cluster::waiting::insist;
 use crate::invariants::Violation;
 use crate::keyed::keyed;
 
-/// The records of the transactions whose commit was requested, in the order of their offsets.
 #[derive(Default)]
-pub(super) struct Table(RefCell<Vec<Written>>);
+pub(super) struct Table {
+    /// The records of the transactions whose commit was requested, in the order of their offsets.
+    written: RefCell<Vec<Written>>,
+    /// A replica may have missed the tombstones below this offset.
+    missed_end: Cell<i64>,
+}
 
 struct Written {
     value: String,
@@ -36,6 +43,18 @@ fn partition(cluster: &Cluster) -> PartitionId {
 }
 
 impl Table {
+    /// As in Kafka, each replica of a local topic cleans its own log. A replica that is away for longer than `delete.retention.ms` misses
+    /// tombstones, and keeps their values.
+    pub(super) fn note_absent_replicas(&self, cluster: &Cluster, image: &MetadataImage) {
+        let mut partitions = image.topics.by_name(TABLE).into_iter().flat_map(|it| it.partitions.values());
+        if !cluster.is_ending.get()
+            && partitions.any(|it| it.isr.len() < it.replicas.len())
+            && modes(image).contains(&(TABLE, StorageMode::Local))
+        {
+            self.missed_end.set(self.written.borrow().last().map_or(0, |last| last.offset + 1));
+        }
+    }
+
     pub(super) async fn write(self: Rc<Self>, client: Client) {
         let (cluster, mut writer, mut number) = (client.cluster.clone(), Transactor::new(client), 0);
         while !cluster.is_ending.get() {
@@ -83,10 +102,10 @@ impl Table {
                 is_committed: false,
             }));
         }
-        let (commits, first) = (writer.client.entropy.below(3) > 0, self.0.borrow().len());
-        self.0.borrow_mut().extend(written.into_iter().filter(|_| commits));
+        let (commits, first) = (writer.client.entropy.below(3) > 0, self.written.borrow().len());
+        self.written.borrow_mut().extend(written.into_iter().filter(|_| commits));
         let after = writer.end(producer, commits).await?;
-        self.0.borrow_mut()[first..].iter_mut().for_each(|it| it.is_committed = true);
+        self.written.borrow_mut()[first..].iter_mut().for_each(|it| it.is_committed = true);
         Ok(after)
     }
 
@@ -100,7 +119,7 @@ impl Table {
     /// After the last transaction.
     pub(super) async fn audit(&self, cluster: &Rc<Cluster>) {
         let mut client = Client::new(cluster, "table-audit".to_owned());
-        let last = self.0.borrow().last().map_or(-1, |last| last.offset);
+        let last = self.written.borrow().last().map_or(-1, |last| last.offset);
         insist(cluster, "last_values_stay", async || {
             let end = self.check(&mut client).await?;
             (end > last).then_some(()).ok_or_else(|| format!("{TABLE} is stable below {end}, and had {last}"))
@@ -163,7 +182,7 @@ impl Table {
     }
 
     fn judge(&self, cluster: &Cluster, values: &[String], end: i64) -> Result<BTreeSet<String>, Violation> {
-        let written = self.0.borrow();
+        let written = self.written.borrow();
         let mut later = written.iter();
         if let Some(value) = values.iter().find(|value| !later.any(|it| it.value == **value)) {
             let is_repeated = written.iter().any(|it| it.value == *value);
@@ -187,6 +206,7 @@ impl Table {
                         format!("{TABLE} has {seen:?} instead of {value} at {offset}"),
                     ));
                 }
+                Some(_) if *offset < self.missed_end.get() => {}
                 Some(seen) if !is_tombstone(seen) => _ = undead.insert(seen.clone()),
                 _ => removed += 1,
             }

@@ -14,6 +14,7 @@ use tokio::time::sleep;
 use types::{NodeId, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, Uuid};
 
 use super::operator::modes;
+use super::table::Table;
 use crate::actors::reading::has_no_pointer;
 use crate::cluster::bucket::shared_id;
 use crate::cluster::network::Place;
@@ -47,13 +48,14 @@ struct Shard {
     next: Offset,
 }
 
-pub(super) async fn run(cluster: Rc<Cluster>) {
+pub(super) async fn run(cluster: Rc<Cluster>, table: Rc<Table>) {
     let mut watch = Watch::default();
     for look in 0.. {
         sleep(LOOK).await;
         let (replicas, has_deleted) = (whole::replicas(&cluster), look_at_bucket(&cluster));
         memory(&cluster);
         watch.follow_metadata(&cluster);
+        table.note_absent_replicas(&cluster, &watch.image);
         cluster.check(
             watch
                 .follow_ledger(&cluster, &replicas)
