@@ -101,7 +101,9 @@ def lost(cluster: DisklessCluster, _: StoreProxy) -> None:
     cluster.is_read("lost", 2, 4, "-o", 2)
     with Partition(cluster.broker(1), "lost") as partition:
         equal(partition.fetch(1)[1], b"", "what a fetch of the lost offset gets")
-    cluster.configure("lost", milena_diskless_skip_lost_generation=int(keys[1].split("/")[-2]))
+        cluster.configure("lost", milena_diskless_skip_lost_generation=int(keys[1].split("/")[-2]))
+        # The setting takes effect with the broker's next attempt to read the object.
+        await_value(lambda: partition.fetch(1)[0], 0, "the error at the lost offset")
     others = records(0, 1) + records(2, 4)
     equal(kcat.consume(cluster, "lost"), others, "the records")
     cluster.into_tier("lost")
