@@ -3,6 +3,7 @@
 import socket
 import ssl
 import struct
+from typing import Self
 
 from harness.clients import wire
 
@@ -40,7 +41,7 @@ class RawClient:
             if answer[:2] != b"\0\0":
                 raise ConnectionError(f"{user} was refused")
 
-    def __enter__(self) -> "RawClient":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
