@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Compares the instructions of several builds of Milena for one request to a local topic, and prints a table in Markdown.
 
-    instructions.py PROGRAM...
+    PYTHONPATH=conformance python3 -m suites.diskless.parts.instructions PROGRAM...
 
 Each program runs as a node under valgrind. The counts include the node's timers, so name a program twice to see the
 noise. They do not include the kernel's work: compare.py measures CPU time.
