@@ -21,7 +21,7 @@ const READ_BYTES: u64 = 1 << 20;
 type Run = Vec<(RecordBatch, Option<Pointer>)>;
 
 impl Restore<'_> {
-    /// Adds the batches of `pieces` to `log`, up to the first that the store has lost, whose error is returned. A dry run adds pointers.
+    /// Adds the batches of `pieces` to `log`, up to the first that the store has lost, whose error is returned.
     #[io::boxed]
     pub(super) async fn add_tail(
         &self,
@@ -38,7 +38,7 @@ impl Restore<'_> {
             ));
             let runs = match retried(|| self.store.parcel_part(part)).await {
                 Err(error) if is_lost(&error) => return Ok(Some(error)),
-                content => self.runs(content?, log)?,
+                content => Self::runs(content?, log)?,
             };
             for some in runs.chunks(READS_AT_ONCE) {
                 let reads: Vec<_> = some.iter().map(|run| retried(move || resolve(objects, run))).collect();
@@ -62,7 +62,7 @@ impl Restore<'_> {
     }
 
     /// The batches of a piece that `log` lacks.
-    fn runs(&self, content: Bytes, log: &TailBuilder) -> Result<Vec<Run>, Failed> {
+    fn runs(content: Bytes, log: &TailBuilder) -> Result<Vec<Run>, Failed> {
         let mut runs = Vec::<Run>::new();
         for batch in Batches::new(content) {
             let Some(batch) = Some(batch?).filter(|batch| batch.last_offset() >= log.end()) else { continue };
@@ -70,7 +70,6 @@ impl Restore<'_> {
             if batch.header().attributes.is_pointer() && pointer.is_none() {
                 return Err("a tail has a pointer of an unknown version".into());
             }
-            let pointer = pointer.filter(|_| !self.request.is_dry_run);
             let is_continued = |run: &&mut Run| {
                 let (Some(first), Some(last), Some(next)) = (run[0].1, run[run.len() - 1].1, pointer) else {
                     return false;

@@ -119,13 +119,13 @@ impl Remains {
         }
         let request =
             RestoreRequest { topic: topic.map(str::to_owned), at_gap: KEEP_OLDER, ..Default::default() };
-        // A restore that is resumed reports only the present offsets of the topics that are open already.
+        // A restore that is resumed lacks the offsets of open partitions whose leaders do not answer.
         let plan = perform(client, RestoreRequest { is_dry_run: true, ..request.clone() }).await;
         let (node, after) = (
             client.draw_node(),
             Duration::from_millis(entropy.below(if topic.is_some() { 2_000 } else { 9_000 })),
         );
-        let (done, ()) = tokio::join!(perform(client, request), async {
+        tokio::join!(perform(client, request), async {
             sleep(after).await;
             fall_and_rise(
                 cluster,
@@ -139,12 +139,7 @@ impl Remains {
         for planned in
             plan.partitions.iter().filter(|it| [MAIN, TABLE, TOPICS[0], TOPICS[1]].contains(&&*it.topic))
         {
-            // A dry run reads no shared objects, and those of a topic that has become local may be deleted before its tails.
-            let name = (planned.topic.clone(), planned.partition);
-            let reported = done.partitions.iter().find(|it| it.topic == name.0 && it.partition == name.1);
-            let shorter =
-                reported.filter(|it| it.end_offset < planned.end_offset && !self.copied.contains_key(&name));
-            self.check(client, shorter.unwrap_or(planned)).await;
+            self.check(client, planned).await;
         }
         story::audit_nodes(cluster).await;
         if cluster.counts.borrow().partitions_restored == 0 {
