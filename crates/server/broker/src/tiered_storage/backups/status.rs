@@ -89,20 +89,18 @@ impl TieredStorage {
         Ok(omissions)
     }
 
-    /// Has new records of a tiered `_schemas` copied as often as catalogs are written. They rarely fill a segment, and saved records of other
-    /// topics cannot be read without them.
+    /// Has new records of the registry's topic copied as often as catalogs are written, if it is tiered. They rarely fill a segment, and
+    /// saved records of other topics cannot be read without them.
     pub(super) async fn copy_schemas(&self) {
-        let wanted = WantedCopy {
-            topic: "_schemas".to_owned(),
-            partition: 0,
-            end_offset: i64::MAX,
-            ..Default::default()
-        };
         let mut began = Instant::now();
         loop {
             sleep(PAUSE).await;
             let interval = self.config().catalog_interval;
-            if began.elapsed() >= interval {
+            let topic = self.config.1.borrow().as_ref().map(|node| node.schemas_topic.clone());
+            if began.elapsed() >= interval
+                && let Some(topic) = topic
+            {
+                let wanted = WantedCopy { topic, partition: 0, end_offset: i64::MAX, ..Default::default() };
                 began = Instant::now();
                 let outcome = if interval.is_zero() { Ok(()) } else { self.begin_copy(&wanted).await };
                 self.backups.note("the newest schemas cannot be saved", outcome);
