@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use config::TopicOverrides;
 use metadata::{MetadataImage, MetadataRecord};
-use protocol::private_messages::catalog::{Catalog, CatalogSetting, CatalogTopic};
+use protocol::private_messages::catalog::{Catalog, CatalogPartition, CatalogSetting, CatalogTopic};
 use protocol::private_messages::tail_index::{TailEpoch, TailPiece};
 use protocol::records::access_control_entry_record::AccessControlEntryRecord;
 use protocol::records::config_record::ConfigRecord;
@@ -247,4 +247,25 @@ fn defaults_of_logs_are_noted_if_the_cluster_has_topics_of_its_own() {
 fn acls_are_noted_if_nothing_enforces_them() {
     assert!(note_on_acls(1, false).is_some());
     assert_eq!([note_on_acls(0, false), note_on_acls(1, true)], [None, None]);
+}
+
+#[test]
+fn the_source_had_the_offsets_from_its_latest_start_to_its_latest_end() {
+    let known =
+        |start_offset, end_offset| CatalogPartition { start_offset, end_offset, ..Default::default() };
+    let tail = TailPiece { log_start: 3, end_offset: 12, ..Default::default() };
+    assert_eq!(source_offsets(&known(-1, -1), &[], None, None), 0..0);
+    assert_eq!(source_offsets(&known(4, 20), &[&tail], None, None), 4..20);
+    assert_eq!(source_offsets(&known(2, 9), &[&tail], None, None), 3..12);
+    assert_eq!(source_offsets(&known(2, 9), &[&tail], Some(Offset(5)), Some(Offset(15))), 5..15);
+}
+
+#[test]
+fn the_dividing_epoch_ends_where_the_last_restore_has_ended() {
+    let epochs = LeaderEpochs::from_entries(typed(&[(0, 0), (EPOCH_LEAP + 7, 4), (2 * EPOCH_LEAP + 8, 9)]));
+    for leader_epoch in [EPOCH_LEAP, EPOCH_LEAP + 7, EPOCH_LEAP + 100] {
+        let partitions = vec![CatalogPartition { leader_epoch, ..Default::default() }];
+        let epoch = dividing_epoch(&CatalogTopic { partitions, ..Default::default() });
+        assert_eq!(epochs.end_of(epoch, Offset(30)).map(|it| it.end_offset), Some(Offset(9)));
+    }
 }

@@ -9,6 +9,7 @@
 //! | `source` | whose catalog is restored |
 //! | `topic` | the id and the settings of a restored topic |
 //! | `history` | which segments and which pieces of tails are the log of a partition |
+//! | `extent` | which offsets and leader epochs the source had |
 //! | `notes` | what the operator is told about restored defaults and ACLs |
 //!
 //! *Invariant:* a restored partition has consecutive offsets of one history of its source.
@@ -16,12 +17,14 @@
 #[cfg(test)]
 mod backup_test;
 mod catalog;
+mod extent;
 mod history;
 mod notes;
 mod source;
 mod topic;
 
 pub use catalog::{catalog_of, decode, encode, in_requests, restored_records};
+pub use extent::{EPOCH_LEAP, dividing_epoch, source_offsets};
 pub use history::{AtGap, History, newest_segment};
 pub use notes::{note_on_acls, notes_on_defaults};
 pub use source::{Source, choose_source};

@@ -8,7 +8,7 @@ use protocol::messages::offset_for_leader_epoch_request::{
 use remote_storage::Index;
 use storage::{TierStart, copied, decode_producer_snapshot};
 use tiering::RemoteSegment;
-use types::{LeaderEpoch, NodeId, Offset};
+use types::{LeaderEpoch, NodeId, Offset, TopicPartition};
 
 use super::{Counted, TieredStorage};
 use crate::leaders::{checked, only};
@@ -83,10 +83,23 @@ impl TieredStorage {
     ) -> Result<bool, String> {
         let name = partition.name();
         let last_epoch = segment.epoch_at(segment.end.plus(-1)).unwrap_or(LeaderEpoch::NONE);
+        let (found, end) = self.end_of_epoch(leader, name, epoch, last_epoch).await?;
+        Ok(found == last_epoch && end >= segment.end)
+    }
+
+    /// Asks the leader for its latest epoch up to `wanted`, and for the end of that epoch. Both are −1 if it knows none.
+    #[io::boxed]
+    pub(super) async fn end_of_epoch(
+        &self,
+        leader: NodeId,
+        name: &TopicPartition,
+        current: LeaderEpoch,
+        wanted: LeaderEpoch,
+    ) -> Result<(LeaderEpoch, Offset), String> {
         let asked = OffsetForLeaderPartition {
             partition: name.partition.0,
-            current_leader_epoch: epoch.0,
-            leader_epoch: last_epoch.0,
+            current_leader_epoch: current.0,
+            leader_epoch: wanted.0,
             ..Default::default()
         };
         let topics = vec![OffsetForLeaderTopic {
@@ -101,7 +114,7 @@ impl TieredStorage {
         };
         let topics = self.ledger.leaders.call(leader, 3, &request).await?.topics;
         let end = only(topics.into_iter().flat_map(|topic| topic.partitions))?;
-        checked(end.error_code).map(|()| end.leader_epoch == last_epoch.0 && end.end_offset >= segment.end.0)
+        checked(end.error_code).map(|()| (LeaderEpoch(end.leader_epoch), Offset(end.end_offset)))
     }
 
     async fn start_after(

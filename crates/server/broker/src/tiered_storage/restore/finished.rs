@@ -1,72 +1,121 @@
 //! Reports the topics that an earlier attempt has opened. An attempt that fails gives no report, so their losses would stay unknown.
 
-use backup::{is_same_or_copy, restore_of};
+use backup::{dividing_epoch, is_same_or_copy, restore_of, source_offsets};
 use config::StorageMode;
 use metadata::{ConfigResource, MetadataImage};
 use protocol::private_messages::catalog::CatalogTopic;
 use protocol::private_messages::restore_response::RestoredPartition;
+use remote_storage::StoredSegment;
 use storage::OffsetQuery;
-use types::TopicIdPartition;
+use types::{LeaderEpoch, Offset, TopicIdPartition, TopicPartition};
 
-use super::found::FoundTopic;
+use super::found::{FoundPartition, FoundTopic};
 use super::{Failed, Restore, patiently};
 
-/// A partition, and its report without the offsets that it has now.
-type Finished = (TopicIdPartition, RestoredPartition);
-
-/// The partitions of the selected topics that are restored and open.
-pub(super) fn partitions(image: &MetadataImage, selected: &[(CatalogTopic, FoundTopic)]) -> Vec<Finished> {
-    let mut finished = Vec::new();
-    for (source, found) in selected {
-        let Some(topic) = image.topics.by_name(&source.name) else { continue };
-        if !is_same_or_copy(source.topic_id, topic.id) || restore_of(image, &topic.name).is_some() {
-            continue;
-        }
-        let mode = StorageMode::of(image.configs.of(&ConfigResource::topic(&*topic.name)));
-        for &partition in topic.partitions.keys() {
-            let known = source.partitions.get(partition.0 as usize).cloned().unwrap_or_default();
-            let pieces = found.partitions.get(&partition.0).map_or(&[][..], |it| &it.pieces);
-            let source_start =
-                pieces.iter().map(|it| it.piece.log_start).fold(known.start_offset.max(0), i64::max);
-            let report = RestoredPartition {
-                topic: source.name.clone(),
-                partition: partition.0,
-                storage: mode.name().to_owned(),
-                source_start,
-                source_end: pieces
-                    .iter()
-                    .map(|it| it.piece.end_offset)
-                    .fold(known.end_offset.max(source_start), i64::max),
-                is_source_end_unknown: known.end_offset < 0,
-                ..Default::default()
-            };
-            finished.push((TopicIdPartition { topic_id: topic.id, partition }, report));
-        }
-    }
-    finished
+/// A partition that is restored and open.
+#[derive(Debug)]
+pub(super) struct Finished {
+    id: TopicIdPartition,
+    /// Records in later epochs were written by this cluster.
+    dividing_epoch: LeaderEpoch,
+    /// Its report if it had no record of the source.
+    empty: RestoredPartition,
 }
 
 impl Restore<'_> {
-    /// An open partition without a leader does not keep the other topics closed.
+    /// The partitions of the selected topics that are restored and open. The restore of one topic has none.
+    #[io::boxed]
+    pub(super) async fn find_finished(
+        &self,
+        image: &MetadataImage,
+        selected: &[(CatalogTopic, FoundTopic)],
+    ) -> Result<Vec<Finished>, Failed> {
+        let mut finished = Vec::new();
+        if self.request.topic.is_some() {
+            return Ok(finished);
+        }
+        let no_objects = FoundPartition::default();
+        for (source, found) in selected {
+            let Some(topic) = image.topics.by_name(&source.name) else { continue };
+            if !is_same_or_copy(source.topic_id, topic.id) || restore_of(image, &topic.name).is_some() {
+                continue;
+            }
+            let mode = StorageMode::of(image.configs.of(&ConfigResource::topic(&*topic.name)));
+            let dividing_epoch = dividing_epoch(source);
+            let partitions: Vec<_> = topic.partitions.keys().copied().collect();
+            for partition in partitions {
+                let objects = found.partitions.get(&partition.0).unwrap_or(&no_objects);
+                let tier_end = self.tier_end(&objects.segments, dividing_epoch).await?;
+                let known = source.partitions.get(partition.0 as usize).cloned().unwrap_or_default();
+                let pieces: Vec<_> = objects
+                    .pieces
+                    .iter()
+                    .map(|it| &it.piece)
+                    .filter(|it| it.leader_epoch <= dividing_epoch.0)
+                    .collect();
+                let offsets = source_offsets(&known, &pieces, None, tier_end);
+                let empty = RestoredPartition {
+                    topic: source.name.clone(),
+                    partition: partition.0,
+                    storage: mode.name().to_owned(),
+                    start_offset: offsets.start,
+                    end_offset: offsets.start,
+                    source_start: offsets.start,
+                    source_end: offsets.end,
+                    is_source_end_unknown: known.end_offset < 0,
+                    ..Default::default()
+                };
+                let id = TopicIdPartition { topic_id: topic.id, partition };
+                finished.push(Finished { id, dividing_epoch, empty });
+            }
+        }
+        Ok(finished)
+    }
+
+    /// The end of the last segment that has only records of the source. `stored` is in the order of the start offsets.
+    async fn tier_end(
+        &self,
+        stored: &[StoredSegment],
+        dividing_epoch: LeaderEpoch,
+    ) -> Result<Option<Offset>, Failed> {
+        for stored in stored.iter().rev() {
+            if let Some(segment) = self.describe(stored).await?
+                && segment.last_epoch() <= dividing_epoch
+            {
+                return Ok(Some(segment.end));
+            }
+        }
+        Ok(None)
+    }
+
+    /// An open partition without a leader does not keep the other topics closed. Its records count as missing, and so do those of the
+    /// remaining partitions, because each of them might take as long.
     #[io::boxed]
     pub(super) async fn report_finished(&self, finished: &[Finished]) {
-        for (id, known) in finished {
-            if let Err(Failed(reason)) = patiently(&|| self.report_offsets(*id, known)).await {
+        for (index, partition) in finished.iter().enumerate() {
+            if let Err(Failed(reason)) = patiently(&|| self.report_offsets(partition)).await {
+                let unchecked = &finished[index..];
                 self.note(format!(
-                    "the report lacks partitions that are open already, such as {}-{}: {reason}",
-                    known.topic, known.partition
+                    "{}-{} gives no offsets: {reason}; open partitions that are not checked, and whose records count as missing: {}",
+                    partition.empty.topic, partition.empty.partition, unchecked.len()
                 ));
+                self.report.lock().partitions.extend(unchecked.iter().map(|it| it.empty.clone()));
                 break;
             }
         }
     }
 
     #[io::boxed]
-    async fn report_offsets(&self, id: TopicIdPartition, known: &RestoredPartition) -> Result<(), Failed> {
+    async fn report_offsets(&self, finished: &Finished) -> Result<(), Failed> {
+        let Finished { id, dividing_epoch, empty } = finished;
         let leaders = &self.tier.ledger.leaders;
-        let start_offset = leaders.offset(id, OffsetQuery::Earliest).await?.0;
-        let end_offset = leaders.offset(id, OffsetQuery::Latest).await?.0;
-        self.report.lock().partitions.push(RestoredPartition { start_offset, end_offset, ..known.clone() });
+        let leader = leaders.node_of(*id).ok_or("it has no leader")?;
+        let name = TopicPartition { topic: empty.topic.as_str().into(), partition: id.partition };
+        let (_, end) = self.tier.end_of_epoch(leader, &name, LeaderEpoch::NONE, *dividing_epoch).await?;
+        let start_offset = leaders.offset(*id, OffsetQuery::Earliest).await?.0;
+        // A partition that was added after the restore has no such epoch.
+        let end_offset = end.0.max(start_offset);
+        self.report.lock().partitions.push(RestoredPartition { start_offset, end_offset, ..empty.clone() });
         Ok(())
     }
 }

@@ -1,5 +1,7 @@
 //! Which topics are restored, with which ids and settings. Nothing is changed here.
 
+use std::ops::Range;
+
 use backup::{RestoredSettings, Source, id_of_copy, is_same_or_copy, restore_of, settings_of};
 use config::StorageMode;
 use metadata::MetadataImage;
@@ -98,8 +100,8 @@ impl Restore<'_> {
     fn report_missing(&self, topic: &CatalogTopic) {
         let storage = StorageMode::of(&settings_of(topic));
         for (partition, known) in (0..).zip(&topic.partitions) {
-            let start = known.start_offset.max(0);
-            if known.end_offset > start || known.end_offset < 0 {
+            let Range { start, end } = backup::source_offsets(known, &[], None, None);
+            if end > start || known.end_offset < 0 {
                 self.report.lock().partitions.push(RestoredPartition {
                     topic: topic.name.clone(),
                     partition,
@@ -107,7 +109,7 @@ impl Restore<'_> {
                     start_offset: start,
                     end_offset: start,
                     source_start: start,
-                    source_end: known.end_offset.max(start),
+                    source_end: end,
                     is_source_end_unknown: known.end_offset < 0,
                     ..Default::default()
                 });

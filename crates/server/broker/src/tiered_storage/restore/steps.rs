@@ -10,7 +10,7 @@ use protocol::records::feature_level_record::FeatureLevelRecord;
 use protocol::records::producer_ids_record::ProducerIdsRecord;
 
 use super::plan::PlannedTopic;
-use super::{AT_ONCE, Failed, Restore, all, finished, patiently};
+use super::{AT_ONCE, Failed, Restore, all, patiently};
 use crate::TopicCreation;
 
 /// Producers of the source may still run, also those that got their ids after the catalog was written.
@@ -50,12 +50,12 @@ impl Restore<'_> {
                 .id_of(request.new_name.as_ref().unwrap_or(&topic.name))
                 .is_some_and(|id| backup::is_same_or_copy(topic.topic_id, id))
         });
-        let open = finished::partitions(&image, &selected);
+        let open = self.find_finished(&image, &selected).await?;
         let plans = selected.into_iter().map(|(topic, found)| self.plan(&image, topic, found)).collect();
         let topics: Vec<_> = all(plans, AT_ONCE).await?.into_iter().flatten().collect();
         let features = self.missing_features(&topics)?;
         // In place, a restore is unfinished as long as it finds the catalog of its source.
-        if request.topic.is_none() && (!topics.is_empty() || self.is_in_place() && source.is_some()) {
+        if !topics.is_empty() || self.is_in_place() && source.is_some() {
             self.report_finished(&open).await;
         }
         // What an operator has changed since a restore stays.

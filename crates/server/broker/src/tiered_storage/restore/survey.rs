@@ -55,25 +55,16 @@ impl Restore<'_> {
                 .ok_or_else(damaged)?,
             None => Default::default(),
         };
-        // Each of these was the log start at some time, so records below it were deleted on purpose.
         let pieces: Vec<_> = pieces.iter().map(|it| &it.piece).collect();
-        let start = pieces
-            .iter()
-            .map(|it| it.log_start)
-            .chain(epochs.first_entry().map(|(_, start)| start.0))
-            .fold(known.start_offset.max(0), i64::max);
-        let end = pieces
-            .iter()
-            .map(|it| it.end_offset)
-            .chain(newest.map(|it| it.end.0))
-            .fold(known.end_offset.max(start), i64::max);
+        let tier_start = epochs.first_entry().map(|(_, start)| start);
+        let source_offsets = backup::source_offsets(known, &pieces, tier_start, newest.map(|it| it.end));
         let leader_epoch = (segments.iter().flat_map(|it| it.cleaned).map(|it| it.leader_epoch.0))
             .chain(newest.map(|it| it.last_epoch().0))
             .chain(pieces.iter().map(|it| it.leader_epoch))
             .fold(known.leader_epoch.max(0), i32::max);
 
         let at_gap = if self.request.at_gap == 1 { AtGap::KeepOlder } else { AtGap::KeepNewer };
-        let history = History::of(&segments, epochs, Offset(start), at_gap);
+        let history = History::of(&segments, epochs, Offset(source_offsets.start), at_gap);
         for gap in history.gaps.iter().take(10) {
             self.accept_loss(format!(
                 "{name}: the store lacks the offsets {} to {}",
@@ -91,13 +82,16 @@ impl Restore<'_> {
             history,
             producers,
             all_segments: segments,
-            source_offsets: start..end,
+            source_offsets,
             leader_epoch,
         })
     }
 
     #[io::boxed]
-    async fn describe(&self, stored: &StoredSegment) -> Result<Option<Arc<RemoteSegment>>, Failed> {
+    pub(super) async fn describe(
+        &self,
+        stored: &StoredSegment,
+    ) -> Result<Option<Arc<RemoteSegment>>, Failed> {
         match retried(|| self.store.describe(stored)).await {
             Err(error) if error.cause == Cause::NotFound => Ok(None),
             Err(error) if error.cause == Cause::Damaged => self.accept_loss(error.to_string()).map(|()| None),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use backup::restore_of;
+use backup::{EPOCH_LEAP, restore_of};
 use metadata::{MetadataRecord, encode_record};
 use protocol::private_messages::restore_metadata_request::{RestoreMetadataRequest, TopicSetting};
 use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
@@ -20,8 +20,6 @@ use crate::leaders::checked;
 const CREATE: i8 = 0;
 const ADD: i8 = 1;
 const OPEN: i8 = 2;
-/// The source may have had later leaders than the store shows, and clients ignore metadata with an older epoch than they know.
-const EPOCH_LEAP: i32 = 10_000;
 /// Each replica takes several syncs of the disk.
 const REPLICAS_OF_REQUEST: usize = 16;
 const RECORDS_OF_REQUEST: usize = 5_000;
