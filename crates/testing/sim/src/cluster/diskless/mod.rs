@@ -10,6 +10,7 @@
 //! | `pipeline` | producers with five requests in flight | `batches_keep_their_order` |
 //! | `comparer` | reads one offset from all replicas | `replicas_fill_equal_bytes`, `scratch_files_change_no_answer`, `searches_find_their_records` |
 //! | `table` | a compacted topic with tombstones and transactions | `last_values_stay`, `deleted_keys_stay_away` |
+//! | `absences` | which tombstones a replica may have missed | |
 //! | `watch` | looks at logs, ledger and bucket all the time | `pointers_have_their_batches`, `segments_have_no_pointer`, `a_ledger_needs_no_head`, `memory_stays_within_its_budget` |
 //! | `ending` | the rest, and the way back | `switches_end`, `no_shared_object_is_left`, `no_pointer_is_left`, `local_topics_leave_the_store`, `runs_prove_something` |
 //! | `restore` | a new cluster on a copy of the bucket | `restores_end`, `restores_give_a_prefix` |
@@ -17,6 +18,7 @@
 //!
 //! All readers check `clients_get_no_pointer`, and the invariants of other runs hold as well.
 
+mod absences;
 mod calm;
 mod comparer;
 mod ending;

@@ -1,16 +1,17 @@
 //! A compacted topic with tombstones and aborted transactions. One client writes it, and another one reads it from its start, again and again.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
+use std::time::Duration;
 
 use config::StorageMode;
-use metadata::MetadataImage;
+use metadata::{ConfigResource, MetadataImage};
 use record::BatchOptions;
 use types::{ProducerEpoch, ProducerId, Sequence};
 
-use super::operator::modes;
+use super::absences::Absences;
 use crate::actors::batch::build_with;
 use crate::actors::transaction_audit::committed;
 use crate::actors::transactional_producer::Producer;
@@ -23,12 +24,13 @@ use crate::cluster::waiting::insist;
 use crate::invariants::Violation;
 use crate::keyed::keyed;
 
+const RECORDS_OF_TRANSACTION_MAX: i64 = 8;
+
 #[derive(Default)]
 pub(super) struct Table {
     /// The records of the transactions whose commit was requested, in the order of their offsets.
     written: RefCell<Vec<Written>>,
-    /// A replica may have missed the tombstones below this offset.
-    missed_end: Cell<i64>,
+    absences: RefCell<Absences>,
 }
 
 struct Written {
@@ -43,15 +45,22 @@ fn partition(cluster: &Cluster) -> PartitionId {
 }
 
 impl Table {
-    /// As in Kafka, each replica of a local topic cleans its own log. A replica that is away for longer than `delete.retention.ms` misses
-    /// tombstones, and keeps their values.
     pub(super) fn note_absent_replicas(&self, cluster: &Cluster, image: &MetadataImage) {
-        let mut partitions = image.topics.by_name(TABLE).into_iter().flat_map(|it| it.partitions.values());
+        let partitions = image.topics.by_name(TABLE).into_iter().flat_map(|it| it.partitions.values());
+        let absent: Vec<_> = partitions
+            .flat_map(|it| it.replicas.iter().copied().filter(move |node| !it.isr.contains(node)))
+            .collect();
+        let end = self.written.borrow().last().map_or(0, |last| last.offset + 1);
+        let mut absences = self.absences.borrow_mut();
+        // The marker of the last transaction may be written during the absence.
+        absences.note(&absent, cluster.now(), end - RECORDS_OF_TRANSACTION_MAX);
+        let settings = image.configs.of(&ConfigResource::topic(TABLE));
         if !cluster.is_ending.get()
-            && partitions.any(|it| it.isr.len() < it.replicas.len())
-            && modes(image).contains(&(TABLE, StorageMode::Local))
+            && StorageMode::of(settings) == StorageMode::Local
+            && let Some(retention_ms) =
+                settings.get("delete.retention.ms").and_then(|it| it.parse::<u64>().ok())
         {
-            self.missed_end.set(self.written.borrow().last().map_or(0, |last| last.offset + 1));
+            absences.expire(cluster.now(), Duration::from_millis(retention_ms), end);
         }
     }
 
@@ -173,7 +182,6 @@ impl Table {
         values: &[String],
         offsets: Range<i64>,
     ) -> Result<(), Violation> {
-        const RECORDS_OF_TRANSACTION_MAX: i64 = 8;
         let end = if offsets.start == 0 { offsets.end - RECORDS_OF_TRANSACTION_MAX } else { 0 };
         let undead = self.judge(cluster, values, end)?.pop_first();
         undead.map_or(Ok(()), |value| {
@@ -206,7 +214,7 @@ impl Table {
                         format!("{TABLE} has {seen:?} instead of {value} at {offset}"),
                     ));
                 }
-                Some(_) if *offset < self.missed_end.get() => {}
+                Some(_) if self.absences.borrow().may_have_missed(*offset) => {}
                 Some(seen) if !is_tombstone(seen) => _ = undead.insert(seen.clone()),
                 _ => removed += 1,
             }
