@@ -319,6 +319,40 @@ def schemas(store: Bucket) -> None:
             true(register("bytes") > max(ids.values()), "a new schema has a new id")
 
 
+def newest_schemas(store: Bucket) -> None:
+    """regular backups copy the compacted topic that `milena.schema.validation.topic` names, also under a new leader"""
+    site = Site(2, store)
+    site.overrides |= {"milena.schema.validation.topic": "ids", "milena.backup.interval.ms": 1000}
+    with site:
+        site.create_topic("ids", [[1, 2]], remote_storage_enable="true", cleanup_policy="compact")
+        site.do("backup")
+        saved_end = lambda: site.restore("--dry-run").get("ids-0", {}).get("end_offset")
+        kcat.produce(site, "ids", [b"a:1", b"b:2"], "-K:")
+        await_value(saved_end, 2, "the end that the first leader has saved")
+        site.move("ids", [[2, 1]])
+        kcat.produce(site, "ids", [b"a:3"], "-K:")
+        await_value(saved_end, 3, "the end that the second leader has saved")
+        site.restore("--topic ids --as copy")
+        equal(kcat.consume(site, "copy")[-2:], [b"2", b"3"], "the last values")
+
+
+def unanswered(store: Bucket) -> None:
+    """a restore that goes on counts the records of an open partition without a leader as missing"""
+    with Site(1, store) as old:
+        old.tiered_topic("opened", [[1]])
+        old.create_topic("remaining", [[1]])
+        old.write("opened", 0, 2)
+        old.do("backup")
+        old.erase()
+    with Site(2, store, old) as new:
+        new.restore("--topic opened")
+        new.move("opened", [[2]])
+        line = f"{new.restoring} --dry-run --require-all"
+        equal(new.do(line)["missing"], 0, "the missing records while the leader answers")
+        with new.down(new.broker(2)):
+            search("records are missing in opened-0", new.refusal(*line.split()))
+
+
 def mixed(store: Bucket) -> None:
     """segments and partitions that are newer than the catalog come back; a newer topic is named, and `--topic` copies it"""
     with Site(1, store) as old:
@@ -472,6 +506,8 @@ def run(world: Any) -> None:
                 interrupted,
                 secured,
                 schemas,
+                newest_schemas,
+                unanswered,
                 mixed,
                 foreign,
                 undeletable,

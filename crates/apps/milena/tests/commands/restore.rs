@@ -187,6 +187,33 @@ fn a_restore_that_goes_on_reports_the_losses_of_the_topics_that_are_open() {
     old.done(&["backup"]);
     new.done(&words(&restore));
     new.done(&words("topic delete m --yes"));
+    let dry_run = format!("{restore} --dry-run --require-all");
+    new.refused(&words(&dry_run), 1, "records are missing in l-0;");
+    produce(&new, "l", "x\ny\nz\n");
+    new.refused(&words(&dry_run), 1, "records are missing in l-0;");
     assert_eq!(extents(&new, &restore), json!([["l", 0, 0, 2], ["m", 0, 0, 0]]));
     assert_eq!(extents(&new, &restore), json!([]));
+}
+
+#[test]
+fn a_dry_run_notices_that_shared_objects_are_missing() {
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let restore = format!("restore --from file://{}/bucket", place.path().display());
+    let dry_run = format!("{restore} --dry-run");
+    let old = start(place.path(), "old", "bucket");
+    old.done(&words("feature set milena.tiering=1 milena.diskless=1"));
+    old.done(&words("topic create d -p 1 -c remote.storage.enable=true -c milena.diskless.enable=true"));
+    old.done(&["backup"]);
+    produce(&old, "d", "a\n");
+    wait_until("the tail is saved", &|| extents(&old, &dry_run) == json!([["d", 0, 1, 0]]));
+    let cluster = old.answer(&words(&dry_run))["cluster_id"].take();
+    old.kill();
+    let shared = format!("bucket/milena/{}/shared", cluster.as_str().expect("a text"));
+    fs::remove_dir_all(place.path().join(shared)).expect("removed");
+
+    let new = start(place.path(), "new", "other");
+    new.refused(&words(&format!("{dry_run} --require-all")), 1, "from offset 0 on cannot be read");
+    for line in [dry_run, format!("{restore} --at-gap keep-older")] {
+        assert_eq!(extents(&new, &line), json!([["d", 0, 0, 1]]));
+    }
 }

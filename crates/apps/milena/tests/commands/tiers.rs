@@ -244,3 +244,29 @@ fn a_setting_of_the_plug_in_without_effect_is_named_at_the_start() {
     let is_warning = |line: &str| line.contains("has no effect") && line.contains("rsm.config.harmless");
     assert!(node.start_log.lines().any(is_warning), "{}", node.start_log);
 }
+
+#[test]
+fn a_damaged_time_index_makes_a_search_skip_no_record() {
+    // The entries name records that are not as old as they claim, or offsets beyond the segment.
+    for offsets in [[1_u32, 2], [50, 60]] {
+        let place = tempfile::tempdir().expect("a temporary directory");
+        let node = tiered_node(place.path());
+        node.done(&words("topic create t -p 1"));
+        assert_eq!(node.ask_with_input(&["produce", "t"], b"a\nb\nc\n").code, Some(0));
+        move_to_store(&node);
+        let list = |path: std::path::PathBuf| {
+            std::fs::read_dir(path).expect("listed").map(|it| it.expect("listed").path())
+        };
+        let index = list(place.path().join("kafka-tiered-storage"))
+            .filter(|path| path.is_dir())
+            .flat_map(list)
+            .find(|path| path.to_string_lossy().ends_with("timeindex"));
+        let mut damaged = Vec::<u8>::new();
+        for (timestamp_ms, offset) in (1_i64..).zip(offsets) {
+            damaged.extend(timestamp_ms.to_be_bytes());
+            damaged.extend(offset.to_be_bytes());
+        }
+        std::fs::write(index.expect("the store has a time index"), damaged).expect("written");
+        assert_eq!(offset_at(&node, "3"), "t:0:0");
+    }
+}
