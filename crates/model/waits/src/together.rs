@@ -20,7 +20,7 @@ impl Explanation {
             let (known, count) = &mut together[at];
             *count += 1;
             if *count <= NAMED_MAX {
-                known.evidence.push(format!("{partition}: {shown}"));
+                known.evidence.push(label(&partition) + shown.as_str());
             }
         }
         let told = together.into_iter().map(|(mut wait, count)| {
@@ -31,6 +31,17 @@ impl Explanation {
         });
         told.collect()
     }
+
+    /// The reverse of [`Self::together`]: the part of one partition; `None` if it is not listed.
+    pub fn part_of(&self, partition: &TopicPartition) -> Option<Self> {
+        let label = label(partition);
+        let shown = self.evidence.iter().find_map(|line| line.strip_prefix(label.as_str()))?;
+        Some(Self { evidence: vec![shown.to_owned()], ..self.clone() })
+    }
+}
+
+fn label(partition: &TopicPartition) -> String {
+    format!("{partition}: ")
 }
 
 #[cfg(test)]

@@ -18,6 +18,8 @@ pub(crate) const MODES: [StorageMode; 3] = [StorageMode::Local, StorageMode::Tie
 pub(crate) struct StorageReports {
     /// One for each cause.
     pub(crate) waits: Vec<Explanation>,
+    /// The same, as each broker has reported them.
+    pub(crate) waits_by_node: Vec<(NodeId, Explanation)>,
     /// The brokers that should have answered.
     pub(crate) failures: Vec<(NodeId, ClientError)>,
     /// The facts of each broker. Its rates are those of all diskless topics.
@@ -104,6 +106,7 @@ impl StorageReports {
             }
         }
         for wait in report.waits {
+            self.waits_by_node.push((node, wait.clone()));
             match self.waits.iter_mut().find(|known| known.code == wait.code) {
                 Some(known) => known.evidence.extend(wait.evidence),
                 None => self.waits.push(wait),

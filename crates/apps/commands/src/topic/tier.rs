@@ -181,19 +181,16 @@ fn is_of_tier(wait: &Explanation) -> bool {
     wait.code.starts_with("partition.tier-")
 }
 
-/// The waits of a partition's leader, and then those of its followers. The brokers' reports name the partition and the node only in
-/// their evidence.
+/// The waits of a partition's leader, and then those of its followers.
 fn tier_waits(topic: &str, told: &Told, reports: &StorageReports) -> Vec<Explanation> {
     let mut all = told.why.waits.clone();
-    let partition = format!("{topic}-{}: ", told.index);
-    for wait in &reports.waits {
-        let is_told = told.why.waits.iter().any(|it| it.code == wait.code);
-        let repeated = told.leader.filter(|_| is_told).map(|leader| format!("at node {leader},"));
-        let lines = wait.evidence.iter().filter_map(|line| line.strip_prefix(partition.as_str()));
-        let new = lines.filter(|line| repeated.as_deref().is_none_or(|start| !line.starts_with(start)));
-        let evidence: Vec<_> = new.map(str::to_owned).collect();
-        if !evidence.is_empty() {
-            all.push(Explanation { evidence, ..wait.clone() });
+    let (partition, of_leader) = (TopicPartition::new(topic, told.index), all.len());
+    for (node, wait) in &reports.waits_by_node {
+        let is_told = told.leader == Some(*node) && told.why.waits.iter().any(|it| it.code == wait.code);
+        let Some(part) = wait.part_of(&partition).filter(|_| !is_told) else { continue };
+        match all.iter_mut().skip(of_leader).find(|known| known.code == part.code) {
+            Some(known) => known.evidence.extend(part.evidence),
+            None => all.push(part),
         }
     }
     all.retain(is_of_tier);
@@ -265,12 +262,15 @@ mod tests {
             freed_by: String::new(),
             left_ms: None,
         };
-        let of_all = wait(&["t-1: at node 1, a", "t-1: at node 12, b", "t-10: at node 2, c"]);
-        let reports = StorageReports { waits: vec![of_all], ..StorageReports::default() };
+        let mut reports = StorageReports::default();
+        for (node, index, seen) in [(1, 1_i32, "a"), (12, 1, "b"), (2, 10, "c")] {
+            let waits = Explanation::together([(TopicPartition::new("t", index), wait(&[seen]))]);
+            reports.add(NodeId(node), waits::Report { waits, ..waits::Report::default() });
+        }
         let mut told =
             Told { index: 1, leader: Some(NodeId(1)), offsets: Vec::new(), why: waits::Report::default() };
-        assert_eq!(tier_waits("t", &told, &reports), [wait(&["at node 1, a", "at node 12, b"])]);
+        assert_eq!(tier_waits("t", &told, &reports), [wait(&["a", "b"])]);
         told.why.waits.push(wait(&["a"]));
-        assert_eq!(tier_waits("t", &told, &reports), [wait(&["a"]), wait(&["at node 12, b"])]);
+        assert_eq!(tier_waits("t", &told, &reports), [wait(&["a"]), wait(&["b"])]);
     }
 }
