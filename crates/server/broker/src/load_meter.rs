@@ -37,6 +37,9 @@ struct Mean {
 }
 
 impl Mean {
+    /// That of a counter that was zero at the last reading.
+    const UNUSED: Self = Self { last: Some(0.0), growth: 0.0, seconds: 0.0 };
+
     /// Takes the next reading; `None` if what has happened since the last one, or until the next one, does not count.
     fn read(&mut self, counter: Option<f64>, seconds: f64) {
         if let Some((last, counter)) = std::mem::replace(&mut self.last, counter).zip(counter) {
@@ -48,6 +51,11 @@ impl Mean {
     fn per_second(&self) -> f64 {
         if self.seconds > 0.0 { self.growth / self.seconds } else { 0.0 }
     }
+}
+
+/// The means of a partition before its first traffic. What a replica has fetched by then may be old records, and does not count.
+fn first_means(has_fetched: bool) -> [Mean; 2] {
+    [if has_fetched { Mean::default() } else { Mean::UNUSED }, Mean::UNUSED]
 }
 
 impl LoadMeter {
@@ -73,7 +81,9 @@ impl LoadMeter {
             if bytes_in + counts.bytes_out > 0 {
                 // A replica that catches up gets more than producers write.
                 let is_in_sync = partition.leadership().isr().contains(&partitions.metadata().node_id());
-                let mut both = before.remove(partition.name()).unwrap_or_default();
+                let mut both = before
+                    .remove(partition.name())
+                    .unwrap_or_else(|| first_means(counts.replication_bytes_in > 0));
                 both[0].read(is_in_sync.then_some(bytes_in as f64), seconds);
                 both[1].read(Some(counts.bytes_out as f64), seconds);
                 means.partitions.insert(partition.name().clone(), both);
@@ -101,6 +111,17 @@ pub async fn run(meter: Arc<LoadMeter>, partitions: Arc<Partitions>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_first_burst_counts_unless_it_was_fetched_from_a_leader() {
+        for (has_fetched, expected) in [(false, [100.0, 100.0]), (true, [0.0, 100.0])] {
+            let rates = first_means(has_fetched).map(|mut mean| {
+                mean.read(Some(1000.0), 10.0);
+                mean.per_second()
+            });
+            assert_eq!(rates, expected);
+        }
+    }
 
     #[test]
     fn a_rate_is_right_from_its_second_reading_and_follows_a_change_within_minutes() {
