@@ -30,7 +30,7 @@ def play(browser: Browser) -> None:
         with tab.case("a diskless topic with traffic has a bill for each storage mode"):
             cluster.diskless_topic("clicks", [[1]], min_insync_replicas=1)
             costs = lambda title: list(map(float, tab.column("Bills", title)))
-            # A broker has a rate once its counters have grown between two readings, which are ten seconds apart.
+            # A broker has a rate once it has read its counters, which it does every ten seconds.
             sent = []
 
             def has_rate() -> bool:
@@ -50,5 +50,6 @@ def play(browser: Browser) -> None:
             true(0 == local <= tiered < diskless, f"requests cost {local}, {tiered} and {diskless}")
             for mode, total, *parts, _ in tab.cells("Bills"):
                 true(abs(float(total) - sum(map(float, parts))) < 0.03, f"{mode}: {total} is the rounded sum of {parts}")
+            expect(tab.main.get_by_role("heading", name="cost of a month, in US dollars")).to_be_visible()
             expect(tab.main).to_contain_text("too low for some minutes")
         looks.check(tab, [PAGE])

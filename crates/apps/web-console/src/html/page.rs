@@ -178,6 +178,17 @@ impl Page {
     /// Adds a command's report, in the layout that the command has chosen, and also the command's failure, if any. `table` supplies the
     /// options for the report's tables, such as the row actions.
     pub(crate) fn result(&mut self, visit: &Visit, result: &CommandResult, table: Table<'_>) {
+        self.result_with_headings(visit, result, table, &[]);
+    }
+
+    /// Like [`Self::result`]. `headings` are for the tables below an item's facts, by their keys. An empty table gets none.
+    pub(crate) fn result_with_headings(
+        &mut self,
+        visit: &Visit,
+        result: &CommandResult,
+        table: Table<'_>,
+        headings: &[(&str, &str)],
+    ) {
         let Table { key, .. } = table;
         match result.report.as_ref().map(|report| report.view()) {
             Some(_) if result.failure.is_some() && result.items().is_empty() => {}
@@ -189,6 +200,9 @@ impl Page {
                     self.facts(visit, key, facts, item);
                     for (key, columns) in *tables {
                         let rows = item.at(key).map_or(&[][..], Value::items);
+                        if let Some((_, text)) = headings.iter().find(|it| it.0 == *key && !rows.is_empty()) {
+                            self.heading(text);
+                        }
                         self.table(visit, &Table { key, columns, rows, named: Named::Nothing, ..table });
                     }
                 }

@@ -162,7 +162,13 @@ pub(crate) fn settings(visit: &Visit) -> Result<Page, Failure> {
 pub(crate) fn tier(visit: &Visit) -> Result<Page, Failure> {
     let mut page = page(visit)?.live();
     let result = visit.run(&Command::new("topic tier").argument(visit.topic()?)).found()?;
-    page.result(visit, &result, Table::new("tier", Named::Nothing, ""));
+    let headings = [
+        ("bills", "Estimated cost of a month, in US dollars or the currency of your prices"),
+        ("partitions", "Partitions"),
+        ("waits", "What waits for the tier"),
+        ("diskless_waits", "Other waits"),
+    ];
+    page.result_with_headings(visit, &result, Table::new("tier", Named::Nothing, ""), &headings);
     Ok(page)
 }
 
