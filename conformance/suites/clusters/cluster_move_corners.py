@@ -17,6 +17,7 @@ from harness.nodes.moves import BALLAST, SLOWLY, ballast, milena, replicas
 from harness.nodes.secured_clusters import CLIENTS, SecuredCluster
 from suites.clusters.cluster_quorums import caught_up, create, leading
 from suites.clusters.cluster_voters import voters
+from suites.clusters.parts import join_race
 
 MILENA_ONLY = "tests Milena's commands that move replicas"
 BALANCING = ("config", "set", "broker", "all", "milena.balance.enable=true", "milena.balance.interval.ms=1000")
@@ -40,6 +41,7 @@ def run(world: Any) -> None:
         ("controllers of both kinds", lambda: Cluster(["milena"] * 2, ("oracle", "milena", "oracle")), pauses),
         ("two disks", lambda: moves.with_two_disks(Cluster(["milena"], ())), disks),
         ("a small disk", with_small_disk, fills),
+        ("two joins at a time", lambda: Cluster(["milena"], ()), join_race.play),
     ):
         with titled(title), case("the cluster starts, and all was tried"), made() as cluster:
             play(cluster)
