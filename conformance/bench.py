@@ -63,7 +63,7 @@ silent      memory for each of up to 5,000 connections to a listener with TLS an
             after the handshake; and the 99th percentile of another client's waits beside them, divided by the one without them
 quota       the same for a client beside a consumer that asks for much more than its quota of 5 MB/s, whatever it is told
 metrics     the share of metrics in the instructions of Milena's process while kcat produces and consumes 20,000 records of 1 KB
-            (harness/costs/metrics_costs.py; needs valgrind, and a program of `cargo build --profile bench-quick`)
+            (harness/costs/counts/metrics_costs.py; needs valgrind, and a program of `cargo build --profile bench-quick`)
 console     the console of a node (harness/costs/console_costs.py): its memory while nobody looks; the time of its first page
             and of its list of topics with 10,000 topics and 1,000 groups; the speed of a search for a text; and the 99th
             percentile of a client's waits while somebody looks, divided by the one while nobody does
@@ -126,7 +126,6 @@ from harness.costs import (
     group_load,
     http_costs,
     many_partitions,
-    metrics_costs,
     move_costs,
     queue_costs,
     registry_costs,
@@ -139,6 +138,7 @@ from harness.costs import (
     validation_costs,
 )
 from harness.costs.connect import bus_costs, lake_costs, matching_costs, postgres_costs, stage, worker_costs
+from harness.costs.counts import metrics_costs
 from harness.costs.stores import diskless_costs, tier_costs
 from harness.nodes import brokers, kafka
 from harness.rules import judges

@@ -145,10 +145,12 @@ class DisklessCluster(TieredCluster):
             found[node.node_id] = sum(map(float, counts))
         return found
 
+    def has_cause(self, topic: str, cause: str) -> bool:
+        """Whether `milena why` names this cause for partition 0."""
+        return any(it["code"] == f"partition.{cause}" for it in moves.milena(self, "why", "partition", f"{topic}-0")["waits"])
+
     def await_cause(self, topic: str, cause: str) -> None:
-        """Waits until `milena why` names this cause for partition 0."""
-        causes = lambda: [it["code"] for it in moves.milena(self, "why", "partition", f"{topic}-0")["waits"]]
-        processes.wait_until(lambda: f"partition.{cause}" in causes(), SECONDS, f"why names {cause}", pause=0.2)
+        processes.wait_until(lambda: self.has_cause(topic, cause), SECONDS, f"why names {cause}", pause=0.2)
 
     def storage_keys(self, topic: str) -> dict[str, str]:
         own = re.findall(r"(?m)^ +(\S+)=(\S+) sensitive", self.tool("kafka-configs", "--describe", "--topic", topic))

@@ -7,7 +7,7 @@ from harness.faults.zoned_load import RACK_AWARE
 from harness.nodes.diskless import USERS, DisklessCluster
 from harness.nodes.tiers import Bucket
 from harness.services.seaweed import Seaweed
-from suites.diskless.parts import first_steps, load, pending, play, play_in, protected, semantics, zones
+from suites.diskless.parts import absences, first_steps, load, pending, play, play_in, protected, semantics, zones
 
 MILENA_ONLY = "Kafka has no diskless topics"
 
@@ -18,4 +18,4 @@ def run(world: Any) -> None:
         store = Bucket(server)
         play(first_steps.SCENES, store)
         play_in(lambda: DisklessCluster(3, store, RACK_AWARE), [*zones.SCENES, *semantics.SCENES, *pending.SCENES, load.switches])
-        play([zones.addresses, *protected.SCENES], store)
+        play([zones.addresses, *protected.SCENES, *absences.SCENES], store)

@@ -6,11 +6,11 @@ import shutil
 from harness import processes
 from harness.checks import equal, true
 from harness.clients import kcat
+from harness.clients.by_hand import Partition, batch
 from harness.faults.store_proxy import StoreProxy
 from harness.nodes import moves
 from harness.nodes.diskless import DisklessCluster, pointers
 from harness.nodes.tiers import SECONDS, Bucket, records
-from suites.diskless.parts.by_hand import Partition, batch
 from suites.diskless.parts.outages import sending
 
 # The budget of 256 MiB, the objects that are being written and filled, and the rest of the node.

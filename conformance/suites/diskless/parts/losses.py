@@ -7,12 +7,12 @@ from collections.abc import Iterator
 from harness import processes
 from harness.checks import equal, true
 from harness.clients import kcat
+from harness.clients.by_hand import Partition
 from harness.faults.replicas import batches_in
 from harness.faults.store_proxy import StoreProxy
 from harness.nodes import kafka, moves
 from harness.nodes.diskless import DisklessCluster, beside, pointers
 from harness.nodes.tiers import SECONDS, await_value, records
-from suites.diskless.parts.by_hand import Partition
 
 
 def three_objects(cluster: DisklessCluster, topic: str, replicas: list[int]) -> list[str]:
@@ -67,6 +67,16 @@ def wrong_downloads(cluster: DisklessCluster, proxy: StoreProxy) -> None:
             check_served(cluster, topic)
 
 
+def held_download(cluster: DisklessCluster, proxy: StoreProxy) -> None:
+    """while the store delays a download, `milena why` names it, and the consumer waits"""
+    first, *_ = three_objects(cluster, "held", [1])
+    with contextlib.ExitStack() as afterwards, proxy.holding(first.rpartition("/")[2]):
+        cluster.broker(1).stop()
+        cluster.start().await_replicas(SECONDS)
+        afterwards.enter_context(reading(cluster, "held", records(0, 3)))
+        cluster.await_cause("held", "diskless-fill")
+
+
 def other_bytes(cluster: DisklessCluster, _: StoreProxy) -> None:
     """an object has the valid batch of another one: that is never served"""
     first, second, _ = three_objects(cluster, "swapped", [1])
@@ -111,4 +121,4 @@ def lost(cluster: DisklessCluster, _: StoreProxy) -> None:
     equal(kcat.consume(cluster, "lost"), others, "the records in the tier")
 
 
-SCENES = [wrong_downloads, other_bytes, written_again, lost]
+SCENES = [wrong_downloads, held_download, other_bytes, written_again, lost]

@@ -1,53 +1,54 @@
-"""What brokers hold for their clients: buffered batches, relayed requests and locks. Broker 1 leads, and 2 is a stand-in."""
+"""What brokers hold for their clients: buffered batches and locks. Broker 1 leads, and 2 is a stand-in."""
 
 import base64
-import concurrent.futures
-import contextlib
 import re
 import struct
+import time
 
 from harness import processes
 from harness.checks import equal
+from harness.clients.by_hand import Partition, batch
 from harness.clients.queues import Queue
 from harness.clients.raw_client import RawClient, compact
 from harness.nodes.diskless import DISKLESS_KEY, DisklessCluster, client_id
-from harness.nodes.tiers import records
-from suites.diskless.parts.by_hand import Partition, batch
+from harness.nodes.tiers import SECONDS, records
 
 SHARE_FETCH, SHARE_ACKNOWLEDGE = 78, 79
-RELAYS_MAX = 64
+LINGER_SECONDS = 10
 LOCK_SECONDS = 60
+
+
+def switches_in_time(cluster: DisklessCluster, broker: int, end: int) -> bool:
+    """Switches a new topic after three batches. False if that took so long that they may have left the buffer."""
+    cluster.diskless_topic(topic := f"buffered{time.monotonic_ns()}")
+    batches, deadline = [batch(it) for it in records(0, end)], time.monotonic() + LINGER_SECONDS
+    is_late = lambda: time.monotonic() >= deadline
+    is_named = lambda: cluster.has_cause(topic, "diskless-buffered")
+    with Partition(cluster.broker(broker), topic) as partition:
+        partition.send(*batches[:3])
+        processes.wait_until(lambda: is_late() or is_named(), SECONDS, "why names the batches", pause=0.2)
+        cluster.configure(topic, **{DISKLESS_KEY: "false"})
+        partition.send(*batches[3:])
+        if is_late():
+            return False
+        equal(partition.produced(end), [(0, it) for it in range(end)], f"the answers of broker {broker}")
+    equal(cluster.writers(topic), {}, "the pointers")
+    cluster.await_mode(topic, "tiered")
+    cluster.is_read(topic, 0, end)
+    return True
 
 
 def buffered_switch(cluster: DisklessCluster) -> None:
     """batches that are buffered during a switch are named by `milena why`, appended whole, and not overtaken"""
-    change, batches = ("kafka-configs", "--alter", "--broker-defaults"), [batch(it) for it in records(0, 6)]
-    cluster.tool(*change, "--add-config", "milena.diskless.linger.ms=10000")
+    change = ("kafka-configs", "--alter", "--broker-defaults")
+    cluster.tool(*change, "--add-config", f"milena.diskless.linger.ms={1000 * LINGER_SECONDS}")
     try:
         # Only the leader takes further batches after the switch.
         for broker, end in ((1, 6), (2, 3)):
-            cluster.diskless_topic(topic := f"buffered{broker}")
-            with Partition(cluster.broker(broker), topic) as partition:
-                partition.send(*batches[:3])
-                cluster.await_cause(topic, "diskless-buffered")
-                cluster.configure(topic, **{DISKLESS_KEY: "false"})
-                partition.send(*batches[3:end])
-                equal(partition.produced(end), [(0, it) for it in range(end)], f"the answers of broker {broker}")
-            equal(cluster.writers(topic), {}, "the pointers")
-            cluster.await_mode(topic, "tiered")
-            cluster.is_read(topic, 0, end)
+            what = f"why names the batches of broker {broker}, and the topic switches before their upload"
+            processes.wait_until(lambda: switches_in_time(cluster, broker, end), 2 * SECONDS, what)
     finally:
         cluster.tool(*change, "--delete-config", "milena.diskless.linger.ms")
-
-
-def many_relays(cluster: DisklessCluster) -> None:
-    """a stand-in answers more clients than it may relay for at a time"""
-    cluster.diskless_topic("relayed")
-    cluster.send("relayed", 0, 3, 2)
-    count = 3 * RELAYS_MAX
-    with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor(count) as pool:
-        clients = [stack.enter_context(Partition(cluster.broker(2), "relayed")) for _ in range(count)]
-        equal(set(pool.map(lambda it: it.end_of_epoch(0), clients)), {(0, 3)}, "the answers")
 
 
 def closed_session(cluster: DisklessCluster) -> None:
@@ -73,4 +74,4 @@ def closed_session(cluster: DisklessCluster) -> None:
         processes.wait_until(lambda: gets(leader, b"b"), LOCK_SECONDS / 2, "the record is released", pause=0.2)
 
 
-SCENES = [buffered_switch, many_relays, closed_session]
+SCENES = [buffered_switch, closed_session]

@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 from harness.checks import equal, true
 from harness.clients import kcat
+from harness.clients.by_hand import Partition, batch
 from harness.clients.libraries import client
 from harness.clients.queues import Queue
 from harness.clients.scenario import Scene, numbered
 from harness.nodes.diskless import DisklessCluster, beside, client_id, pointers
 from harness.nodes.tiers import await_value
-from suites.diskless.parts.by_hand import Partition, batch
 from suites.diskless.parts.zones import at_stand_in, served_by
 
 CORRUPT_MESSAGE, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_RECORD = 2, 45, 47, 87

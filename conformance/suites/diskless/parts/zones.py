@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 from harness.checks import equal, search, true
 from harness.clients import kcat
+from harness.clients.by_hand import Partition
 from harness.faults.replicas import batches_in
 from harness.nodes import kafka
 from harness.nodes.diskless import DisklessCluster, beside, client_id, pointers, zone
 from harness.nodes.tiers import Bucket, records
 from harness.security import protection
-from suites.diskless.parts.by_hand import Partition
 
 OFFSET_OUT_OF_RANGE, NOT_LEADER_OR_FOLLOWER = 1, 6
 POINTER_BYTES = 104

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 
 from harness import processes
 from harness.clients import kcat
-from harness.nodes import brokers
+from harness.costs.counts.counted import ON_DEMAND, Counted
 
 RECORDS = 20_000
 # The source files that only count or show.
@@ -22,29 +22,11 @@ METRICS = re.compile(
 LOADS = {"batches of 100 KB": 100_000, "batches of one record": 1}
 
 
-class Counted(brokers.Milena):
-    """A node under callgrind, which counts while it is told to."""
-
-    def command(self) -> list[str]:
-        """The node's command, behind that of valgrind."""
-        options = ["--tool=callgrind", "--dump-instr=yes", "--instr-atstart=no", f"--callgrind-out-file={self.counts}"]
-        return ["valgrind", *options, *super().command()]
-
-    @property
-    def counts(self) -> pathlib.Path:
-        """What callgrind writes at the end."""
-        return self.scratch / "callgrind"
-
-    def count(self, switch: str) -> None:
-        """Begins to count ("on"), or ends it ("off")."""
-        processes.run(["callgrind_control", "-i", switch, str(self.pid)])
-
-
 def measured() -> Iterator[tuple[str, float, str]]:
     """The share of metrics in the instructions of producing and consuming, by the size of the batches."""
     lines = [b"%01023d" % number for number in range(RECORDS)]
     for title, batch_bytes in LOADS.items():
-        with Counted() as node:
+        with Counted(ON_DEMAND) as node:
             produce = lambda: kcat.produce(node, "t", lines, "-X", "acks=all", "-X", f"batch.size={batch_bytes}")
             produce()
             node.count("on")

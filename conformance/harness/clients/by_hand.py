@@ -48,5 +48,13 @@ class Partition(RawClient):
         return struct.unpack_from(">h", answer)[0], answer[struct.calcsize(">hqqii") :]
 
     def end_of_epoch(self, epoch: int) -> tuple[int, int]:
-        answer = self.ask(OFFSET_FOR_LEADER_EPOCH, 3, struct.pack(">i", -1) + self.place + struct.pack(">ii", -1, epoch))
-        return struct.unpack(">h8xq", answer[-18:])
+        self.ask_for_end(epoch)
+        return self.told_end()
+
+    def ask_for_end(self, epoch: int) -> None:
+        """Does not wait for the answer."""
+        body = struct.pack(">i", -1) + self.place + struct.pack(">ii", -1, epoch)
+        self.socket.sendall(self.request(OFFSET_FOR_LEADER_EPOCH, 3, body))
+
+    def told_end(self) -> tuple[int, int]:
+        return struct.unpack(">h8xq", self.answer()[-18:])

@@ -1,0 +1,1 @@
+"""Costs that valgrind counts in instructions."""
