@@ -36,8 +36,9 @@ impl SparseIndex {
 /// An offset below which no record has this timestamp or a larger one, by the `.timeindex` of a segment that begins at `start`.
 pub fn offset_before(content: &[u8], start: Offset, timestamp_ms: i64) -> Option<Offset> {
     let entries: Vec<TimestampOffset> = ascending(content, start)?;
-    let older = entries.iter().take_while(|entry| entry.timestamp_ms < timestamp_ms);
-    Some(older.last().map_or(start, |entry| entry.offset))
+    let older = entries.partition_point(|entry| entry.timestamp_ms < timestamp_ms);
+    // The index has no checksum. Offsets ascend, so the last entry but one is safe even if one of the two is damaged.
+    Some(older.checked_sub(2).map_or(start, |index| entries[index].offset))
 }
 
 /// The entries of a `.txnindex`.
@@ -58,4 +59,22 @@ fn ascending<E: SortedEntry<N>, const N: usize>(content: &[u8], start: Offset) -
     let end = entries.windows(2).position(|pair| !pair[1].may_follow(&pair[0]));
     entries.truncate(end.map_or(entries.len(), |last| last + 1));
     Some(entries)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_damaged_entry_of_a_time_index_skips_no_record() {
+        let begin = |entries: [(i64, u32); 3]| {
+            let entries = entries.map(|(ms, offset)| [&ms.to_be_bytes()[..], &offset.to_be_bytes()].concat());
+            offset_before(&entries.concat(), Offset(0), 250)
+        };
+        // The wanted record is between the offsets 20 and 30.
+        assert_eq!(begin([(100, 10), (200, 20), (300, 30)]), Some(Offset(10)));
+        assert_eq!(begin([(100, 10), (200, 29), (300, 30)]), Some(Offset(10)));
+        assert_eq!(begin([(100, 10), (200, 20), (201, 30)]), Some(Offset(20)));
+        assert_eq!(begin([(100, 99), (200, 20), (300, 30)]), Some(Offset(0)));
+    }
 }
