@@ -37,6 +37,7 @@ mod cluster;
 mod concurrently;
 pub mod configs;
 mod coordinator;
+mod delegation_tokens;
 mod features;
 pub mod groups;
 mod log_dirs;
@@ -68,6 +69,7 @@ pub use cluster::{ClusterDescription, FencedBrokers, NodeDescription};
 pub use configs::{
     ConfigChange, ConfigEntry, ConfigOperation, ConfigResource, ConfigSource, ConfigSynonym, ResourceType,
 };
+pub use delegation_tokens::{DelegationToken, NewDelegationToken};
 pub use features::{FeatureDescription, FeatureDirection, FeatureUpdate, NodeVersions};
 pub use groups::{
     CommittedOffset, CommittedOffsets, GroupDescription, GroupEpochs, GroupListing, GroupMember,
