@@ -1,7 +1,7 @@
 """Kafka's commands and Milena's links with their names get the same calls for the same cluster, and have to print the same.
 
 The calls are in conformance/commands; harness/commands/command_table.py describes their form.
-MILENA_COMMANDS chooses tables by name.
+MILENA_COMMANDS chooses tables by name. In a call, `$HMAC` is that of the token which the same program has created last.
 """
 
 import contextlib
@@ -9,6 +9,7 @@ import difflib
 import itertools
 import os
 import pathlib
+import re
 import socket
 import subprocess
 import tempfile
@@ -32,6 +33,9 @@ SETTINGS = {
 }
 # Kafka's shell may answer before its tree has the metadata, in about one call of ten, and in most on a busy machine.
 TRIES = {"kafka-metadata-shell": 30}
+HMAC = re.compile(r"[\w+/]{86}==")
+# The HMACs, ids and dates of kafka-delegation-tokens.
+OF_TOKENS = re.compile(rf"(?m){HMAC.pattern}|(?:^|(?<=tokenId : ))[\w-]{{22}}(?=\s)|\d{{4}}-\d\d-\d\dT\d\d:\d\d")
 
 Call = Callable[[list[str], str], Result]
 
@@ -72,6 +76,7 @@ class Pair:
     def __init__(self, cluster: Cluster, java: kafka.Tools, closed_port: int):
         self.cluster, self.java, self.compared = cluster, java, 0
         self.last_id, self.closed_port = "", closed_port
+        self.hmacs: dict[Side, str] = {}
         self.links = cluster.scratch / "bin"
         processes.run([brokers.Milena.binary(), "kafka", "--link", str(self.links)])
         self.kafka, self.milena = (Side(prefix, cluster.scratch / prefix) for prefix in ("jqxz", "mqxz"))
@@ -117,6 +122,7 @@ class Pair:
             "$Q": f"127.0.0.1:{self.cluster.controllers[0].controller_port}",
             "$X": f"127.0.0.1:{self.closed_port}",
             "$ID": self.last_id,
+            "$HMAC": self.hmacs.get(side, ""),
             "$D": str(side.directory),
             "$N": str(self.cluster.brokers[0].data),
             "$F": str(self.files),
@@ -164,6 +170,10 @@ class Pair:
                 output, errors, code = call(self.words(line, side), line.input)
             except processes.Overdue as overdue:
                 raise Mismatch(f"{line.text}: {overdue}") from None
+            if line.words[0] == "kafka-delegation-tokens":
+                if "--create" in line.words and (hmac := HMAC.search(output)):
+                    self.hmacs[side] = hmac[0]
+                output = OF_TOKENS.sub("X", output)
             if "@" in line.text or "$D" in line.text:
                 output, errors = output.replace(side.prefix, "@"), errors.replace(side.prefix, "@")
             both.append(Result(output, errors, code))

@@ -1,5 +1,7 @@
 """The suite kafka_commands at a cluster with TLS, logins and ACLs: an administrator, a wrong password, a guest without rights."""
 
+import secrets
+
 from harness import processes
 from harness.checks import case, equal, titled
 from harness.nodes import kafka
@@ -11,13 +13,14 @@ INCLUDES_KAFKA = "runs at a cluster of Milena and at one of Kafka"
 
 
 def run(world) -> None:
+    settings = {"delegation.token.secret.key": secrets.token_hex()}
     for kind in dict.fromkeys((world.target, "oracle")):
         with titled(f"with a cluster of {kind}"), case("the cluster starts, and all was tried"):
-            with SecuredCluster((kind, kind), controllers=()) as cluster:
+            with SecuredCluster((kind, kind), controllers=(), overrides=settings) as cluster:
                 for name, password in (("guest", "tiger"), ("wrong", "lion")):
                     login = protection.client(cluster.authority, "SCRAM-SHA-512", "guest", password)
                     protection.write(cluster.scratch / f"{name}.properties", login)
-                play(cluster, ["secured/rights"])
+                play(cluster, ["secured/rights", "secured/tokens"])
                 login_file(cluster)
 
 

@@ -41,6 +41,16 @@ pub(crate) fn uuid(text: &str) -> Outcome<Uuid> {
     })
 }
 
+/// A principal with its type, without the spaces around it.
+pub(crate) fn principal(text: &str) -> Outcome<&str> {
+    match text.trim() {
+        text if text.contains(':') => Ok(text),
+        text => {
+            Err(illegal(format!("expected a string in format principalType:principalName but got {text}")))
+        }
+    }
+}
+
 /// Refuses what cannot be the name of a topic.
 pub(crate) fn check_topic_name(name: &str) -> Outcome {
     let reason = match name {

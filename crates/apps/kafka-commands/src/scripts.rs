@@ -68,11 +68,7 @@ pub const SCRIPTS: [Script; 44] = [
     client("kafka-console-share-consumer", "ConsoleShareConsumer", tools::console_consumer::share::run),
     client("kafka-consumer-groups", "ConsumerGroupCommand", tools::consumer_groups::run),
     client("kafka-consumer-perf-test", "ConsumerPerformance", tools::consumer_perf_test::run),
-    script(
-        "kafka-delegation-tokens",
-        "DelegationTokenCommand",
-        Served::No("there are no delegation tokens yet"),
-    ),
+    client("kafka-delegation-tokens", "DelegationTokenCommand", tools::delegation_tokens::run),
     client("kafka-delete-records", "DeleteRecordsCommand", tools::delete_records::run),
     script("kafka-dump-log", "DumpLogSegments", Served::DumpLog),
     client("kafka-e2e-latency", "EndToEndLatency", tools::e2e_latency::run),

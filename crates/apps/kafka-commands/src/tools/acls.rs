@@ -10,11 +10,11 @@ use client::admin::acls::{
 use types::ColdCollect;
 
 use crate::connect::{self, COMMAND_CONFIG, CONTROLLER, SERVER};
-use crate::exception::{Outcome, Stop, all, failed, illegal};
+use crate::exception::{Outcome, Stop, all, failed};
 use crate::print::joined;
-use crate::say;
 use crate::syntax::plain::Syntax;
 use crate::syntax::{Options, switch, unparsed, value};
+use crate::{java, say};
 
 const SYNTAX: Syntax = Syntax {
     name: "kafka-acls",
@@ -203,13 +203,7 @@ fn patterns(options: &Options) -> Outcome<BTreeSet<Pattern<'_>>> {
 }
 
 fn principals<'a>(options: &'a Options, flag: &str) -> Outcome<BTreeSet<&'a str>> {
-    let checked = |text: &'a str| match text.contains(':') {
-        true => Ok(text),
-        false => {
-            Err(illegal(format!("expected a string in format principalType:principalName but got {text}")))
-        }
-    };
-    options.all(flag).into_iter().map(str::trim).map(checked).try_cold_collect()
+    options.all(flag).into_iter().map(java::principal).try_cold_collect()
 }
 
 /// An entry for each principal, host and operation.

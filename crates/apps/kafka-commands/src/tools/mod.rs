@@ -9,6 +9,7 @@ pub(crate) mod console_consumer;
 pub(crate) mod console_producer;
 pub(crate) mod consumer_groups;
 pub(crate) mod consumer_perf_test;
+pub(crate) mod delegation_tokens;
 pub(crate) mod delete_records;
 pub(crate) mod e2e_latency;
 pub(crate) mod features;

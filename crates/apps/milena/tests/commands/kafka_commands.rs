@@ -68,7 +68,6 @@ fn what_is_not_there_is_refused_by_its_name() {
     let consumer = format!("kafka-console-consumer --bootstrap-server {} --topic a", ports::reserve());
     let refusals = [
         ("connect-mirror-maker.sh mirror.properties", "kafka.apache.org/downloads"),
-        ("kafka-delegation-tokens --describe", "there are no delegation tokens"),
         ("kafka-run-class com.example.Tool", "com.example.Tool"),
         ("kafka-topics --zookeeper localhost:2181 --list", "--bootstrap-server"),
         ("kafka-server-stop --node-id 1", "--node-id is not expected"),
