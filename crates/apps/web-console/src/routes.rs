@@ -78,6 +78,7 @@ const MAY: &[(&str, &str)] = &[
     ("resource", "With what: topic, group, transactional-id or cluster."),
     ("name", "Its name."),
     ("host", "The IP address of the client."),
+    ("member-of", "A group of users to which the user belongs."),
 ];
 
 const EVENTS: &str = "text/event-stream";

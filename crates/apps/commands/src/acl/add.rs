@@ -15,9 +15,9 @@ use crate::caller::Caller;
 use crate::{completion, rights};
 
 #[derive(Args, Clone, Debug)]
-#[command(group(clap::ArgGroup::new("needed").args(["topics", "groups", "transactional_ids", "of_cluster"]).required(true).multiple(true)))]
+#[command(group(clap::ArgGroup::new("needed").args(["topics", "groups", "transactional_ids", "users", "tokens", "of_cluster"]).required(true).multiple(true)))]
 pub struct AddArguments {
-    /// The user; "*" is every user.
+    /// The user; "*" is every user, and Group:NAME a group of users.
     #[arg(value_name = "USER", value_parser = principal::parse, add = completion::scram_users())]
     pub principal: String,
 

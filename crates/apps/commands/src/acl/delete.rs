@@ -15,7 +15,7 @@ use crate::rights;
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {
-    /// The user.
+    /// The user, or Group:NAME.
     #[arg(value_name = "USER", value_parser = principal::parse, add = completion::scram_users())]
     pub principal: String,
 

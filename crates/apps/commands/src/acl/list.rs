@@ -16,7 +16,7 @@ use crate::completion;
 
 #[derive(Args, Clone, Debug)]
 pub struct ListArguments {
-    /// The user [default: all].
+    /// The user, or Group:NAME [default: all].
     #[arg(value_name = "USER", value_parser = principal::parse, add = completion::scram_users())]
     pub principal: Option<String>,
 

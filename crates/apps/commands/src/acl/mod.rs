@@ -3,8 +3,8 @@
 mod add;
 mod delete;
 mod list;
-mod principal;
-mod report;
+pub(crate) mod principal;
+pub(crate) mod report;
 mod resource;
 mod why;
 
@@ -20,9 +20,9 @@ pub enum AclVerb {
     /// List ACLs
     #[command(visible_alias = "ls")]
     List(list::ListArguments),
-    /// Allow a user to do something
+    /// Allow a user, or a group of users, to do something
     Allow(add::AddArguments),
-    /// Deny a user something, whatever other ACLs allow
+    /// Deny a user, or a group of users, something, whatever other ACLs allow
     Deny(add::AddArguments),
     /// Delete ACLs of a user
     #[command(visible_alias = "rm")]

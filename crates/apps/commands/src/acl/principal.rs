@@ -1,6 +1,7 @@
 //! Users and operations on the command line.
 
-use client::admin::acls::{AclOperation, WILDCARD};
+use client::admin::acls::{Acl, AclOperation, WILDCARD};
+use security::Principal;
 
 /// Help for arguments with a principal.
 pub(super) const OPERATIONS: &[&str] = &[
@@ -9,9 +10,11 @@ pub(super) const OPERATIONS: &[&str] = &[
     "alter-configs",
     "cluster-action",
     "create",
+    "create-tokens",
     "delete",
     "describe",
     "describe-configs",
+    "describe-tokens",
     "idempotent-write",
     "read",
     "two-phase-commit",
@@ -19,12 +22,30 @@ pub(super) const OPERATIONS: &[&str] = &[
 ];
 
 /// `ann` is `User:ann`; other types of principals are named with their type, as in Kafka.
-pub(super) fn parse(text: &str) -> Result<String, String> {
+pub(crate) fn parse(text: &str) -> Result<String, String> {
     match text.split_once(':') {
         Some((kind, name)) if !kind.is_empty() && !name.is_empty() => Ok(text.to_owned()),
         None if !text.is_empty() => Ok(format!("User:{text}")),
         _ => Err(format!("expected a user, such as ann, or {WILDCARD:?} for all users")),
     }
+}
+
+/// A user as a resource. Its name is a principal, but only `*` alone matches all.
+pub(super) fn as_resource(text: &str) -> Result<String, String> {
+    parse(text).map(|name| if name == "User:*" { WILDCARD.to_owned() } else { name })
+}
+
+/// `analysts` or `Group:analysts`.
+pub(super) fn group(text: &str) -> Result<Principal, String> {
+    match text.strip_prefix("Group:").unwrap_or(text) {
+        "" => Err("expected a group of users, such as analysts".to_owned()),
+        name => Ok(Principal::group(name)),
+    }
+}
+
+/// The group of users for which an ACL is; `None` for other principals.
+pub(crate) fn group_of(acl: &Acl) -> Option<Principal> {
+    acl.principal.parse::<Principal>().ok().filter(Principal::is_group)
 }
 
 /// An operation of ACLs, in any case, and with hyphens or underscores.

@@ -27,7 +27,7 @@ pub(super) fn fields(acl: &Acl) -> [(&'static str, Value); 7] {
 }
 
 /// An ACL as text: `ALLOW READ on topic orders to User:ann`.
-pub(super) fn text(acl: &Acl) -> String {
+pub(crate) fn text(acl: &Acl) -> String {
     let Acl { permission_type, operation, resource_name, principal, host, .. } = acl;
     let kind = acl.resource_type.name().to_lowercase().replace('_', " ");
     let name = match acl.pattern_type {

@@ -3,6 +3,7 @@
 use clap::Args;
 use client::admin::acls::{AclFilter, CLUSTER_NAME, PatternType, ResourceType};
 
+use super::principal;
 use crate::completion;
 
 /// What an ACL protects.
@@ -21,6 +22,14 @@ pub struct ResourceArguments {
     #[arg(long = "transactional-id", value_name = "ID", group = "resource", add = completion::transactional_ids())]
     pub transactional_ids: Vec<String>,
 
+    /// Users as the owners of delegation tokens, for create-tokens and describe-tokens; "*" is every user.
+    #[arg(long = "user", value_name = "OWNER", group = "resource", value_parser = principal::as_resource, add = completion::scram_users())]
+    pub users: Vec<String>,
+
+    /// Delegation tokens, for describe, which reveals their HMACs; "*" is every token.
+    #[arg(long = "token", value_name = "ID", group = "resource", allow_hyphen_values = true)]
+    pub tokens: Vec<String>,
+
     /// The cluster as a whole.
     #[arg(id = "of_cluster", long = "cluster", group = "resource")]
     pub cluster: bool,
@@ -37,6 +46,8 @@ impl ResourceArguments {
             (ResourceType::Topic, &self.topics),
             (ResourceType::Group, &self.groups),
             (ResourceType::TransactionalId, &self.transactional_ids),
+            (ResourceType::User, &self.users),
+            (ResourceType::DelegationToken, &self.tokens),
         ];
         let named = all.into_iter().flat_map(|(kind, names)| names.iter().map(move |name| (kind, &**name)));
         named.chain(self.cluster.then_some((ResourceType::Cluster, CLUSTER_NAME))).collect()

@@ -8,7 +8,7 @@ use security::Principal;
 use security::acl::{Client, Decision, IfNoAcl, StandardAuthorizer};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
-use types::Uuid;
+use types::{ColdSort, Uuid};
 
 use super::principal;
 use super::report::text;
@@ -18,7 +18,7 @@ use crate::caller::Caller;
 use crate::completion;
 
 #[derive(Args, Clone, Debug)]
-#[command(group(clap::ArgGroup::new("needed").args(["topics", "groups", "transactional_ids", "of_cluster"]).required(true).multiple(true)))]
+#[command(group(clap::ArgGroup::new("needed").args(["topics", "groups", "transactional_ids", "users", "tokens", "of_cluster"]).required(true).multiple(true)))]
 pub struct WhyArguments {
     /// The user.
     #[arg(value_name = "USER", value_parser = principal::parse, add = completion::scram_users())]
@@ -31,6 +31,10 @@ pub struct WhyArguments {
     /// On what.
     #[command(flatten)]
     pub resources: ResourceArguments,
+
+    /// Groups of users that the login has from its OAuth token or certificate [default: none].
+    #[arg(long, value_name = "NAME", value_parser = principal::group)]
+    pub member_of: Vec<Principal>,
 
     /// The IP address of the client [default: one that no ACL names].
     #[arg(long, value_name = "ADDRESS")]
@@ -57,11 +61,28 @@ pub(crate) fn why(arguments: &WhyArguments, caller: &Caller<'_>) -> Result<(), F
         }
         Ok(acls)
     })?;
-    let client = Client::new(&user, arguments.host);
+    let mut own = arguments.member_of.clone();
+    own.extend(user.is_group().then(|| user.clone()));
+    own.cold_sort();
+    let mut unasked: Vec<Principal> =
+        acls.iter().filter(|_| own.is_empty()).filter_map(principal::group_of).collect();
+    unasked.cold_sort();
+    unasked.dedup();
     let authorizer = authorizer(acls);
     let items = resources.iter().map(|(resource_type, name)| {
-        let decision = authorizer.authorize(client, arguments.operation, *resource_type, name);
-        let (answer, reason) = explained(decision);
+        let as_member = |groups: &[Principal]| {
+            let client = Client::new(&user, arguments.host).with_groups(groups);
+            explained(authorizer.authorize(client, arguments.operation, *resource_type, name))
+        };
+        let (answer, mut reason) = as_member(&own);
+        let deciding = unasked.iter().filter(|group| as_member(std::slice::from_ref(*group)).0 != answer);
+        let deciding: Vec<&str> = deciding.map(Principal::name).collect();
+        if !deciding.is_empty() {
+            reason = format!(
+                "{reason}; ACLs of groups change the answer for a member of {} (--member-of)",
+                deciding.join(" or ")
+            );
+        }
         Value::object([
             ("principal", arguments.principal.as_str().into()),
             ("operation", arguments.operation.name().into()),
@@ -70,6 +91,7 @@ pub(crate) fn why(arguments: &WhyArguments, caller: &Caller<'_>) -> Result<(), F
             ("kind", kind(*resource_type).into()),
             ("answer", answer.into()),
             ("reason", reason.into()),
+            ("deciding_groups", Value::list(deciding)),
         ])
     });
     caller.show(

@@ -466,7 +466,7 @@ pub(crate) const CHANGES: &[Change] = &[
         place: Place::Access,
         loss: "",
         fields: &[
-            USER.hint("* is every user."),
+            USER.hint("* is every user, and Group:NAME a group of users."),
             Field::new("permission", "Permission", Choice(&[("allow", "allow"), ("deny", "deny")]))
                 .required(),
             OPERATION,

@@ -12,10 +12,11 @@ use crate::html::{Named, Page, Place, Table, form};
 use crate::query::Query;
 use crate::visit::{Link, Visit};
 
-const QUESTION: [Field; 5] = [
+const QUESTION: [Field; 6] = [
     Field::new("user", "User", Kind::Text).required(),
     OPERATION,
     Field::new("host", "From address", Kind::Text),
+    Field::new("member-of", "Member of the group", Kind::Text),
     RESOURCE,
     Field::new("name", "Name", Kind::Text),
 ];
@@ -44,7 +45,7 @@ pub(crate) fn of_topic(visit: &Visit) -> Result<Page, Failure> {
     let topic = visit.topic()?;
     let asked = visit.query.clone().with("resource", "topic").with("name", topic);
     page.actions.splice(..0, additions(visit, topic));
-    add(&mut page, visit, &Command::new("acl list").option("topic", [topic]), &QUESTION[..3], &asked);
+    add(&mut page, visit, &Command::new("acl list").option("topic", [topic]), &QUESTION[..4], &asked);
     Ok(page)
 }
 
@@ -112,7 +113,8 @@ fn add(page: &mut Page, visit: &Visit, list: &Command, fields: &[Field], asked: 
     if let Some(user) = asked.get("user") {
         let why = Command::new("acl why")
             .arguments([user, asked.text("operation")])
-            .option("host", asked.get("host"));
+            .option("host", asked.get("host"))
+            .option("member-of", asked.get("member-of"));
         page.result(visit, &visit.run(&with_resource(why, asked)), Table::new("answer", Named::Nothing, ""));
     }
 }
