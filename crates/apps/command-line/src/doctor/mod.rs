@@ -54,7 +54,7 @@ pub(crate) fn doctor(arguments: &DoctorArguments) -> Result<(), Failure> {
     }
     // This reads the whole metadata log, and finds nothing that is shown without --all.
     if arguments.all {
-        findings.extend(paths.iter().filter_map(|path| way_back::check(path)));
+        findings.extend(paths.iter().flat_map(|path| way_back::check(path)));
     }
     let mut unreachable = None;
     let mut of_silent_broker = None;

@@ -2,13 +2,27 @@
 
 use std::path::Path;
 
-use commands::checks::{Finding, State};
+use commands::checks::{Finding, State, ignored_by_kafka};
 use io::Disk;
-use quorum::{METADATA_LOG_DIRECTORY, has_own_features};
+use quorum::{KnownNodes, METADATA_LOG_DIRECTORY, has_own_features};
+
+const CHECK: &str = "kafka-files";
+
+/// What Kafka could not replay, and the ACLs that it would ignore.
+pub(super) fn check(directory: &Path) -> Vec<Finding> {
+    let Some(of_features) = features(directory) else { return Vec::new() };
+    // `features` has read the same files, and reports their errors.
+    let known = KnownNodes::read(&Disk::Real, directory).unwrap_or_default();
+    match ignored_by_kafka(CHECK, known.acls().iter().map(|(_, acl)| acl).collect()) {
+        None => vec![of_features],
+        Some(of_acls) if of_features.state == State::Fine => vec![of_acls],
+        Some(of_acls) => vec![of_features, of_acls],
+    }
+}
 
 /// `None` for a directory without the metadata log.
-pub(super) fn check(directory: &Path) -> Option<Finding> {
-    let finding = |state, text: String| Finding::new("kafka-files", state, text);
+fn features(directory: &Path) -> Option<Finding> {
+    let finding = |state, text: String| Finding::new(CHECK, state, text);
     let path = directory.display();
     directory.join(METADATA_LOG_DIRECTORY).is_dir().then(|| match has_own_features(&Disk::Real, directory) {
         Ok(false) => finding(

@@ -6,6 +6,7 @@ mod cluster_time;
 mod connectors;
 mod controllers;
 mod finding;
+mod group_acls;
 mod groups;
 mod internal_topics;
 mod log_dirs;
@@ -17,9 +18,11 @@ mod replication;
 mod schemas_topic;
 mod silent_broker;
 mod storage;
+mod token_keys;
 mod way_back;
 
 use client::ClientError;
+use client::admin::acls::AclFilter;
 use client::admin::{Admin, FencedBrokers, NodeDescription};
 use types::NodeId;
 
@@ -31,6 +34,7 @@ use crate::{holders, replicas};
 pub use self::cluster_time::CLOCK_SLACK;
 pub use self::connectors::check_connectors;
 pub use self::finding::{Finding, State};
+pub use self::group_acls::ignored_by_kafka;
 pub use self::silent_broker::check_silent_broker;
 
 /// The number of names in the evidence; the others are only counted.
@@ -47,17 +51,21 @@ pub async fn check(admin: &Admin) -> Result<Vec<Finding>, ClientError> {
         |node: &&NodeDescription| !node.is_fenced && reached.get(&node.id) == Some(&Reached::Answers);
     let asked: Vec<NodeDescription> = cluster.nodes.iter().filter(is_asked).cloned().collect();
     // Each with its own connections: a broker that waits for the controller answers no later request on the same one.
-    let apart = [with_short_timeouts(admin), with_short_timeouts(admin), with_short_timeouts(admin)];
-    let (of_nodes, of_topics, of_controllers, of_groups) = tokio::join!(
+    let apart = [admin; 5].map(with_short_timeouts);
+    let every_acl = AclFilter::EVERY;
+    let ((mut of_nodes, facts), of_topics, of_controllers, of_groups, acls, of_tokens) = tokio::join!(
         nodes(admin, &asked, &cluster.nodes),
         topics(&apart[0], &cluster.nodes),
         controllers::check(&apart[1], &cluster, &asked),
         groups::check(&apart[2], &asked),
+        apart[3].describe_acls(&every_acl),
+        token_keys::check(&apart[4], &asked, &cluster.nodes),
     );
+    group_acls::check(admin, acls, &asked, &facts, &mut of_nodes).await;
     let (of_topics, empty) =
         of_topics.unwrap_or_else(|error| (vec![Finding::unanswered("partitions", &error)], Vec::new()));
     let findings = brokers::check(&cluster, &reached, &empty).into_iter().chain(of_nodes);
-    let findings = findings.chain(of_topics).chain(of_controllers);
+    let findings = findings.chain(of_topics).chain(of_controllers).chain(of_tokens);
     Ok(findings.chain(or_unanswered("groups", of_groups)).collect())
 }
 
@@ -67,7 +75,11 @@ fn or_unanswered(check: &'static str, found: Result<Vec<Finding>, ClientError>) 
 }
 
 /// Asks each of these brokers for what it alone knows.
-async fn nodes(admin: &Admin, nodes: &[NodeDescription], registered: &[NodeDescription]) -> Vec<Finding> {
+async fn nodes(
+    admin: &Admin,
+    nodes: &[NodeDescription],
+    registered: &[NodeDescription],
+) -> (Vec<Finding>, Facts) {
     let (mut findings, mut facts) = (Vec::new(), Facts::default());
     for node in nodes {
         findings.extend(or_unanswered("log-dirs", log_dirs::check(admin, node).await));
@@ -77,7 +89,7 @@ async fn nodes(admin: &Admin, nodes: &[NodeDescription], registered: &[NodeDescr
         registered.iter().map(|it| it.id).filter(|id| nodes.iter().all(|it| it.id != *id)).collect();
     let reports = storage::check(&admin.excluding_brokers(away), &facts, &mut findings).await;
     findings.extend(way_back::check(&facts, &reports, registered));
-    merged(findings)
+    (merged(findings), facts)
 }
 
 /// Makes one finding of those that differ only in their evidence: each leader reports a problem for its own partitions.

@@ -7,7 +7,7 @@ use super::finding::{Finding, State};
 use super::named;
 use crate::tiering::reports::{Facts, StorageReports};
 
-const CHECK: &str = "kafka";
+pub(super) const CHECK: &str = "kafka";
 
 /// `None` if no broker has answered as one of Milena.
 pub(super) fn check(
