@@ -21,6 +21,7 @@ use commands::restore::RestoreArguments;
 use commands::rule::RuleVerb;
 use commands::schema::SchemaVerb;
 use commands::security::SecurityVerb;
+use commands::token::TokenVerb;
 use commands::top::TopArguments;
 use commands::topic::TopicVerb;
 use commands::txn::TxnVerb;
@@ -154,6 +155,12 @@ pub enum Command {
         /// The verb.
         #[command(subcommand)]
         verb: UserVerb,
+    },
+    /// Delegation tokens: logins for jobs, which expire
+    Token {
+        /// The verb.
+        #[command(subcommand)]
+        verb: TokenVerb,
     },
     /// ACLs: who may do what
     Acl {

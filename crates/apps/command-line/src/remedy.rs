@@ -149,11 +149,19 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
         E::NoReassignmentInProgress => {
             "nothing to do: milena partition list-moves shows the moves that are left"
         }
-        E::DelegationTokenAuthDisabled => "log in with a password or a certificate",
-        E::DelegationTokenNotFound | E::DelegationTokenExpired => "get a new token",
-        E::DelegationTokenOwnerMismatch | E::DelegationTokenAuthorizationFailed => {
-            "use the user who owns the token, or one of its renewers"
+        E::DelegationTokenAuthDisabled => {
+            "set the same delegation.token.secret.key on all nodes, and restart them"
         }
+        E::DelegationTokenNotFound => {
+            "milena token list shows the tokens; if it is there, compare delegation.token.secret.key of brokers and controllers"
+        }
+        E::DelegationTokenExpired => {
+            "get a new one with milena token create, and run milena token renew ID before it expires"
+        }
+        E::DelegationTokenOwnerMismatch => {
+            "log in as the owner, the requester or a renewer of the token; milena token list shows them"
+        }
+        E::DelegationTokenAuthorizationFailed => "milena acl allow USER create-tokens --user OWNER",
         E::DelegationTokenRequestNotAllowed => {
             "log in with a password or a certificate, and not with a token"
         }

@@ -266,10 +266,9 @@ fn a_refusal_says_where_its_key_was_written() {
     let path = file(directory.path(), "num.partitions=many\n");
     let told = refusal(&["--config", &path]).to_string();
     assert!(told.ends_with(&format!("(in {path})")), "{told}");
-    let environment = [("KAFKA_DELEGATION_TOKEN_SECRET_KEY", "hunter2")];
+    let environment = [("KAFKA_SECURITY_PROVIDERS", "x.Y")];
     let told = refusal_with(&[], &environment).to_string();
-    assert!(told.ends_with("(in the environment, as KAFKA_DELEGATION_TOKEN_SECRET_KEY)"), "{told}");
-    assert!(!told.contains("hunter2"));
+    assert!(told.ends_with("(in the environment, as KAFKA_SECURITY_PROVIDERS)"), "{told}");
     let told = refusal(&["--override", "authorizer.class.name=x.Y"]).to_string();
     assert!(told.ends_with("(with --override)"), "{told}");
 }

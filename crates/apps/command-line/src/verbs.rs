@@ -4,7 +4,7 @@ use clap::CommandFactory;
 use commands::caller::Caller;
 use commands::{
     acl, backup, balance, bus, cluster, config, connector, consume, ctx, feature, group, node, partition,
-    perf, produce, quota, restore, rule, schema, security, top, topic, txn, user, why,
+    perf, produce, quota, restore, rule, schema, security, token, top, topic, txn, user, why,
 };
 use terminal::failure::Failure;
 
@@ -36,6 +36,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Rule { verb } => rule::perform(&verb, &Caller::Shell),
         Command::Quota { verb } => quota::perform(&verb, &Caller::Shell),
         Command::User { verb } => user::perform(&verb, &Caller::Shell),
+        Command::Token { verb } => token::perform(&verb, &Caller::Shell),
         Command::Acl { verb } => acl::perform(&verb, &Caller::Shell),
         Command::Security { verb } => security::perform(&verb),
         Command::Node { verb } => node::perform(&verb, &Caller::Shell),

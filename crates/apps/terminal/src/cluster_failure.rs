@@ -90,12 +90,15 @@ fn class(code: ErrorCode) -> FailureClass {
         | ErrorCode::UnknownTopicId
         | ErrorCode::GroupIdNotFound
         | ErrorCode::UnknownMemberId
+        | ErrorCode::DelegationTokenNotFound
         | ErrorCode::ResourceNotFound => FailureClass::NotFound,
         ErrorCode::TopicAuthorizationFailed
         | ErrorCode::GroupAuthorizationFailed
         | ErrorCode::ClusterAuthorizationFailed
         | ErrorCode::TransactionalIdAuthorizationFailed
         | ErrorCode::DelegationTokenAuthorizationFailed
+        | ErrorCode::DelegationTokenOwnerMismatch
+        | ErrorCode::DelegationTokenRequestNotAllowed
         | ErrorCode::SaslAuthenticationFailed => FailureClass::Denied,
         ErrorCode::RequestTimedOut | ErrorCode::NetworkException => FailureClass::Unanswered,
         ErrorCode::UnsupportedVersion => FailureClass::Unsupported,

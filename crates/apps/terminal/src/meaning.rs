@@ -112,13 +112,13 @@ pub fn meaning(code: ErrorCode) -> &'static str {
         }
         ErrorCode::DelegationTokenNotFound => "the delegation token does not exist",
         ErrorCode::DelegationTokenOwnerMismatch => {
-            "only owner and renewers may do that with the delegation token"
+            "only its owner, requester and renewers may renew or expire the delegation token"
         }
         ErrorCode::DelegationTokenRequestNotAllowed => {
-            "delegation tokens need a connection that is authenticated otherwise"
+            "requests about delegation tokens need a login or a client certificate, and a login with a token does not count"
         }
         ErrorCode::DelegationTokenAuthorizationFailed => {
-            "this principal may not do that with the delegation token"
+            "this user does not have the right CREATE_TOKENS on the owner of the delegation token"
         }
         ErrorCode::DelegationTokenExpired => "the delegation token has expired",
         ErrorCode::InvalidPrincipalType => "a principal is named such as User:alice",

@@ -100,13 +100,25 @@ pub(super) fn of_administrator(authority_certificate: &str, passwords: &Password
 
 /// The settings with which a client logs in at a listener with `SASL_SSL`.
 pub(crate) fn login(mechanism: &str, user: &str, password: &str) -> Properties {
+    login_with(mechanism, user, password, "")
+}
+
+/// The same with a delegation token.
+pub(crate) fn token_login(mechanism: &str, id: &str, hmac: &str) -> Properties {
+    login_with(mechanism, id, hmac, " tokenauth=\"true\"")
+}
+
+fn login_with(mechanism: &str, user: &str, password: &str, options: &str) -> Properties {
     let module = if mechanism == "PLAIN" { PLAIN } else { SCRAM };
     let quoted = |text: &str| text.replace('\\', "\\\\").replace('"', "\\\"");
     let (user, password) = (quoted(user), quoted(password));
     collect([
         ("security.protocol", "SASL_SSL".to_owned()),
         ("sasl.mechanism", mechanism.to_owned()),
-        ("sasl.jaas.config", format!("{module} required username=\"{user}\" password=\"{password}\";")),
+        (
+            "sasl.jaas.config",
+            format!("{module} required username=\"{user}\" password=\"{password}\"{options};"),
+        ),
     ])
 }
 

@@ -1,9 +1,7 @@
 //! `milena user set`.
 
-mod client_config;
-
 use std::iter::once;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum, ValueHint};
 use client::Secret;
@@ -15,6 +13,8 @@ use types::ColdCollect;
 use super::password;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
+use crate::client_config::{self, Written};
+use crate::security::settings;
 use crate::{completion, missing, rights};
 
 #[derive(Args, Clone, Debug)]
@@ -80,7 +80,7 @@ pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), F
         rights::alter_if_reachable(caller, &change.ask)?;
     } else {
         let written = (arguments.client_config.as_deref())
-            .map(|path| client_config::write(path, arguments, text.reveal()))
+            .map(|path| write_client_config(path, arguments, text.reveal()))
             .transpose()?;
         let changes = once((arguments.user.clone(), arguments.mechanism.iter().map(alteration).collect()))
             .cold_collect();
@@ -95,4 +95,15 @@ pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), F
     let item =
         Value::object([("name", arguments.user.as_str().into()), ("outcome", change.done("set").into())]);
     caller.show(&change.ask, Report::many(vec![item], View::Sentences("password of user {name} {outcome}")))
+}
+
+fn write_client_config(path: &Path, arguments: &SetArguments, password: &str) -> Result<Written, Failure> {
+    let mechanism = match arguments.mechanism.contains(&MechanismArgument::Sha512) {
+        true => "SCRAM-SHA-512",
+        false => "SCRAM-SHA-256",
+    };
+    let mut properties = settings::login(mechanism, &arguments.user, password);
+    properties.overlay(client_config::of_listener(&arguments.change.ask.cluster)?);
+    let comment = format!("Settings with which the user {} connects.", arguments.user.escape_debug());
+    client_config::write(path, &comment, &properties)
 }

@@ -96,10 +96,9 @@ fn settings_are_kafkas_and_a_mistype_is_none() {
     drop(Milena::builder().set("num.partitions", 3).start().expect("started"));
     let refused = Milena::builder().set("num.partition", 3).start().expect_err("there is no such key");
     assert!(refused.to_string().contains("num.partitions"), "{refused}");
-    let refused =
-        Milena::builder().set("delegation.token.expiry.time.ms", 3).start().expect_err("not served yet");
+    let refused = Milena::builder().set("metrics.num.samples", 3).start().expect_err("not served yet");
     assert!(
-        matches!(&refused, StartError::NotServed { key, .. } if key == "delegation.token.expiry.time.ms"),
+        matches!(&refused, StartError::NotServed { key, .. } if key == "metrics.num.samples"),
         "{refused}"
     );
     let refused = Milena::builder().set("num.partitions", "many").start().expect_err("no number");

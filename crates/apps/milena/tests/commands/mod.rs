@@ -39,6 +39,8 @@ mod storage;
 mod storage_modes;
 mod terminal;
 mod tiers;
+mod tokens;
 mod txn;
+mod user_groups;
 mod why;
 mod wire;

@@ -1,22 +1,22 @@
-//! `milena user set --client-config`: the settings with which a user connects, complete with a password.
+//! `--client-config`: the settings with which a client connects, complete with a password or a token.
 
 use std::path::{Path, PathBuf};
 
+use config::Properties;
 use terminal::failure::Failure;
 use terminal::properties_file;
 
-use super::{MechanismArgument, SetArguments};
+use crate::arguments::ClusterArguments;
 use crate::connect::Connection;
-use crate::security::settings;
 
 const PROTOCOL: &str = "security.protocol";
 
 /// A file that is removed again, unless it is kept.
-pub(super) struct Written(Option<PathBuf>);
+pub(crate) struct Written(Option<PathBuf>);
 
 impl Written {
-    /// The user has this password now.
-    pub(super) fn keep(mut self) {
+    /// The cluster has this login now.
+    pub(crate) fn keep(mut self) {
         self.0 = None;
     }
 }
@@ -29,9 +29,9 @@ impl Drop for Written {
     }
 }
 
-/// Writes the file: the user connects to the same listener as this command, and trusts the same certificates.
-pub(super) fn write(path: &Path, arguments: &SetArguments, password: &str) -> Result<Written, Failure> {
-    let Connection { servers, settings: own } = Connection::of(&arguments.change.ask.cluster)?;
+/// The settings without the login: the client connects to the same listener as this command, and trusts the same certificates.
+pub(crate) fn of_listener(cluster: &ClusterArguments) -> Result<Properties, Failure> {
+    let Connection { servers, settings: own } = Connection::of(cluster)?;
     let protocol = own.iter().find(|(key, _)| key == PROTOCOL).map_or("PLAINTEXT", |(_, value)| value.trim());
     if !protocol.to_ascii_uppercase().starts_with("SASL_") {
         let message = format!(
@@ -40,11 +40,7 @@ pub(super) fn write(path: &Path, arguments: &SetArguments, password: &str) -> Re
         );
         return Err(Failure::usage("setting", message));
     }
-    let mechanism = match arguments.mechanism.contains(&MechanismArgument::Sha512) {
-        true => "SCRAM-SHA-512",
-        false => "SCRAM-SHA-256",
-    };
-    let mut properties = settings::login(mechanism, &arguments.user, password);
+    let mut properties = Properties::default();
     properties.set(PROTOCOL, protocol);
     properties.set("bootstrap.servers", servers.join(","));
     // The administrator's own certificate is not for others.
@@ -52,8 +48,12 @@ pub(super) fn write(path: &Path, arguments: &SetArguments, password: &str) -> Re
     for (key, value) in own.iter().filter(|(key, _)| is_common(key)) {
         properties.set(key, value);
     }
-    let comment = format!("Settings with which the user {} connects.", arguments.user.escape_debug());
-    properties_file::create(path, &properties_file::text(&comment, &properties))
+    Ok(properties)
+}
+
+/// Writes a new file that only its owner can read.
+pub(crate) fn write(path: &Path, comment: &str, properties: &Properties) -> Result<Written, Failure> {
+    properties_file::create(path, &properties_file::text(comment, properties))
         .map_err(|error| Failure::usage("password", format!("cannot write {}: {error}", path.display())))?;
     Ok(Written(Some(path.to_owned())))
 }
