@@ -12,6 +12,7 @@ use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::consumer_group_describe_request::ConsumerGroupDescribeRequest;
 use protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use protocol::messages::create_acls_request::CreateAclsRequest;
+use protocol::messages::create_delegation_token_request::CreateDelegationTokenRequest;
 use protocol::messages::create_partitions_request::CreatePartitionsRequest;
 use protocol::messages::create_topics_request::CreateTopicsRequest;
 use protocol::messages::delete_acls_request::DeleteAclsRequest;
@@ -23,6 +24,7 @@ use protocol::messages::describe_acls_request::DescribeAclsRequest;
 use protocol::messages::describe_client_quotas_request::DescribeClientQuotasRequest;
 use protocol::messages::describe_cluster_request::DescribeClusterRequest;
 use protocol::messages::describe_configs_request::DescribeConfigsRequest;
+use protocol::messages::describe_delegation_token_request::DescribeDelegationTokenRequest;
 use protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use protocol::messages::describe_log_dirs_request::DescribeLogDirsRequest;
 use protocol::messages::describe_producers_request::DescribeProducersRequest;
@@ -33,6 +35,7 @@ use protocol::messages::describe_transactions_request::DescribeTransactionsReque
 use protocol::messages::describe_user_scram_credentials_request::DescribeUserScramCredentialsRequest;
 use protocol::messages::elect_leaders_request::ElectLeadersRequest;
 use protocol::messages::end_txn_request::EndTxnRequest;
+use protocol::messages::expire_delegation_token_request::ExpireDelegationTokenRequest;
 use protocol::messages::fetch_request::FetchRequest;
 use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use protocol::messages::heartbeat_request::HeartbeatRequest;
@@ -52,6 +55,7 @@ use protocol::messages::offset_fetch_request::OffsetFetchRequest;
 use protocol::messages::offset_for_leader_epoch_request::OffsetForLeaderEpochRequest;
 use protocol::messages::produce_request::ProduceRequest;
 use protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
+use protocol::messages::renew_delegation_token_request::RenewDelegationTokenRequest;
 use protocol::messages::share_acknowledge_request::ShareAcknowledgeRequest;
 use protocol::messages::share_fetch_request::ShareFetchRequest;
 use protocol::messages::share_group_describe_request::ShareGroupDescribeRequest;
@@ -149,6 +153,10 @@ calls! {
     DescribeAclsRequest throttled since 1,
     CreateAclsRequest throttled since 1,
     DeleteAclsRequest throttled since 1,
+    CreateDelegationTokenRequest throttled since 1,
+    DescribeDelegationTokenRequest throttled since 1,
+    ExpireDelegationTokenRequest throttled since 1,
+    RenewDelegationTokenRequest throttled since 1,
     DescribeQuorumRequest,
     UpdateFeaturesRequest,
     DescribeClusterRequest,

@@ -16,7 +16,7 @@ use crate::metadata_batch::{BatchContent, MetadataBatch};
 use crate::quorum_state_file::QuorumStateFile;
 use crate::snapshot_file::Snapshot;
 
-/// The registered nodes and the voters.
+/// The registered nodes, the voters and the ACLs.
 #[derive(Clone, Debug, Default)]
 pub struct KnownNodes {
     /// The voters in the log; `None` if the settings of the nodes contain them (`kraft.version` 0).
@@ -26,9 +26,9 @@ pub struct KnownNodes {
     image: MetadataImage,
 }
 
-/// The types of RegisterBrokerRecord, UnregisterBrokerRecord and RegisterControllerRecord, which are the second byte of a value: no
-/// other record has to be decoded.
-const TYPES: [u8; 3] = [0, 1, 27];
+/// The types of RegisterBrokerRecord, UnregisterBrokerRecord, the two records of ACLs and RegisterControllerRecord, which are the second
+/// byte of a value: no other record has to be decoded.
+const TYPES: [u8; 5] = [0, 1, 18, 19, 27];
 
 impl KnownNodes {
     /// Reads the metadata log of a data directory. What is damaged is left out: a start will report it.
@@ -60,6 +60,11 @@ impl KnownNodes {
     /// The registered brokers and controllers.
     pub fn cluster(&self) -> &ClusterImage {
         &self.image.cluster
+    }
+
+    /// The ACLs.
+    pub fn acls(&self) -> &metadata::AclsImage {
+        &self.image.acls
     }
 
     /// The listener of a controller on which others reach it, and its address; `None` if the log does not tell.
