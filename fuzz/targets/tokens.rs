@@ -32,7 +32,9 @@ impl SignatureCheck for Always {
 fuzz_target!(|input: &[u8]| {
     let text = String::from_utf8_lossy(input);
     let (keys, token) = text.split_once('\n').unwrap_or(("", &text));
-    let _ = UnsecuredTokens::default().validate(token, 1_000_000);
+    let groups_claim = Some("a.b".to_owned());
+    let _ = security::Groups::decode(input);
+    let _ = UnsecuredTokens { groups_claim, ..Default::default() }.validate(token, 1_000_000);
     let Ok(keys) = Jwks::parse(keys.as_bytes()) else { return };
     let tokens = SignedTokens { rules: TokenRules::default(), keys, check: Arc::new(Always) };
     let _ = tokens.validate(token, 1_000_000);

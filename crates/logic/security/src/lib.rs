@@ -12,13 +12,17 @@
 
 pub mod acl;
 pub mod der;
+mod identity;
 pub mod jaas;
 pub mod java_options;
 pub mod mapping;
 mod principal;
 pub mod sasl;
 mod secret;
+mod token_secret;
 
+pub use identity::{Groups, Identity, Proof, TooManyGroups};
 pub use principal::{ParsePrincipalError, Principal};
 pub use secret::Secret;
+pub use token_secret::TokenSecret;
 pub use types::base64;

@@ -26,6 +26,20 @@ impl Principal {
     /// In ACLs, every principal of every type: `User:*`.
     pub const EVERYBODY: &'static Self = &Self { kind: Cow::Borrowed("User"), name: Cow::Borrowed("*") };
 
+    /// In the order of principals, no group comes before this one.
+    pub(crate) const FIRST_GROUP: &'static Self =
+        &Self { kind: Cow::Borrowed("Group"), name: Cow::Borrowed("") };
+
+    /// A group of users: `Group:NAME`.
+    pub fn group(name: impl Into<String>) -> Self {
+        Self { name: Cow::Owned(name.into()), ..Self::FIRST_GROUP.clone() }
+    }
+
+    /// Whether it is a group of users.
+    pub fn is_group(&self) -> bool {
+        self.kind == Self::FIRST_GROUP.kind
+    }
+
     /// A user.
     pub fn user(name: impl Into<String>) -> Self {
         Self::new("User", name)
@@ -36,7 +50,7 @@ impl Principal {
         Self { kind: Cow::Owned(kind.into()), name: Cow::Owned(name.into()) }
     }
 
-    /// Its type: `User`, unless other programs have written others into ACLs.
+    /// Its type: `User` or `Group`, unless other programs have written others into ACLs.
     pub fn kind(&self) -> &str {
         &self.kind
     }

@@ -40,6 +40,8 @@ pub enum IfNoAcl {
 pub struct Client<'a> {
     pub(super) principal: &'a Principal,
     pub(super) host: Option<IpAddr>,
+    /// `None`: unknown.
+    pub(super) groups: Option<&'a [Principal]>,
 }
 
 /// An answer and its reason.
@@ -167,7 +169,19 @@ impl<'a> Client<'a> {
     /// A client at this address; `None` on a stream that is no socket, to which only ACLs for every host apply.
     pub fn new(principal: &'a Principal, host: Option<IpAddr>) -> Self {
         // Java knows an IPv4 address that is wrapped in an IPv6 one as IPv4.
-        Self { principal, host: host.map(|address| address.to_canonical()) }
+        Self { principal, host: host.map(|address| address.to_canonical()), groups: Some(&[]) }
+    }
+
+    /// The same as a member of these groups. No group makes it a super user.
+    #[must_use]
+    pub fn with_groups(self, groups: &'a [Principal]) -> Self {
+        Self { groups: Some(groups), ..self }
+    }
+
+    /// The same if it may be in any group: what is denied to one is denied to it, and what is allowed to one does not count.
+    #[must_use]
+    pub fn with_unknown_groups(self) -> Self {
+        Self { groups: None, ..self }
     }
 }
 

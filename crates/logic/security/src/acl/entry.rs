@@ -86,6 +86,11 @@ impl Acl {
         Ok(())
     }
 
+    /// Whether it is for a group of users.
+    pub fn is_for_group(&self) -> bool {
+        self.principal.starts_with("Group:")
+    }
+
     /// Whether its host is written as a range of addresses (KIP-1276).
     pub fn is_for_range(&self) -> bool {
         self.host.contains('/')

@@ -10,6 +10,8 @@ mod words;
 #[cfg(test)]
 mod golden_test;
 #[cfg(test)]
+mod groups_test;
+#[cfg(test)]
 mod model_test;
 
 pub use address_range::AddressRange;

@@ -131,8 +131,22 @@ impl Rules {
         operation: AclOperation,
         implied: Implied,
     ) -> Option<&Rule> {
+        let groups = match client.groups {
+            // A user may have hundreds of groups, and most patterns have no rule for any.
+            Some(groups) if !groups.is_empty() && self.of_groups().next().is_some() => groups,
+            Some(_) => &[],
+            None => {
+                let denying = self
+                    .of_groups()
+                    .find(|rule| !rule.allows() && rule.applies(client.host, operation, implied));
+                if denying.is_some() {
+                    return denying;
+                }
+                &[]
+            }
+        };
         let mut allowing = None;
-        for principal in [client.principal, Principal::EVERYBODY] {
+        for principal in [client.principal, Principal::EVERYBODY].into_iter().chain(groups) {
             for rule in self.0.get(principal).into_iter().flatten() {
                 if !rule.applies(client.host, operation, implied) {
                     continue;
@@ -144,6 +158,11 @@ impl Rules {
             }
         }
         allowing
+    }
+
+    fn of_groups(&self) -> impl Iterator<Item = &Rule> {
+        let groups = self.0.range(Principal::FIRST_GROUP..).take_while(|(principal, _)| principal.is_group());
+        groups.flat_map(|(_, rules)| rules).map(|rule| &**rule)
     }
 }
 

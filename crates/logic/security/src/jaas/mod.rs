@@ -45,9 +45,6 @@ pub enum JaasError {
          OAuthBearerLoginModule of org.apache.kafka.common.security"
     )]
     Module(String),
-    /// `tokenauth="true"` (KIP-48).
-    #[error("tokenauth: delegation tokens are not supported")]
-    DelegationToken,
     /// `extension_NAME` with a name or a value that no message can contain.
     #[error("{0}")]
     Extension(#[from] InvalidExtension),
@@ -133,12 +130,13 @@ impl JaasConfig {
             return Err(JaasError::Form("the word required is missing after the login module"));
         }
         let options = options(tokens)?;
-        let config = Self { module: LoginModule::from_class(module.trim())?, options };
-        let is_token = |value: &Secret| value.reveal().eq_ignore_ascii_case("true");
-        if config.module == LoginModule::Scram && config.option("tokenauth").is_some_and(is_token) {
-            return Err(JaasError::DelegationToken);
-        }
-        Ok(config)
+        Ok(Self { module: LoginModule::from_class(module.trim())?, options })
+    }
+
+    /// `tokenauth="true"`: name and password are the id and the HMAC of a delegation token (KIP-48).
+    pub fn is_delegation_token(&self) -> bool {
+        let is_true = |value: &Secret| value.reveal().eq_ignore_ascii_case("true");
+        self.module == LoginModule::Scram && self.option("tokenauth").is_some_and(is_true)
     }
 
     /// The login module.
@@ -258,10 +256,10 @@ mod tests {
     }
 
     #[test]
-    fn delegation_tokens_are_refused_by_name() {
+    fn tokenauth_marks_a_delegation_token() {
         let with = |value: &str| format!("{SCRAM} required tokenauth={value};").parse::<JaasConfig>();
-        assert_eq!(with("True"), Err(JaasError::DelegationToken));
-        assert!(with("false").is_ok());
+        assert!(with("True").is_ok_and(|it| it.is_delegation_token()));
+        assert!(with("false").is_ok_and(|it| !it.is_delegation_token()));
     }
 
     #[test]

@@ -1,10 +1,12 @@
 //! Which principal the owner of a certificate is: the certificate's subject, changed by `ssl.principal.mapping.rules`.
 
+mod group_field;
 mod java_regex;
 mod replacement;
 mod rules;
 mod subject;
 
+pub use group_field::GroupField;
 pub use java_regex::JavaRegex;
 pub use rules::{MappingError, NoMatchingRule, PrincipalMapping};
 pub use subject::{InvalidDer, distinguished_name, subject_of_certificate};

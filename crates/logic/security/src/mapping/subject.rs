@@ -16,7 +16,7 @@ impl From<DerError> for InvalidDer {
 }
 
 /// The attributes with names in RFC 2253. All others are printed as numbers, and their values in hexadecimal.
-const KEYWORDS: &[(&str, &str)] = &[
+pub(super) const KEYWORDS: &[(&str, &str)] = &[
     ("2.5.4.3", "CN"),
     ("2.5.4.6", "C"),
     ("2.5.4.7", "L"),
@@ -29,7 +29,7 @@ const KEYWORDS: &[(&str, &str)] = &[
 ];
 
 /// The types of texts: UTF8String, PrintableString, TeletexString, IA5String, GeneralString and BMPString.
-const TEXTS: &[u8] = &[12, 19, 20, 22, 27, 30];
+pub(super) const TEXTS: &[u8] = &[12, 19, 20, 22, 27, 30];
 
 /// The subject of a certificate, as DER for [`distinguished_name`].
 ///
@@ -54,6 +54,15 @@ pub fn subject_of_certificate(certificate: &[u8]) -> Result<&[u8], InvalidDer> {
 /// # Errors
 /// If it is not a name in DER.
 pub fn distinguished_name(der: &[u8]) -> Result<String, InvalidDer> {
+    let print =
+        |part: &Part<'_>| part.iter().map(|(id, value)| printed(id, *value)).collect::<Vec<_>>().join("+");
+    Ok(parts(der)?.iter().rev().map(print).collect::<Vec<_>>().join(","))
+}
+
+/// The attributes in a part of a name: their ids with dots, and their values.
+type Part<'a> = Vec<(String, DerValue<'a>)>;
+
+pub(super) fn parts(der: &[u8]) -> Result<Vec<Part<'_>>, InvalidDer> {
     let mut all = DerReader::new(der);
     let mut name = all.sequence()?;
     let mut parts = Vec::new();
@@ -68,12 +77,11 @@ pub fn distinguished_name(der: &[u8]) -> Result<String, InvalidDer> {
             if id.tag != tag::OBJECT_IDENTIFIER || !is_finished || !attribute.is_empty() {
                 return Err(InvalidDer);
             }
-            attributes.push(printed(&dotted(id.content)?, value));
+            attributes.push((dotted(id.content)?, value));
         }
-        parts.push(attributes.join("+"));
+        parts.push(attributes);
     }
-    parts.reverse();
-    if all.is_empty() { Ok(parts.join(",")) } else { Err(InvalidDer) }
+    if all.is_empty() { Ok(parts) } else { Err(InvalidDer) }
 }
 
 /// The next value. Types with a number above 30 have another form of tag, and occur nowhere in names.

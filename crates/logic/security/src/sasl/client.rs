@@ -46,6 +46,18 @@ impl ClientExchange {
         (Self(State::Scram(client)), first)
     }
 
+    /// As [`Self::scram`], with the id of a delegation token and its HMAC in base64 (KIP-48).
+    pub fn delegation_token(
+        mechanism: ScramMechanism,
+        token_id: &str,
+        hmac: Secret,
+        random: [u8; 32],
+    ) -> (Self, Vec<u8>) {
+        let client = ScramClient::new(mechanism, token_id, hmac, random_text(random)).with_token();
+        let first = client.first();
+        (Self(State::Scram(client)), first)
+    }
+
     /// With OAUTHBEARER, and the first message.
     pub fn oauth_bearer(token: &Secret, extensions: &Extensions) -> (Self, Vec<u8>) {
         (Self(State::OneMessage), initial_response(token, extensions))

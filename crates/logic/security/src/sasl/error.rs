@@ -25,15 +25,31 @@ pub enum SaslError {
     /// The client wants to act as another user than it is.
     #[error("the authorization id differs from the user name")]
     AuthorizationId,
-    /// The client uses a delegation token (KIP-48).
-    #[error("delegation tokens are not supported")]
-    DelegationToken,
+    /// The login with a delegation token fails (KIP-48).
+    #[error("{0}")]
+    DelegationToken(#[from] DelegationTokenError),
     /// The token is not good enough.
     #[error("{0}")]
     Token(#[from] TokenError),
     /// The authentication is already over.
     #[error("a message after the end of the authentication")]
     Over,
+}
+
+/// Why a login with a delegation token fails. It has only ids that exist: another name may be a password in the wrong place.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[allow(missing_docs, reason = "each message says it")]
+pub enum DelegationTokenError {
+    #[error("a login with a delegation token, but this node has no delegation.token.secret.key")]
+    Disabled,
+    #[error("no delegation token has this id")]
+    Unknown,
+    #[error("the delegation token {0} has expired")]
+    Expired(String),
+    #[error(
+        "wrong HMAC for the delegation token {0}, or it was issued with another delegation.token.secret.key than this node has"
+    )]
+    Hmac(String),
 }
 
 /// Why a client gives up.
@@ -57,7 +73,7 @@ impl SaslError {
     /// The text for the client. It is the same for an unknown user, a wrong password and a bad token.
     pub fn for_client(&self, mechanism: Mechanism) -> String {
         match self {
-            Self::Credentials | Self::Token(_) => {
+            Self::Credentials | Self::Token(_) | Self::DelegationToken(_) => {
                 format!("authentication with {mechanism} failed: invalid credentials")
             }
             other => format!("authentication with {mechanism} failed: {other}"),

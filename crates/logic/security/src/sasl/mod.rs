@@ -12,7 +12,7 @@ mod scram;
 mod server;
 
 pub use client::{ClientExchange, ClientStep};
-pub use error::{SaslError, ServerRefused};
+pub use error::{DelegationTokenError, SaslError, ServerRefused};
 pub use mechanism::{Mechanism, UnsupportedMechanism};
 pub use oauthbearer::{
     Algorithm, Curve, Extensions, InvalidExtension, Jwks, JwksError, PublicKey, SignatureCheck, SignedTokens,

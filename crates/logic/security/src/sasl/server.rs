@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use super::error::SaslError;
+use super::error::{DelegationTokenError, SaslError};
 use super::mechanism::Mechanism;
 use super::oauthbearer::{InitialResponse, TokenError, TokenValidator};
 use super::plain::PlainUsers;
 use super::scram::{ScramAnswer, ScramCredentials, ScramMechanism, ScramServer, random_text};
-use crate::Principal;
+use crate::{Groups, Identity, Principal, Proof};
 
 /// An authentication, from the first message of the client to the end. It needs at most three messages.
 #[derive(Debug)]
@@ -43,6 +43,22 @@ pub struct Authenticated {
     pub principal: Principal,
     /// When the client's token expires, in milliseconds since 1970; `None` for passwords, which do not expire.
     pub expires_at_ms: Option<i64>,
+    /// As [`Identity::groups`].
+    pub groups: Option<Groups>,
+    /// Whether it has used a delegation token.
+    pub proof: Proof,
+}
+
+impl Authenticated {
+    /// A user with credentials of its own, who is in no group.
+    pub fn new(principal: Principal, expires_at_ms: Option<i64>) -> Self {
+        Self { principal, expires_at_ms, groups: Some(Groups::default()), proof: Proof::Own }
+    }
+
+    /// What its connection keeps.
+    pub fn into_identity(self) -> Identity {
+        Identity { principal: self.principal, groups: self.groups, proof: self.proof }
+    }
 }
 
 impl Exchange {
@@ -84,16 +100,20 @@ impl Exchange {
         match state {
             State::Plain(users) => {
                 let principal = users.authenticate(message)?;
-                Ok(Step::Done(Vec::new(), Authenticated { principal, expires_at_ms: None }))
+                Ok(Step::Done(Vec::new(), Authenticated::new(principal, None)))
             }
             State::Scram(mut server) => match server.step(message)? {
                 ScramAnswer::Continue(answer) => {
                     self.state = State::Scram(server);
                     Ok(Step::Challenge(answer))
                 }
+                ScramAnswer::Token { id, owner, .. } if owner.expires_at_ms <= Some(now_ms) => {
+                    Err(DelegationTokenError::Expired(id).into())
+                }
+                ScramAnswer::Token { answer, owner, .. } => Ok(Step::Done(answer, owner)),
                 ScramAnswer::Done { answer, user } => {
                     let principal = Principal::user(user);
-                    Ok(Step::Done(answer, Authenticated { principal, expires_at_ms: None }))
+                    Ok(Step::Done(answer, Authenticated::new(principal, None)))
                 }
             },
             State::OauthBearer(validator) => {
@@ -142,7 +162,7 @@ mod tests {
         let (mut client, first) = ClientExchange::oauth_bearer(&Secret::from(TOKEN), &Extensions::default());
         let mut server = bearer();
         let done = server.step(&first, 4000);
-        let ann = Authenticated { principal: Principal::user("ann"), expires_at_ms: Some(10_000) };
+        let ann = Authenticated::new(Principal::user("ann"), Some(10_000));
         assert_eq!(done, Ok(Step::Done(Vec::new(), ann.clone())));
         assert_eq!(client.step(b""), Ok(ClientStep::Done));
         assert_eq!(server.step(&first, 4000), Err(SaslError::Over));

@@ -1,6 +1,7 @@
 //! OAUTHBEARER (RFC 7628): a token says who the client is, and somebody whom the server trusts has signed it.
 
 mod claims;
+mod groups;
 mod jwks;
 mod lifetime;
 mod message;
@@ -60,6 +61,14 @@ pub enum TokenError {
     /// `iss` is not the expected one (`sasl.oauthbearer.expected.issuer`).
     #[error("the token is from another issuer")]
     Issuer,
+    /// The claim with the groups is too large.
+    #[error("{0}")]
+    TooManyGroups(#[from] crate::TooManyGroups),
+    /// The issuer has left the groups out, as Entra ID does for a user with very many.
+    #[error(
+        "the token only refers to the groups of its claim {0:?}: let the issuer put fewer groups into tokens"
+    )]
+    GroupsElsewhere(String),
     /// A required scope is missing.
     #[error("the token does not have the scopes {0:?}")]
     Scope(Vec<String>),

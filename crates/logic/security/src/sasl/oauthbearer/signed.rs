@@ -26,6 +26,8 @@ pub struct TokenRules {
     pub scope_claim: String,
     /// `sub.claim.name`: the claim with the name of the user.
     pub sub_claim: String,
+    /// `milena.user.groups.claim`.
+    pub groups_claim: Option<String>,
 }
 
 impl Default for TokenRules {
@@ -37,6 +39,7 @@ impl Default for TokenRules {
             clock_skew_s: 30,
             scope_claim: "scope".to_owned(),
             sub_claim: "sub".to_owned(),
+            groups_claim: None,
         }
     }
 }
@@ -105,9 +108,10 @@ impl TokenRules {
         self.check_scopes(claims)?;
         let user = claims.text(&self.sub_claim)?.map(str::trim).filter(|user| !user.is_empty());
         let user = user.ok_or_else(|| wrong(&self.sub_claim))?;
+        let groups = Some(claims.groups(self.groups_claim.as_deref())?);
         Ok(Authenticated {
-            principal: Principal::user(user),
-            expires_at_ms: Some(expires.saturating_mul(1000)),
+            groups,
+            ..Authenticated::new(Principal::user(user), Some(expires.saturating_mul(1000)))
         })
     }
 

@@ -19,6 +19,8 @@ pub struct UnsecuredTokens {
     pub required_scopes: Vec<String>,
     /// `unsecuredValidatorAllowableClockSkewMs`.
     pub clock_skew_ms: u32,
+    /// `milena.user.groups.claim`.
+    pub groups_claim: Option<String>,
 }
 
 impl Default for UnsecuredTokens {
@@ -28,6 +30,7 @@ impl Default for UnsecuredTokens {
             scope_claim: "scope".to_owned(),
             required_scopes: Vec::new(),
             clock_skew_ms: 0,
+            groups_claim: None,
         }
     }
 }
@@ -54,7 +57,8 @@ impl TokenValidator for UnsecuredTokens {
         if self.required_scopes.iter().any(|required| !scopes.contains(required)) {
             return Err(TokenError::Scope(self.required_scopes.clone()));
         }
-        Ok(Authenticated { principal: Principal::user(user), expires_at_ms: Some(expires_at_ms) })
+        let groups = Some(claims.groups(self.groups_claim.as_deref())?);
+        Ok(Authenticated { groups, ..Authenticated::new(Principal::user(user), Some(expires_at_ms)) })
     }
 }
 
@@ -78,6 +82,7 @@ impl UnsecuredTokens {
             scope_claim: option("unsecuredValidatorScopeClaimName").unwrap_or(default.scope_claim),
             required_scopes: scopes.split_whitespace().map(str::to_owned).collect(),
             clock_skew_ms,
+            groups_claim: None,
         })
     }
 

@@ -84,10 +84,7 @@ fn tokens_are_taken_and_refused_as_by_kafka() {
         let expected = verdict.strip_prefix('<').and_then(|rest| {
             let (name, rest) = rest.split_once("> ")?;
             let expires_ms: i64 = rest.split(' ').next()?.parse().ok()?;
-            Some(Authenticated {
-                principal: Principal::user(name),
-                expires_at_ms: Some(NOW_S * 1000 + expires_ms),
-            })
+            Some(Authenticated::new(Principal::user(name), Some(NOW_S * 1000 + expires_ms)))
         });
         assert_eq!(found.as_ref().ok(), expected.as_ref(), "{line}\n{found:?}");
         if verdict == "insufficient_scope" {

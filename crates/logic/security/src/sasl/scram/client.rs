@@ -34,6 +34,12 @@ impl ScramClient {
         Self { mechanism, password, nonce, bare, expected: None }
     }
 
+    /// The same if the name is the id of a delegation token.
+    pub(in crate::sasl) fn with_token(mut self) -> Self {
+        self.bare.push_str(",tokenauth=true");
+        self
+    }
+
     pub(in crate::sasl) fn first(&self) -> Vec<u8> {
         format!("{GS2_HEADER}{}", self.bare).into_bytes()
     }

@@ -105,7 +105,7 @@ impl ScramMechanism {
     }
 
     /// HMAC of a message.
-    pub(super) fn authenticate(self, key: &[u8], message: &[u8]) -> Vec<u8> {
+    pub(crate) fn authenticate(self, key: &[u8], message: &[u8]) -> Vec<u8> {
         match self {
             Self::Sha256 => Hmac::<Sha256>::new(key, 64).of(message).to_vec(),
             Self::Sha512 => Hmac::<Sha512>::new(key, 128).of(message).to_vec(),

@@ -43,7 +43,7 @@ fn server(mechanism: ScramMechanism, salt: &'static str, nonce: &str) -> ScramSe
 fn challenge(server: &mut ScramServer, message: &str) -> String {
     match server.step(message.as_bytes()) {
         Ok(ScramAnswer::Continue(answer)) => String::from_utf8(answer).expect("text"),
-        Ok(ScramAnswer::Done { .. }) => panic!("done after the first message"),
+        Ok(_) => panic!("done after the first message"),
         Err(error) => panic!("{error}"),
     }
 }
@@ -133,7 +133,6 @@ fn an_unknown_user_has_as_many_iterations_as_some_known_one() {
 #[test]
 fn what_is_not_served_is_refused() {
     let first = |message: &str| refused(&mut server(ScramMechanism::Sha256, SALT, SERVER_NONCE), message);
-    assert_eq!(first("n,,n=token,r=x,tokenauth=true"), SaslError::DelegationToken);
     assert_eq!(first("n,a=root,n=user,r=x"), SaslError::AuthorizationId);
     assert_eq!(first("n,a=root,n=nobody,r=x"), SaslError::AuthorizationId);
     let mut server = server(ScramMechanism::Sha256, SALT, SERVER_NONCE);

@@ -12,3 +12,5 @@ pub(super) use server::{ScramAnswer, ScramServer};
 
 #[cfg(test)]
 mod exchange_test;
+#[cfg(test)]
+mod tokens_test;

@@ -8,8 +8,8 @@ use subtle::ConstantTimeEq;
 
 use super::credential::{ITERATIONS, ScramCredential, ScramMechanism, random_text};
 use super::messages::{ClientFinal, ClientFirst};
-use crate::base64;
-use crate::sasl::error::SaslError;
+use crate::sasl::{Authenticated, DelegationTokenError, SaslError};
+use crate::{TokenSecret, base64};
 
 /// The users of a cluster, as the node finds them in its metadata.
 pub trait ScramCredentials: Debug + Send + Sync {
@@ -23,6 +23,21 @@ pub trait ScramCredentials: Debug + Send + Sync {
     /// How often the passwords of users are hashed, each number once. Unknown users get one of them.
     fn iterations(&self, _mechanism: ScramMechanism) -> BTreeSet<u32> {
         BTreeSet::new()
+    }
+
+    /// The secret of delegation tokens; `None` if the node has none.
+    fn token_secret(&self) -> Option<&TokenSecret> {
+        None
+    }
+
+    /// As whom a delegation token logs in, and until when; `None` for an unknown id.
+    fn token_owner(&self, _id: &str) -> Option<Authenticated> {
+        None
+    }
+
+    /// When a delegation token expires; `None` for an unknown id. It is asked for each request of the token's sessions.
+    fn token_expires_at_ms(&self, _id: &str) -> Option<i64> {
+        None
     }
 }
 
@@ -40,6 +55,8 @@ pub(in crate::sasl) struct ScramServer {
 #[derive(Debug)]
 struct Sent {
     user: String,
+    /// The user is the id of a delegation token, and only salt and iterations of the credential count.
+    is_token: bool,
     gs2_header: String,
     nonce: String,
     /// Both messages, as they are signed.
@@ -53,6 +70,8 @@ pub(in crate::sasl) enum ScramAnswer {
     Continue(Vec<u8>),
     /// The user has proved who it is; the answer proves the same of the server.
     Done { answer: Vec<u8>, user: String },
+    /// The same for a delegation token, which may have expired.
+    Token { answer: Vec<u8>, id: String, owner: Authenticated },
 }
 
 impl ScramServer {
@@ -73,22 +92,25 @@ impl ScramServer {
 
     fn first(&mut self, message: &[u8]) -> Result<Vec<u8>, SaslError> {
         let first = ClientFirst::parse(message).map_err(SaslError::Malformed)?;
-        if first.is_token {
-            return Err(SaslError::DelegationToken);
-        }
         if first.authorization_id.is_some_and(|id| id != first.user) {
             return Err(SaslError::AuthorizationId);
         }
-        // The decoy is made for known users, too, so that both take the same time.
-        let decoy = self.decoy(&first.user);
-        let credential = self.credentials.credential(self.mechanism, &first.user);
-        let credential = credential.filter(|it| ITERATIONS.contains(&it.iterations)).unwrap_or(decoy);
+        let credential = if first.is_token {
+            // No user has NUL in its name. With the salt of an unknown user, the answer would tell which users exist.
+            ScramCredential { iterations: *ITERATIONS.start(), ..self.decoy(&format!("\0{}", first.user)) }
+        } else {
+            // The decoy is made for known users, too, so that both take the same time.
+            let decoy = self.decoy(&first.user);
+            let credential = self.credentials.credential(self.mechanism, &first.user);
+            credential.filter(|it| ITERATIONS.contains(&it.iterations)).unwrap_or(decoy)
+        };
         let nonce = format!("{}{}", first.nonce, self.nonce);
         let answer = format!("r={nonce},s={},i={}", base64::encode(&credential.salt), credential.iterations);
         self.sent = Some(Sent {
             messages: format!("{},{answer}", first.bare),
             gs2_header: first.gs2_header.to_owned(),
             user: first.user,
+            is_token: first.is_token,
             nonce,
             credential,
         });
@@ -103,18 +125,41 @@ impl ScramServer {
         if last.channel_binding != sent.gs2_header.as_bytes() {
             return Err(SaslError::Malformed("the channel binding differs from that of the first message"));
         }
-        let credential = &sent.credential;
         let signed = format!("{},{}", sent.messages, last.without_proof);
-        let mut client_key = self.mechanism.authenticate(&credential.stored_key, signed.as_bytes());
-        let same_length = client_key.len() == last.proof.len();
-        client_key.iter_mut().zip(&last.proof).for_each(|(byte, other)| *byte ^= other);
-        let proved: bool = self.mechanism.hash(&client_key).ct_eq(&credential.stored_key).into();
-        if !(proved && same_length) {
-            return Err(SaslError::Credentials);
+        if sent.is_token {
+            return Ok(self.verify_token(sent, &signed, &last.proof)?);
         }
-        let signature = self.mechanism.authenticate(&credential.server_key, signed.as_bytes());
-        let answer = format!("v={}", base64::encode(&signature)).into_bytes();
+        let answer = self.verify(&sent.credential, &signed, &last.proof).ok_or(SaslError::Credentials)?;
         Ok(ScramAnswer::Done { answer, user: sent.user })
+    }
+
+    /// Hashes a password only for a token that exists. Ids cannot be guessed, so a stranger cannot cause that work.
+    fn verify_token(
+        &self,
+        sent: Sent,
+        signed: &str,
+        proof: &[u8],
+    ) -> Result<ScramAnswer, DelegationTokenError> {
+        let Sent { user: id, credential: ScramCredential { salt, iterations, .. }, .. } = sent;
+        let secret = self.credentials.token_secret().ok_or(DelegationTokenError::Disabled)?;
+        let owner = self.credentials.token_owner(&id).ok_or(DelegationTokenError::Unknown)?;
+        let salted = self.mechanism.salted_password(secret.password(&id).reveal(), &salt, iterations);
+        match self.verify(&self.mechanism.credential(salt, iterations, &salted), signed, proof) {
+            Some(answer) => Ok(ScramAnswer::Token { answer, id, owner }),
+            None => Err(DelegationTokenError::Hmac(id)),
+        }
+    }
+
+    /// The server's last message, if the client's proof is right.
+    fn verify(&self, credential: &ScramCredential, signed: &str, proof: &[u8]) -> Option<Vec<u8>> {
+        let mut client_key = self.mechanism.authenticate(&credential.stored_key, signed.as_bytes());
+        let same_length = client_key.len() == proof.len();
+        client_key.iter_mut().zip(proof).for_each(|(byte, other)| *byte ^= other);
+        let proved: bool = self.mechanism.hash(&client_key).ct_eq(&credential.stored_key).into();
+        (proved && same_length).then(|| {
+            let signature = self.mechanism.authenticate(&credential.server_key, signed.as_bytes());
+            format!("v={}", base64::encode(&signature)).into_bytes()
+        })
     }
 
     /// The credential of a user that does not exist: always the same salt and number of iterations, and a key that nobody has.
