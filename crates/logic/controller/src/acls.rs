@@ -84,6 +84,10 @@ impl Controller {
                     "the host of an ACL can be a range of addresses from metadata.version 4.4-IV1 on";
                 Err(ControllerError::Unsupported { reason })
             }
+            Ok(()) if acl.is_for_group() => match self.image().cluster.group_acl_refusal() {
+                Some(reason) => Err(ControllerError::InvalidRequest { reason }),
+                None => Ok(()),
+            },
             valid => valid.map_err(|reason| ControllerError::InvalidRequest { reason: reason.to_string() }),
         }
     }
@@ -102,10 +106,10 @@ impl Controller {
 #[cfg(test)]
 mod tests {
     use security::acl::{AclOperation, PatternType, PermissionType, ResourceType};
-    use types::ErrorCode;
+    use types::{ErrorCode, NodeId};
 
     use super::*;
-    use crate::fixture::Cluster;
+    use crate::fixture::{Cluster, new_broker};
 
     fn acl(name: &str) -> Acl {
         Acl {
@@ -139,6 +143,26 @@ mod tests {
 
     fn count(cluster: &Cluster) -> usize {
         cluster.controller.image().acls.iter().count()
+    }
+
+    #[test]
+    fn acls_for_groups_and_brokers_that_ignore_them_exclude_each_other() {
+        let of_group = || Acl { principal: "Group:ops".to_owned(), ..acl("t") };
+        assert_eq!(
+            create(&mut Cluster::of(1), &[of_group(), acl("t")]),
+            [ErrorCode::InvalidRequest, ErrorCode::None]
+        );
+        for uses_groups in [false, true] {
+            let mut cluster = Cluster::of(0);
+            cluster
+                .register_with(NodeId(1), |new| new.features.extend(metadata::group_features(uses_groups)));
+            let admits = |it: &Cluster| {
+                it.controller.decide_register_broker(&new_broker(2), it.next_offset, it.now).is_ok()
+            };
+            assert!(admits(&cluster));
+            assert_eq!(create(&mut cluster, &[of_group()]), [ErrorCode::None]);
+            assert_eq!(admits(&cluster), !uses_groups);
+        }
     }
 
     #[test]

@@ -134,6 +134,18 @@ pub enum ControllerError {
     #[error("{user:?} has no credential for {mechanism}")]
     UnknownCredential { user: String, mechanism: &'static str },
 
+    // Delegation tokens.
+    #[error("the controller has no delegation.token.secret.key")]
+    TokensDisabled,
+    #[error("no delegation token has this HMAC")]
+    UnknownToken,
+    #[error("the delegation token has expired")]
+    TokenExpired,
+    #[error("only its owner and its renewers may change a delegation token")]
+    TokenOfOthers,
+    #[error("the renewers of a delegation token have to be users")]
+    RenewerType,
+
     // Brokers.
     #[error("this is cluster {expected}, not {found}")]
     InconsistentClusterId { expected: String, found: String },
@@ -242,6 +254,11 @@ impl ControllerError {
             | Self::ClientMetrics(ClientMetricsError::Value(_))
             | Self::Config(_)
             | Self::InvalidConfig { .. } => ErrorCode::InvalidConfig,
+            Self::TokensDisabled => ErrorCode::DelegationTokenAuthDisabled,
+            Self::UnknownToken => ErrorCode::DelegationTokenNotFound,
+            Self::TokenExpired => ErrorCode::DelegationTokenExpired,
+            Self::TokenOfOthers => ErrorCode::DelegationTokenOwnerMismatch,
+            Self::RenewerType => ErrorCode::InvalidPrincipalType,
             Self::DuplicateCredential => ErrorCode::DuplicateResource,
             Self::UnacceptableCredential { .. } => ErrorCode::UnacceptableCredential,
             Self::UnknownScramMechanism { .. } => ErrorCode::UnsupportedSaslMechanism,

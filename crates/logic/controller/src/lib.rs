@@ -19,6 +19,7 @@ pub mod configs;
 mod controller;
 pub mod controllers;
 mod decision;
+pub mod delegation_tokens;
 mod error;
 pub mod invariants;
 mod moves;
@@ -32,6 +33,8 @@ pub mod scram_users;
 pub mod topics;
 pub mod update_features;
 
+#[cfg(test)]
+mod delegation_tokens_test;
 #[cfg(test)]
 mod fixture;
 #[cfg(test)]

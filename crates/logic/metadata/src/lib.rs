@@ -17,6 +17,7 @@ mod record;
 mod record_framing;
 mod release_levels;
 mod supported_features;
+mod user_groups;
 
 pub use directory_id::DirectoryId;
 pub use error::{RecordError, ReplayError};
@@ -38,3 +39,4 @@ pub use supported_features::{
     DISKLESS_FEATURE, NO_REMOTE_STORAGE, OWN_FEATURES, SCHEMA_VALIDATION, TIERING_FEATURE,
     brokers_without_schema_validation, supported_features,
 };
+pub use user_groups::{GROUP_ACLS, USER_GROUPS, group_features};

@@ -27,6 +27,7 @@ mod key_measure;
 mod known_key;
 mod listener_settings;
 mod loggers;
+mod login_config;
 mod monitoring_config;
 mod node_config;
 mod node_docs;
@@ -76,6 +77,7 @@ pub use internal_topics::{INTERNAL_TOPICS, InternalRule};
 pub use key_measure::Measure;
 pub use known_key::{KeyFamily, KeyScope, KnownKey};
 pub use loggers::{LogLevel, Loggers, ROOT_LOGGER};
+pub use login_config::{GROUPS_CERTIFICATE_FIELD, GROUPS_CLAIM, TokenTimes};
 pub use monitoring_config::{HttpListener, MetricNames, MonitoringConfig};
 pub use node_config::{
     ClientQuotaConfig, ConnectionConfig, GroupCoordinatorConfig, LifecycleConfig, LogCleanerConfig,

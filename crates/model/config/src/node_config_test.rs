@@ -179,14 +179,14 @@ fn what_asks_for_nothing_is_let_through() {
 #[test]
 fn keys_that_do_nothing_are_warned_of() {
     let mut properties = NodeConfig::embedded_defaults();
-    for key in ["log.retention.hour", "num.io.threads", "delegation.token.expiry.time.ms"] {
+    for key in ["log.retention.hour", "num.io.threads", "log.dir.failure.timeout.ms"] {
         properties.set(key, "9");
     }
     let (_, warnings) = resolve(properties).expect("resolves");
     let expected = [
         ConfigWarning::NotYet {
-            key: "delegation.token.expiry.time.ms".to_owned(),
-            part: "delegation tokens",
+            key: "log.dir.failure.timeout.ms".to_owned(),
+            part: "a time limit for failed directories",
         },
         ConfigWarning::Unknown { key: "log.retention.hour".to_owned(), nearest: Some("log.retention.hours") },
         ConfigWarning::NoEffect {

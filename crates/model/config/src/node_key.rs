@@ -228,6 +228,7 @@ impl NodeKey {
     pub(crate) fn is_of_security(&self) -> bool {
         self.name.starts_with("ssl.")
             || self.name.starts_with("sasl.")
+            || self.name.starts_with("milena.user.groups.")
             || matches!(self.name, "connections.max.reauth.ms" | "connection.failed.authentication.delay.ms")
     }
 

@@ -86,4 +86,8 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("The time between two comparisons of the objects in remote storage with __remote_log_metadata. The first one after a start comes after a tenth of it."),
     implemented("milena.topic.storage.default", Text, Some("local"), OneOf(&["local", "tiered", "diskless"])).with(&[Dynamic])
         .meaning("Where new topics keep their records, unless they set remote.storage.enable or their names begin with an underscore. Set it for all brokers, or in the files of the controllers."),
+    implemented("milena.user.groups.certificate.field", Text, None, Any)
+        .meaning("The attribute in the subject of a client's certificate, such as OU or O, whose values are its groups in ACLs for Group:NAME. It applies to listeners with the protocol SSL. Set it on all nodes; a listener may have its own value."),
+    implemented("milena.user.groups.claim", Text, None, Any)
+        .meaning("The claim of OAuth tokens, such as groups or realm_access.roles, whose values are the user's groups in ACLs for Group:NAME. Set it on all nodes; a listener may have its own value."),
 ];

@@ -142,6 +142,11 @@ pub struct Field {
 }
 
 impl Field {
+    /// Whether `Debug` hides its value: it is the password of a delegation token.
+    pub fn is_hidden(&self) -> bool {
+        self.name == "Hmac"
+    }
+
     /// The name in Rust, such as `topic_data`.
     pub fn rust_name(&self) -> String {
         crate::names::field_name(&self.name)

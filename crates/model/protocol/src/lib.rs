@@ -16,6 +16,7 @@ mod error;
 mod error_counts;
 mod field_value;
 pub mod frame;
+pub mod group_tags;
 pub mod layout;
 pub mod load_tags;
 mod message;

@@ -66,6 +66,7 @@ impl Controller {
             return Err(invalid("a listener has no name".to_owned()));
         }
         self.check_features(new)?;
+        self.check_group_acls(new)?;
         let (mut records, epoch) = match same_incarnation {
             Some(known) => (Vec::new(), known.epoch),
             None => {
@@ -131,6 +132,18 @@ impl Controller {
             if let Some(taken) = broker.directories.iter().find(|directory| distinct.contains(directory)) {
                 return Err(invalid(format!("the log directory {taken} belongs to broker {}", broker.id)));
             }
+        }
+        Ok(())
+    }
+
+    fn check_group_acls(&self, new: &NewBroker) -> Result<(), ControllerError> {
+        let image = self.image();
+        if !new.features.contains_key(metadata::GROUP_ACLS)
+            && image.cluster.uses_groups()
+            && image.acls.has_groups()
+        {
+            let reason = "the broker would ignore the ACLs for Group: principals; remove them first";
+            return Err(invalid(reason.to_owned()));
         }
         Ok(())
     }

@@ -22,6 +22,11 @@ impl AclsImage {
         self.entries.iter().map(|(id, entry)| (*id, acl(entry)))
     }
 
+    /// Whether an entry is for a group of users.
+    pub fn has_groups(&self) -> bool {
+        self.iter().any(|(_, acl)| acl.is_for_group())
+    }
+
     /// Whether an entry has this id.
     pub fn contains(&self, id: Uuid) -> bool {
         self.entries.contains_key(&id)

@@ -14,7 +14,12 @@ impl Emitter<'_> {
             false => writeln!(out, "/// Part of [`{}`].", self.message.name),
         };
         let derived_default = if self.derives_default() { ", Default" } else { "" };
-        let _ = writeln!(out, "#[derive(Clone, Debug, PartialEq{derived_default})]\npub struct {name} {{");
+        let has_secret = self.found.fields.iter().any(Field::is_hidden);
+        let derived_debug = if has_secret { "" } else { " Debug," };
+        let _ = writeln!(
+            out,
+            "#[derive(Clone,{derived_debug} PartialEq{derived_default})]\npub struct {name} {{"
+        );
         for field in &self.found.fields {
             let _ = writeln!(out, "/// {}", self.documentation(field));
             let _ = writeln!(out, "pub {}: {},", field.rust_name(), self.rust_type(field));
@@ -24,7 +29,29 @@ impl Emitter<'_> {
                 "/// Tagged fields this program does not know.\npub unknown_tagged_fields: TaggedFields,\n";
         }
         out += "}\n";
+        if has_secret {
+            out += &self.debug();
+        }
         out
+    }
+
+    /// As the derived one, without the values of hidden fields.
+    fn debug(&self) -> String {
+        let name = &self.found.name;
+        let mut out = format!("impl std::fmt::Debug for {name} {{\n");
+        out += "fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {\n";
+        let _ = writeln!(out, "f.debug_struct({name:?})");
+        for field in &self.found.fields {
+            let name = field.rust_name();
+            let _ = match field.is_hidden() {
+                true => writeln!(out, ".field({name:?}, &format_args!(\"[hidden]\"))"),
+                false => writeln!(out, ".field({name:?}, &self.{name})"),
+            };
+        }
+        if self.flexible_versions().is_some() {
+            out += ".field(\"unknown_tagged_fields\", &self.unknown_tagged_fields)\n";
+        }
+        out + ".finish() } }\n"
     }
 
     fn documentation(&self, field: &Field) -> String {

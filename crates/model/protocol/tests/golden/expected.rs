@@ -37,6 +37,9 @@ impl Printer<'_> {
     }
 
     fn field(&self, field: &Field, values: Option<&Map<String, Value>>) -> String {
+        if field.is_hidden() {
+            return "[hidden]".to_owned();
+        }
         let Some(values) = values else { return self.default(field) };
         let key = lower_first(&field.name);
         let value = match &field.ty {

@@ -1,0 +1,169 @@
+//! Delegation tokens are created, renewed, expired and removed (KIP-48, KIP-373). Times are in milliseconds since 1970.
+
+use metadata::MetadataRecord;
+use protocol::group_tags;
+use protocol::records::delegation_token_record::DelegationTokenRecord;
+use protocol::records::remove_delegation_token_record::RemoveDelegationTokenRecord;
+use security::{Groups, Identity, Principal, TokenSecret};
+use types::Uuid;
+
+use crate::{Controller, ControllerError, Decision};
+
+/// The number of tokens that one decision removes.
+const SWEPT_MAX: usize = 1000;
+/// The longest text that a record can have.
+const PRINCIPAL_BYTES_MAX: usize = i16::MAX as usize;
+
+/// The request for a token.
+#[derive(Clone, Debug)]
+pub struct NewToken {
+    /// As whom it logs in.
+    pub owner: Principal,
+    /// Who asks for it.
+    pub requester: Identity,
+    /// Who may renew and expire it, besides its owner.
+    pub renewers: Vec<Principal>,
+    /// 0 or less: as long as the settings allow.
+    pub lifetime_ms_max: i64,
+}
+
+impl NewToken {
+    /// Whether all renewers are users.
+    pub fn has_valid_renewers(&self) -> bool {
+        self.renewers.iter().all(|renewer| renewer.kind() == "User")
+    }
+}
+
+impl Controller {
+    /// Creates a token with the random `id`.
+    ///
+    /// # Errors
+    /// If the cluster has no tokens, a renewer is no user, or a name is too long.
+    pub fn decide_create_token(
+        &self,
+        new: &NewToken,
+        id: Uuid,
+        now_ms: i64,
+    ) -> Result<Decision<DelegationTokenRecord>, ControllerError> {
+        self.token_secret()?;
+        if !new.has_valid_renewers() {
+            return Err(ControllerError::RenewerType);
+        }
+        let times = self.settings.properties.token_times();
+        let max_timestamp = now_ms.saturating_add(granted(new.lifetime_ms_max, times.lifetime_ms_max));
+        let token = DelegationTokenRecord {
+            owner: new.owner.to_string(),
+            requester: new.requester.principal.to_string(),
+            renewers: new.renewers.iter().map(Principal::to_string).collect(),
+            issue_timestamp: now_ms,
+            max_timestamp,
+            expiration_timestamp: max_timestamp.min(now_ms.saturating_add(times.expiry_ms)),
+            token_id: id.to_string(),
+            unknown_tagged_fields: group_tags::field(self.groups_of_owner(new).map(Groups::encode)),
+        };
+        if token
+            .renewers
+            .iter()
+            .chain([&token.owner, &token.requester])
+            .any(|it| it.len() > PRINCIPAL_BYTES_MAX)
+        {
+            return Err(ControllerError::InvalidRequest { reason: "a principal is too long".to_owned() });
+        }
+        Ok(Decision::atomic(vec![token.clone().into()], token))
+    }
+
+    /// Lets a token expire after `period_ms`, or after the longest period if that is 0 or less. Answers with the time.
+    ///
+    /// # Errors
+    /// In this order: the cluster has no tokens; the token is unknown, has expired, or belongs to others.
+    pub fn decide_renew_token(
+        &self,
+        client: &Principal,
+        hmac: &[u8],
+        period_ms: i64,
+        now_ms: i64,
+    ) -> Result<Decision<i64>, ControllerError> {
+        let token = self.token_with(hmac)?;
+        check_alive(token, now_ms)?;
+        check_renewer(token, client)?;
+        let period_ms = granted(period_ms, self.settings.properties.token_times().expiry_ms);
+        Ok(expire_at(token, now_ms.saturating_add(period_ms)))
+    }
+
+    /// Lets a token expire after `period_ms`, or removes it if that is negative. Answers with the time.
+    ///
+    /// # Errors
+    /// In this order: the cluster has no tokens; the token is unknown, belongs to others, or has expired and is to stay.
+    pub fn decide_expire_token(
+        &self,
+        client: &Principal,
+        hmac: &[u8],
+        period_ms: i64,
+        now_ms: i64,
+    ) -> Result<Decision<i64>, ControllerError> {
+        let token = self.token_with(hmac)?;
+        check_renewer(token, client)?;
+        if period_ms < 0 {
+            return Ok(Decision::atomic(vec![removal(token)], now_ms));
+        }
+        check_alive(token, now_ms)?;
+        Ok(expire_at(token, now_ms.saturating_add(period_ms)))
+    }
+
+    /// Removes expired tokens. Answers whether some are left.
+    pub fn decide_sweep_tokens(&self, now_ms: i64) -> Decision<bool> {
+        let mut expired =
+            self.image().delegation_tokens.iter().filter(|token| check_alive(token, now_ms).is_err());
+        let records = expired.by_ref().take(SWEPT_MAX).map(removal).collect();
+        Decision::sequence(records, expired.next().is_some())
+    }
+
+    /// `None` if they are unknown. That a request has no groups proves nothing while some broker does not look for them.
+    fn groups_of_owner<'a>(&self, new: &'a NewToken) -> Option<&'a Groups> {
+        let groups = new.requester.groups.as_ref().filter(|_| new.owner == new.requester.principal)?;
+        let cluster = &self.image().cluster;
+        (!groups.is_empty() || (cluster.uses_groups() && cluster.brokers_know_groups())).then_some(groups)
+    }
+
+    fn token_secret(&self) -> Result<TokenSecret, ControllerError> {
+        let secret = self.settings.properties.token_secret().ok_or(ControllerError::TokensDisabled)?;
+        if !self.metadata_version().has_delegation_tokens() {
+            return Err(ControllerError::Unsupported {
+                reason: "this metadata version has no delegation tokens",
+            });
+        }
+        Ok(TokenSecret::new(secret))
+    }
+
+    fn token_with(&self, hmac: &[u8]) -> Result<&DelegationTokenRecord, ControllerError> {
+        let secret = self.token_secret()?;
+        let mut tokens = self.image().delegation_tokens.iter();
+        tokens.find(|token| secret.is_hmac_of(&token.token_id, hmac)).ok_or(ControllerError::UnknownToken)
+    }
+}
+
+fn granted(asked_ms: i64, limit_ms: i64) -> i64 {
+    if asked_ms > 0 { asked_ms.min(limit_ms) } else { limit_ms }
+}
+
+fn check_alive(token: &DelegationTokenRecord, now_ms: i64) -> Result<(), ControllerError> {
+    let is_alive = token.expiration_timestamp.min(token.max_timestamp) >= now_ms;
+    if is_alive { Ok(()) } else { Err(ControllerError::TokenExpired) }
+}
+
+/// As in Kafka, to have requested a token is not enough.
+fn check_renewer(token: &DelegationTokenRecord, client: &Principal) -> Result<(), ControllerError> {
+    let client = client.to_string();
+    let may = token.owner == client || token.renewers.contains(&client);
+    if may { Ok(()) } else { Err(ControllerError::TokenOfOthers) }
+}
+
+fn expire_at(token: &DelegationTokenRecord, at_ms: i64) -> Decision<i64> {
+    let expiration_timestamp = at_ms.min(token.max_timestamp);
+    let changed = DelegationTokenRecord { expiration_timestamp, ..token.clone() };
+    Decision::atomic(vec![changed.into()], expiration_timestamp)
+}
+
+fn removal(token: &DelegationTokenRecord) -> MetadataRecord {
+    RemoveDelegationTokenRecord { token_id: token.token_id.clone(), ..Default::default() }.into()
+}

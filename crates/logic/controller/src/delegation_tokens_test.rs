@@ -1,0 +1,75 @@
+//! The life of a delegation token, and which groups it has.
+
+use security::{Groups, Identity, Principal, TokenSecret};
+use types::{NodeId, Uuid};
+
+use crate::ControllerError::*;
+use crate::delegation_tokens::NewToken;
+use crate::fixture::Cluster;
+
+const ID: Uuid = Uuid::from_halves(7, 7);
+
+/// Ann asks for it, and bob may renew it.
+fn new_token(owner: &str, groups: &[&str]) -> NewToken {
+    let requester = Identity { groups: Groups::new(groups).ok(), ..Identity::from(Principal::user("ann")) };
+    NewToken {
+        owner: Principal::user(owner),
+        requester,
+        renewers: vec![Principal::user("bob")],
+        lifetime_ms_max: 150,
+    }
+}
+
+/// A cluster with a token that expires at 100, and its HMAC.
+fn issue(new: &NewToken, uses_groups: bool) -> (Cluster, Vec<u8>) {
+    let mut cluster = Cluster::of(0);
+    cluster.register_with(NodeId(1), |new| new.features.extend(metadata::group_features(uses_groups)));
+    assert_eq!(cluster.controller.decide_create_token(new, ID, 0), Err(TokensDisabled));
+    cluster.controller.settings.properties.set("delegation.token.secret.key", " k ");
+    cluster.controller.settings.properties.set("delegation.token.expiry.time.ms", "100");
+    let decision = cluster.controller.decide_create_token(new, ID, 0).expect("created");
+    cluster.append(&decision.records);
+    (cluster, TokenSecret::new("k").hmac(&ID.to_string()))
+}
+
+#[test]
+fn owner_and_renewers_change_a_token_within_its_lifetime() {
+    let (cluster, hmac) = issue(&new_token("joe", &[]), false);
+    let controller = &cluster.controller;
+    for (user, period_ms, now_ms, renewed, expired) in [
+        ("joe", 5, 10, Ok(15), Ok(15)),
+        ("bob", -1, 10, Ok(110), Ok(10)),
+        ("bob", i64::MAX, 10, Ok(110), Ok(150)),
+        ("bob", 0, 100, Ok(150), Ok(100)),
+        ("ann", 5, 10, Err(TokenOfOthers), Err(TokenOfOthers)),
+        ("ann", 5, 101, Err(TokenExpired), Err(TokenOfOthers)),
+        ("joe", 5, 101, Err(TokenExpired), Err(TokenExpired)),
+        ("joe", -1, 101, Err(TokenExpired), Ok(101)),
+    ] {
+        let user = Principal::user(user);
+        assert_eq!(
+            controller.decide_renew_token(&user, &hmac, period_ms, now_ms).map(|it| it.response),
+            renewed
+        );
+        assert_eq!(
+            controller.decide_expire_token(&user, &hmac, period_ms, now_ms).map(|it| it.response),
+            expired
+        );
+        assert_eq!(controller.decide_renew_token(&user, &[], period_ms, now_ms), Err(UnknownToken));
+    }
+    assert_eq!([100, 101].map(|now_ms| controller.decide_sweep_tokens(now_ms).records.len()), [0, 1]);
+}
+
+#[test]
+fn a_token_keeps_the_groups_of_an_owner_who_has_asked_for_it() {
+    let groups = |new: NewToken, uses_groups| {
+        let (mut cluster, hmac) = issue(&new, uses_groups);
+        let renewed = cluster.controller.decide_renew_token(&new.owner, &hmac, 5, 1).expect("renewed");
+        cluster.append(&renewed.records);
+        cluster.controller.image().delegation_tokens.owner(&ID.to_string()).expect("it exists").groups
+    };
+    assert_eq!(groups(new_token("ann", &["ops"]), true), Groups::new(&["ops"]).ok());
+    assert_eq!(groups(new_token("ann", &[]), true), Some(Groups::default()));
+    assert_eq!(groups(new_token("ann", &[]), false), None);
+    assert_eq!(groups(new_token("joe", &["ops"]), true), None);
+}
