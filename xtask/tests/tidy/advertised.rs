@@ -52,7 +52,7 @@ fn a_private_api_is_routed_to_its_handler_file() {
 }
 
 /// Only what a client needs to authenticate is allowed before it has. AlterConfigs has its broker's part, after which the
-/// controller authorizes. Every client may report its metrics.
+/// controller authorizes. Every client may report its metrics. A delegation token itself names who may change it.
 #[test]
 fn every_handler_but_those_before_authentication_asks_the_authorizer() {
     // Or it passes the authorizer to common code of several APIs, or to one of its steps.
@@ -77,7 +77,7 @@ fn every_handler_but_those_before_authentication_asks_the_authorizer() {
     let names: Vec<_> = apis().into_iter().map(|api| api.name).chain(private_apis()).collect();
     for (side, expected) in [
         ("broker", [&before[..2], &["alter_configs"], &before[2..], &telemetry].concat()),
-        ("controller", before.to_vec()),
+        ("controller", [&before[..], &["renew_delegation_token", "expire_delegation_token"]].concat()),
     ] {
         let routes = text(&format!("{side}/mod"));
         let modules = names.iter().map(|name| module(name));

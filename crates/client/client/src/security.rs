@@ -119,6 +119,9 @@ fn login<'a>(get: &impl Fn(&'static str) -> &'a str) -> Result<SaslLogin, Securi
     let (user, password) = (user.to_owned(), password.clone());
     match mechanism {
         Mechanism::Plain => Ok(SaslLogin::Plain { user, password }),
+        Mechanism::Scram(mechanism) if jaas.is_delegation_token() => {
+            Ok(SaslLogin::DelegationToken { mechanism, id: user, hmac: password, entropy: entropy()? })
+        }
         Mechanism::Scram(mechanism) => {
             Ok(SaslLogin::Scram { mechanism, user, password, entropy: entropy()? })
         }

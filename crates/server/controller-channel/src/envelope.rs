@@ -5,9 +5,9 @@ use std::net::IpAddr;
 use protocol::frame::encode_request_header;
 use protocol::messages::envelope_request::EnvelopeRequest;
 use protocol::records::default_principal_data::DefaultPrincipalData;
-use protocol::{EncodeError, Writer};
+use protocol::{EncodeError, Writer, group_tags};
 
-/// Packs a request with the principal and the address of its client.
+/// Packs a request with the identity and the address of its client.
 ///
 /// # Errors
 /// If the client id or the principal is too long.
@@ -15,11 +15,14 @@ pub fn pack(request: &net::Request) -> Result<EnvelopeRequest, EncodeError> {
     let mut data = Writer::with_capacity(request.body.len() + 64);
     encode_request_header(&mut data, &request.header)?;
     data.raw(&request.body);
-    let principal = request.connection.principal();
+    let identity = request.connection.identity();
+    // Without the field, a user has no groups, and those of a token are unknown: that is all that a node of Kafka can tell.
+    let groups = identity.groups.as_ref().filter(|groups| identity.is_by_token() || !groups.is_empty());
     let principal = DefaultPrincipalData {
-        r#type: principal.kind().to_owned(),
-        name: principal.name().to_owned(),
-        ..Default::default()
+        r#type: identity.principal.kind().to_owned(),
+        name: identity.principal.name().to_owned(),
+        token_authenticated: identity.is_by_token(),
+        unknown_tagged_fields: group_tags::field(groups.map(|groups| groups.encode())),
     };
     let mut principal_data = Writer::new();
     principal_data.i16(DefaultPrincipalData::MAX_VERSION);

@@ -37,8 +37,8 @@ use crate::broker_contacts::BrokerContacts;
 use crate::controller_handle::CallError;
 use crate::controller_node::{ControllerOptions, activate};
 use crate::decision_batches::{UnwritableDecision, decision_batches};
-use crate::election_timers::ElectionTimers;
 use crate::idle_records::IdleRecords;
+use crate::timers::Timers;
 
 /// Why the controller's task ended, or could not begin.
 #[derive(Debug, thiserror::Error)]
@@ -247,7 +247,7 @@ pub(crate) struct ControllerDriver {
     inbox: mpsc::Receiver<Message>,
     publisher: ImagePublisher,
     snapshots: SnapshotTaker,
-    elections: ElectionTimers,
+    timers: Timers,
     idle_records: IdleRecords,
     contacts: BrokerContacts,
     /// The images of decisions that are not committed yet, with the end of their records and the bytes of these.
@@ -270,7 +270,7 @@ impl ControllerDriver {
         mut contacts: BrokerContacts,
         options: ControllerOptions,
     ) -> Self {
-        let elections = ElectionTimers::new(&options.elections);
+        let timers = Timers::new(&options);
         let idle_records = IdleRecords::new(options.settings.node_id, &options.quorum.log);
         let standby = Standby::new(options.quorum.blocking);
         let uncommitted = VecDeque::new();
@@ -280,7 +280,7 @@ impl ControllerDriver {
             inbox,
             publisher,
             snapshots,
-            elections,
+            timers,
             idle_records,
             contacts,
             uncommitted,
@@ -322,7 +322,7 @@ impl ControllerDriver {
             self.follow_brokers();
             let now = self.context.now();
             self.snapshots.purge(&mut self.context.raft, now);
-            let timers_due_at = clean_at.min(self.elections.due_at());
+            let timers_due_at = clean_at.min(self.timers.due_at());
             let wake_at = self.next_decision_at().map_or(timers_due_at, |at| at.min(timers_due_at));
             tokio::select! {
                 biased;
@@ -344,10 +344,10 @@ impl ControllerDriver {
                     }
                     if self.context.active_epoch.is_some() {
                         self.fence_stale_brokers()?;
-                        self.elections.run(&mut self.context)?;
+                        self.timers.run(&mut self.context)?;
                         self.idle_records.run(&mut self.context)?;
                     } else {
-                        self.elections = ElectionTimers::new(&self.options.elections);
+                        self.timers = Timers::new(&self.options);
                     }
                 }
             }
@@ -385,7 +385,7 @@ impl ControllerDriver {
             let loader = self.standby.take_over(&mut context.raft).await?;
             context.controller = Controller::new(self.options.settings.clone(), loader);
             activate(context, &self.options)?;
-            self.elections = ElectionTimers::new(&self.options.elections);
+            self.timers = Timers::new(&self.options);
         }
         context.active_epoch = led;
         self.follow_brokers();

@@ -20,7 +20,7 @@ mod controller_driver_test;
 mod controller_handle;
 mod controller_node;
 mod decision_batches;
-mod election_timers;
+mod delegation_tokens;
 #[cfg(test)]
 mod elections_test;
 #[cfg(test)]
@@ -34,6 +34,7 @@ mod recovery_test;
 mod request_quota;
 #[cfg(test)]
 mod simulation_test;
+mod timers;
 
 // The words of the handle's verbs.
 pub use balance::{Balancer, Move, Step};
@@ -48,6 +49,7 @@ pub use controller::configs::{
     AlterOutcome, ConfigChange, ConfigOperation, ResourceChanges, ResourceSettings,
 };
 pub use controller::controllers::NewController;
+pub use controller::delegation_tokens::NewToken;
 pub use controller::partitions::alter_partitions::{
     AlterPartitionsOutcome, AlteredPartition, InSyncReplica, PartitionAlteration,
 };

@@ -24,6 +24,8 @@ pub enum Operation {
     DescribeConfigs = 10,
     AlterConfigs = 11,
     IdempotentWrite = 12,
+    CreateTokens = 13,
+    DescribeTokens = 14,
     TwoPhaseCommit = 15,
 }
 
@@ -40,6 +42,10 @@ pub enum Resource<'a> {
     Group(&'a str),
     /// A transactional id.
     TransactionalId(&'a str),
+    /// A delegation token, by its id.
+    DelegationToken(&'a str),
+    /// The owner of delegation tokens, such as `User:ann` (KIP-373).
+    User(&'a str),
 }
 
 /// The message for clients that may not do this to a topic or another resource, if the response has a field for it.
@@ -134,6 +140,8 @@ impl Authorizer {
                 Operation::DescribeConfigs,
                 Operation::AlterConfigs,
             ],
+            Resource::DelegationToken(_) => &[Operation::Describe],
+            Resource::User(_) => &[Operation::CreateTokens, Operation::DescribeTokens],
             Resource::TransactionalId(_) => {
                 &[Operation::Write, Operation::Describe, Operation::TwoPhaseCommit]
             }

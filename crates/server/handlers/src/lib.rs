@@ -20,6 +20,7 @@ mod common;
 mod controller;
 mod describe_acls;
 mod describe_configs;
+mod describe_delegation_token;
 mod describe_user_scram_credentials;
 pub mod exchange;
 mod routes;

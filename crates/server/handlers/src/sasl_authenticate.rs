@@ -12,6 +12,7 @@ use std::time::Duration;
 use net::{Answer, Authentication, CloseReason, ConnectionContext, Request, Response};
 use protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
 use protocol::messages::sasl_authenticate_response::SaslAuthenticateResponse;
+use security::Proof;
 use security::sasl::{Authenticated, Exchange, Mechanism, Step, session_lifetime_ms};
 use types::ErrorCode;
 
@@ -108,7 +109,7 @@ fn advance(
             let reauth_ms_max = listener.mechanism(mechanism).map_or(0, |mechanism| mechanism.reauth_ms_max);
             let lifetime_ms = session_lifetime_ms(&authenticated, reauth_ms_max, now_ms);
             let lifetime = lifetime_ms.map(|ms| Duration::from_millis(u64::try_from(ms).unwrap_or(0)));
-            connection.set_principal(authenticated.principal);
+            connection.set_identity(authenticated.into_identity());
             authentication.succeeded(lifetime.map(|lifetime| tokio::time::Instant::now() + lifetime));
             authentication.keep_exchange(Box::new(Progress::Over(mechanism)));
             Ok(SaslAuthenticateResponse {
@@ -120,7 +121,7 @@ fn advance(
     }
 }
 
-/// A client that authenticates again has to be the same one.
+/// A client that authenticates again has to be the same one, and to use a delegation token exactly if it did before.
 fn check_same(
     connection: &ConnectionContext,
     authenticated: &Authenticated,
@@ -128,6 +129,10 @@ fn check_same(
 ) -> Result<(), Refusal> {
     let is_known = connection.authentication().is_some_and(net::Authentication::is_authenticated);
     let (before, now) = (connection.principal(), &authenticated.principal);
+    if is_known && connection.identity().is_by_token() != (authenticated.proof != Proof::Own) {
+        let told = "a connection cannot change between a delegation token and other credentials";
+        return Err(Refusal { reason: format!("{mechanism}: {before}: {told}"), told: told.to_owned() });
+    }
     match is_known && before != now {
         false => Ok(()),
         true => Err(Refusal {

@@ -2,7 +2,7 @@
 
 use config::{HostPort, NodeConfig};
 use controller_node::{ControllerOptions, ControllerSettings, NewController, PartitionLimit};
-use metadata::supported_features;
+use metadata::{group_features, supported_features};
 use quorum::{
     Endpoint, Endpoints, FetchLimits, FollowerTimeouts, LocalReplica, QuorumOptions, QuorumTimeouts,
     ReplicaKey, VoterSet,
@@ -58,6 +58,8 @@ pub(crate) fn controller_options(
     prepared: &Directories,
 ) -> ControllerOptions {
     let endpoints = directories::controller_endpoints(config);
+    let mut features = supported_features();
+    features.extend(group_features(config.properties.has_user_groups()));
     ControllerOptions {
         quorum: quorum_options(config, environment, controllers, prepared, endpoints.clone()),
         data_directory: config.metadata_log_dir.clone(),
@@ -90,7 +92,7 @@ pub(crate) fn controller_options(
                     (name.to_owned(), endpoint_of(config, name, &endpoint.host, endpoint.port))
                 })
                 .cold_collect(),
-            features: supported_features(),
+            features,
         },
         broker_listener: config.inter_broker_listener_name.clone(),
     }

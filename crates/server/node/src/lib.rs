@@ -36,6 +36,8 @@ mod cold_fetch_test;
 mod consumer_groups_test;
 mod controller_options;
 mod controller_part;
+#[cfg(test)]
+mod delegation_tokens_test;
 mod descriptors;
 mod directories;
 #[cfg(test)]

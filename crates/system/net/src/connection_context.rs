@@ -1,11 +1,13 @@
 //! The properties of a connection, shared by all its requests.
 
 use std::net::{IpAddr, SocketAddr};
+use std::ops::Deref;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use security::Principal;
+use arc_swap::ArcSwap;
+use security::{Identity, Principal};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -27,7 +29,9 @@ pub struct ConnectionContext {
     pub decoded_bytes_max: usize,
     client_id: OnceLock<Box<str>>,
     client_software: OnceLock<ClientSoftware>,
+    /// The part of the identity that never changes, and so can be borrowed.
     principal: OnceLock<Principal>,
+    identity: ArcSwap<Identity>,
     /// In a box: most connections have none.
     tls_session: OnceLock<Box<TlsSession>>,
     authentication: Option<Box<Authentication>>,
@@ -75,6 +79,7 @@ impl ConnectionContext {
             client_id: OnceLock::new(),
             client_software: OnceLock::new(),
             principal: OnceLock::new(),
+            identity: ArcSwap::from_pointee(Identity::from(Principal::ANONYMOUS.clone())),
             tls_session: OnceLock::new(),
             authentication: None,
             is_follower: AtomicBool::new(false),
@@ -113,7 +118,7 @@ impl ConnectionContext {
     #[must_use]
     pub fn without_waits(&self) -> Self {
         let copy = Self::new(self.id, self.listener.clone(), self.local_address, self.peer_address);
-        copy.set_principal(self.principal().clone());
+        copy.set_identity(Identity::clone(&self.identity()));
         Self { decoded_bytes_max: self.decoded_bytes_max, ..copy }
     }
 
@@ -212,9 +217,16 @@ impl ConnectionContext {
         self.principal.get().unwrap_or(Principal::ANONYMOUS)
     }
 
-    /// Stores the principal of the client. Later ones are ignored: a client that authenticates again must have the same
-    /// principal (KIP-368).
-    pub fn set_principal(&self, principal: Principal) {
-        let _ = self.principal.set(principal);
+    /// Who the client is at this moment.
+    pub fn identity(&self) -> impl Deref<Target = Arc<Identity>> + use<> {
+        self.identity.load()
+    }
+
+    /// Stores who the client is. One that authenticates again may have other groups or another token, but an identity with another
+    /// principal is ignored (KIP-368).
+    pub fn set_identity(&self, identity: Identity) {
+        if *self.principal.get_or_init(|| identity.principal.clone()) == identity.principal {
+            self.identity.store(Arc::new(identity));
+        }
     }
 }

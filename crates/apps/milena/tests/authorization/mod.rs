@@ -24,6 +24,7 @@ mod row;
 mod share_rows;
 mod storage_rows;
 mod streams_rows;
+mod token_rows;
 mod topic_rows;
 mod transaction_rows;
 mod versions;
@@ -36,8 +37,10 @@ use protocol::messages::api_versions_response::ApiVersionsResponse;
 use crate::authorization::node::TestNode;
 use crate::authorization::row::Row;
 
-/// What every client may ask: the requests with which it says who it is, and reports of its metrics.
-const OPEN: [i16; 5] = [
+/// What every client may ask: the requests with which it says who it is, reports of its metrics, and changes of its own tokens.
+const OPEN: [i16; 7] = [
+    api::RENEW_DELEGATION_TOKEN,
+    api::EXPIRE_DELEGATION_TOKEN,
     api::SASL_HANDSHAKE,
     api::API_VERSIONS,
     api::SASL_AUTHENTICATE,
@@ -57,6 +60,7 @@ fn rows() -> Vec<Row> {
         share_rows::rows(),
         storage_rows::rows(),
         streams_rows::rows(),
+        token_rows::rows(),
         transaction_rows::rows(),
     ];
     rows.into_iter().flatten().collect()

@@ -23,10 +23,11 @@ use protocol::messages::init_producer_id_response::InitProducerIdResponse;
 use protocol::messages::list_groups_request::ListGroupsRequest;
 use protocol::messages::list_groups_response::ListGroupsResponse;
 use protocol::{Message, Writer};
+use security::Principal;
 use tokio::time::Instant;
 use types::Uuid;
 
-use crate::authorization::row;
+use crate::authorization::{row, token_rows};
 
 /// A node with the topics `t` and `u`.
 pub struct TestNode {
@@ -41,6 +42,7 @@ impl TestNode {
         properties.set("log.dirs", "/data");
         properties.set("offsets.topic.num.partitions", "2");
         properties.set("transaction.state.log.num.partitions", "2");
+        properties.set("delegation.token.secret.key", "k");
         let (config, _) =
             NodeConfig::from_properties(properties, "localhost").expect("the defaults are valid");
         let environment = Environment {
@@ -107,6 +109,9 @@ impl TestNode {
         let client_id = Some("authorization".to_owned());
         let header = RequestHeader { api_key, api_version, correlation_id: 7, client_id };
         let connection = Arc::new(ConnectionContext::new(1, "PLAINTEXT".into(), None, None));
+        if token_rows::APIS.contains(&api_key) {
+            connection.set_identity(Principal::user("ann").into());
+        }
         let request = Request { header, body, connection, received_at: Instant::now() };
         let answer = match Api::by_key(api_key).is_some_and(|api| api.on_brokers || !api.on_controllers) {
             true => {
@@ -122,6 +127,21 @@ impl TestNode {
             Answer::Silent => Some(Bytes::new()),
             Answer::Close(_) => None,
         }
+    }
+
+    /// Creates a delegation token with which the client has nothing to do: that of bob.
+    pub async fn create_token(&self) {
+        let connection = Arc::new(ConnectionContext::new(2, "PLAINTEXT".into(), None, None));
+        connection.set_identity(Principal::user("bob").into());
+        let header = RequestHeader {
+            api_key: api::CREATE_DELEGATION_TOKEN,
+            api_version: 3,
+            correlation_id: 7,
+            client_id: None,
+        };
+        let body = encoded(&token_rows::for_bob(), 3);
+        let request = Request { header, body, connection, received_at: Instant::now() };
+        assert!(matches!(self.node.handlers().call(request).await, Answer::Now(_)));
     }
 
     /// Lets the node create `__consumer_offsets`, and waits until its coordinators answer.

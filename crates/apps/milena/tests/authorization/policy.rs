@@ -12,6 +12,8 @@ pub fn words(operation: Operation, resource: Resource<'_>) -> String {
         Resource::Topic(name) => format!("{operation:?} topic {name}"),
         Resource::Group(name) => format!("{operation:?} group {name}"),
         Resource::TransactionalId(name) => format!("{operation:?} transactional id {name}"),
+        Resource::DelegationToken(_) => format!("{operation:?} token"),
+        Resource::User(name) => format!("{operation:?} {name}"),
     }
 }
 

@@ -10,6 +10,7 @@ use types::ErrorCode;
 
 use crate::authorization::node::TestNode;
 use crate::authorization::policy::Denying;
+use crate::authorization::token_rows;
 
 /// The operations on a topic (KIP-430).
 const OF_TOPIC: &[&str] =
@@ -145,6 +146,9 @@ impl Row {
         }
         if self.has_transactions {
             node.begin_transaction().await;
+        }
+        if token_rows::APIS.contains(&self.api) {
+            node.create_token().await;
         }
         let body = self.body(&node);
         let policy = Arc::new(Denying::new(denied));

@@ -12,8 +12,13 @@ use crate::authorization::policy::DenyingAll;
 use crate::authorization::{OPEN, cluster_rows, row, rows};
 
 /// They answer without an error, in some versions at least, and leave out everything that the client may not see.
-const LISTS: [i16; 4] =
-    [api::LIST_GROUPS, api::LIST_TRANSACTIONS, api::DESCRIBE_LOG_DIRS, api::DESCRIBE_CLUSTER];
+const LISTS: [i16; 5] = [
+    api::LIST_GROUPS,
+    api::LIST_TRANSACTIONS,
+    api::DESCRIBE_LOG_DIRS,
+    api::DESCRIBE_CLUSTER,
+    api::DESCRIBE_DELEGATION_TOKEN,
+];
 
 /// Whether an answer has nothing that the client may not know.
 fn tells_nothing(told: &str, is_list: bool) -> bool {
@@ -37,6 +42,7 @@ async fn a_client_without_rights_is_refused_at_every_version() {
     let mut node = TestNode::start().await;
     node.find_coordinator().await;
     node.begin_transaction().await;
+    node.create_token().await;
     node.obey(Arc::new(DenyingAll));
     let asked = cluster_rows::api_versions();
     let answer = node.ask(asked.api, asked.version, asked.body(&node)).await.expect("answered");
@@ -51,7 +57,9 @@ async fn a_client_without_rights_is_refused_at_every_version() {
             for row in rows.iter().filter(|row| row.api == api.api_key) {
                 answers.extend(row.told_at(&node, version).await);
             }
-            let is_open = OPEN.contains(&api.api_key);
+            // Before version 3, a client can ask only for a token of its own.
+            let is_open =
+                OPEN.contains(&api.api_key) || (api.api_key == api::CREATE_DELEGATION_TOKEN && version < 3);
             let is_list = LISTS.contains(&api.api_key);
             let has_refusal = answers.iter().any(|told| told.contains("_AUTHORIZATION_FAILED"));
             let tells_nothing = answers.iter().all(|told| tells_nothing(told, is_list));

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use metadata::{AclsImage, MetadataImage};
+use metadata::{AclsImage, ClusterImage, MetadataImage, USER_GROUPS};
 use net::ConnectionContext;
 use security::Principal;
 use security::acl::{AclOperation, CLUSTER_NAME, Client, IfNoAcl, ResourceType, StandardAuthorizer};
@@ -28,6 +29,9 @@ pub struct AclPolicy {
     current: ArcSwap<StandardAuthorizer>,
     /// The ACLs in `current`; `None` before the first image.
     applied: Mutex<Option<AclsImage>>,
+    /// The nodes of the last image, and those of them that the log has named for ignoring groups.
+    nodes: Mutex<(ClusterImage, Option<String>)>,
+    uses_groups: AtomicBool,
     logged: Mutex<(Instant, BTreeSet<String>)>,
 }
 
@@ -39,6 +43,8 @@ impl AclPolicy {
             settings: StandardAuthorizer::new(super_users, if_no_acl),
             current: ArcSwap::from_pointee(empty),
             applied: Mutex::default(),
+            nodes: Mutex::default(),
+            uses_groups: AtomicBool::new(false),
             logged: Mutex::new((Instant::now(), BTreeSet::new())),
         }
     }
@@ -47,7 +53,9 @@ impl AclPolicy {
     pub fn apply(&self, image: &MetadataImage) {
         let mut applied = self.applied.lock();
         // Most changes of the metadata are about something else.
-        if applied.as_ref() == Some(&image.acls) {
+        let has_same_acls = applied.as_ref() == Some(&image.acls);
+        self.follow_nodes(image, has_same_acls);
+        if has_same_acls {
             return;
         }
         let mut authorizer = match &*applied {
@@ -59,9 +67,31 @@ impl AclPolicy {
         *applied = Some(image.acls.clone());
     }
 
+    /// Notes whether the cluster uses groups, and names the nodes on which ACLs for them do not hold.
+    fn follow_nodes(&self, image: &MetadataImage, has_same_acls: bool) {
+        let mut known = self.nodes.lock();
+        if has_same_acls && known.0.is_same(&image.cluster) {
+            return;
+        }
+        let uses_groups = image.cluster.uses_groups();
+        self.uses_groups.store(uses_groups, Ordering::Relaxed);
+        let ignoring =
+            image.cluster.nodes_without(USER_GROUPS).filter(|_| uses_groups && image.acls.has_groups());
+        if let Some(nodes) = ignoring.as_deref().filter(|_| ignoring != known.1) {
+            tracing::warn!(nodes, "ACLs for groups miss the logins on nodes without milena.user.groups.*");
+        }
+        *known = (image.cluster.clone(), ignoring);
+    }
+
     fn decide(&self, client: &ConnectionContext, operation: AclOperation, resource: Resource<'_>) -> bool {
         let authorizer = self.current.load();
-        let who = Client::new(client.principal(), client.peer_ip());
+        let identity = client.identity();
+        let user = Client::new(&identity.principal, client.peer_ip());
+        let who = match &identity.groups {
+            _ if identity.is_by_token() && !self.uses_groups.load(Ordering::Relaxed) => user,
+            Some(groups) => user.with_groups(groups.principals()),
+            None => user.with_unknown_groups(),
+        };
         match pattern(resource) {
             Some((kind, name)) => authorizer.authorize(who, operation, kind, name).is_allowed(),
             None => authorizer.authorize_by_resource_type(who, operation, ResourceType::Topic),
@@ -91,6 +121,8 @@ fn pattern(resource: Resource<'_>) -> Option<(ResourceType, &str)> {
         Resource::Topic(name) => (ResourceType::Topic, name),
         Resource::Group(name) => (ResourceType::Group, name),
         Resource::TransactionalId(name) => (ResourceType::TransactionalId, name),
+        Resource::DelegationToken(id) => (ResourceType::DelegationToken, id),
+        Resource::User(name) => (ResourceType::User, name),
     })
 }
 

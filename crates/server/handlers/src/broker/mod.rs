@@ -9,6 +9,7 @@ pub(crate) mod backup;
 pub(crate) mod common;
 pub(crate) mod consumer_group_describe;
 pub(crate) mod consumer_group_heartbeat;
+mod create_acls;
 pub(crate) mod delete_groups;
 pub(crate) mod delete_records;
 pub(crate) mod delete_share_group_offsets;
@@ -134,7 +135,8 @@ impl Handlers {
 /// Sends a request to its handler.
 #[allow(clippy::result_large_err, reason = "an answer that takes the place of the handler's is moved once")]
 pub(crate) async fn dispatch(handlers: &Handlers, request: Request) -> Answer {
-    let checked = routes::check(Side::Broker, &request).and_then(|()| sasl::check(&request).map_err(Err));
+    let checked = routes::check(Side::Broker, &request)
+        .and_then(|()| sasl::check(&handlers.sasl, &request).map_err(Err));
     let answer = routes::answered(match checked {
         Ok(()) => route(handlers, &request).await,
         Err(instead) => instead,
@@ -238,6 +240,14 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
             crate::describe_configs::handle(&settings, authorizer, request)
         }
         api::ALTER_CONFIGS => Box::pin(alter_configs::handle(controller, partitions, request)).await,
+        api::CREATE_ACLS => Box::pin(create_acls::handle(controller, metadata, authorizer, request)).await,
+        api::CREATE_DELEGATION_TOKEN | api::RENEW_DELEGATION_TOKEN | api::EXPIRE_DELEGATION_TOKEN => {
+            Box::pin(common::forwarding::pass_on_for_token(controller, metadata, authorizer, request)).await
+        }
+        api::DESCRIBE_DELEGATION_TOKEN => {
+            let (image, properties) = (metadata.image(), config.properties());
+            crate::describe_delegation_token::handle(&image, properties, Side::Broker, authorizer, request)
+        }
         api::DELETE_GROUPS => delete_groups::handle(share_groups, authorizer, request),
         api::OFFSET_DELETE => offset_delete::handle(metadata, groups, authorizer, request),
         api::INCREMENTAL_ALTER_CONFIGS => {

@@ -2,26 +2,31 @@
 
 use bytes::Bytes;
 use net::{ConnectionContext, Request};
-use protocol::Reader;
 use protocol::api::Api;
 use protocol::frame::decode_request_header;
 use protocol::records::default_principal_data::DefaultPrincipalData;
-use security::Principal;
+use protocol::{Reader, group_tags};
+use security::{Groups, Identity, Principal, Proof};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use types::ErrorCode;
 
-/// The client's principal, as the broker knows it.
-pub(crate) fn read_principal(principal: Option<Bytes>) -> Result<Principal, ErrorCode> {
+/// The client's identity, as the broker knows it.
+pub(crate) fn read_principal(principal: Option<Bytes>) -> Result<Identity, ErrorCode> {
     let decode = |bytes| {
         let mut reader = Reader::new(bytes);
         let version = reader.i16()?;
         DefaultPrincipalData::decode(&mut reader, version)
     };
-    match principal.map(decode) {
-        Some(Ok(principal)) => Ok(Principal::new(principal.r#type, principal.name)),
-        _ => Err(ErrorCode::PrincipalDeserializationFailure),
-    }
+    let malformed = ErrorCode::PrincipalDeserializationFailure;
+    let Some(Ok(data)) = principal.map(decode) else { return Err(malformed) };
+    let groups = match group_tags::value(&data.unknown_tagged_fields) {
+        Some(bytes) => Some(Groups::decode(&bytes).ok_or(malformed)?),
+        None if data.token_authenticated => None,
+        None => Some(Groups::default()),
+    };
+    let proof = if data.token_authenticated { Proof::TokenElsewhere } else { Proof::Own };
+    Ok(Identity { principal: Principal::new(data.r#type, data.name), groups, proof })
 }
 
 /// The request inside, as it would have come from its client.
@@ -29,7 +34,7 @@ pub(crate) fn unpack(
     request: &Request,
     inside: Bytes,
     client: &[u8],
-    principal: Principal,
+    identity: Identity,
     is_passed_on: fn(&Api) -> bool,
 ) -> Result<Request, ErrorCode> {
     let address: IpAddr = match client.len() {
@@ -52,11 +57,43 @@ pub(crate) fn unpack(
     );
     connection.decoded_bytes_max = outside.decoded_bytes_max;
     connection.set_forwarded();
-    connection.set_principal(principal);
+    connection.set_identity(identity);
     Ok(Request {
         header,
         body: reader.rest(),
         connection: Arc::new(connection),
         received_at: request.received_at,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn packed(identity: &Identity) -> Option<Bytes> {
+        let connection = ConnectionContext::new(0, "SECURE".into(), None, None);
+        // It has authenticated before, without groups.
+        connection.set_identity(identity.principal.clone().into());
+        connection.set_identity(identity.clone());
+        let request = Request {
+            header: net::RequestHeader { api_key: 19, api_version: 7, correlation_id: 0, client_id: None },
+            body: Bytes::new(),
+            connection: Arc::new(connection.without_waits()),
+            received_at: tokio::time::Instant::now(),
+        };
+        controller_channel::pack_envelope(&request).expect("it is short").request_principal
+    }
+
+    #[test]
+    fn an_identity_travels_whole_and_without_groups_as_in_kafka() {
+        let ann = Identity::from(Principal::user("ann"));
+        assert_eq!(packed(&ann), Some(Bytes::from_static(b"\0\0\x05User\x04ann\0\0")));
+        let (none, ops) = (Some(Groups::default()), Groups::new(&["ops"]).ok());
+        let of_users = [none.clone(), ops.clone()].map(|groups| (groups, Proof::Own));
+        let of_tokens = [None, none, ops].map(|groups| (groups, Proof::TokenElsewhere));
+        for (groups, proof) in of_users.into_iter().chain(of_tokens) {
+            let identity = Identity { groups, proof, ..ann.clone() };
+            assert_eq!(read_principal(packed(&identity)), Ok(identity));
+        }
+    }
 }

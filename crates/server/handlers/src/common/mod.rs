@@ -10,4 +10,5 @@ pub(crate) mod enveloped;
 pub(crate) mod internal_topics;
 pub(crate) mod partition_view;
 pub(crate) mod thread_time;
+pub(crate) mod token_requests;
 pub(crate) mod topic_names;

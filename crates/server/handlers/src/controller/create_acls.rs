@@ -34,7 +34,7 @@ pub(crate) async fn handle(
     }
 }
 
-fn acl(creation: AclCreation) -> Acl {
+pub(crate) fn acl(creation: AclCreation) -> Acl {
     Acl {
         resource_type: ResourceType::from_code(creation.resource_type),
         pattern_type: PatternType::from_code(creation.resource_pattern_type),
@@ -46,7 +46,7 @@ fn acl(creation: AclCreation) -> Acl {
     }
 }
 
-fn result((error, error_message): (types::ErrorCode, Option<String>)) -> AclCreationResult {
+pub(crate) fn result((error, error_message): (types::ErrorCode, Option<String>)) -> AclCreationResult {
     AclCreationResult { error_code: error.code(), error_message, ..Default::default() }
 }
 

@@ -14,6 +14,7 @@ pub(crate) mod broker_registration;
 pub(crate) mod common;
 pub(crate) mod controller_registration;
 pub(crate) mod create_acls;
+pub(crate) mod create_delegation_token;
 pub(crate) mod create_partitions;
 pub(crate) mod create_topics;
 pub(crate) mod delete_acls;
@@ -23,6 +24,7 @@ pub(crate) mod describe_quorum;
 pub(crate) mod elect_leaders;
 mod end_quorum_epoch;
 pub(crate) mod envelope;
+mod expire_delegation_token;
 pub(crate) mod fetch;
 pub(crate) mod fetch_snapshot;
 mod finish_switch;
@@ -33,6 +35,7 @@ pub(crate) mod list_partition_reassignments;
 #[cfg(test)]
 mod quorum_test;
 pub(crate) mod remove_raft_voter;
+mod renew_delegation_token;
 mod restore_metadata;
 pub(crate) mod unregister_broker;
 pub(crate) mod unregister_controller;
@@ -79,7 +82,8 @@ impl Service for ControllerHandlers {
 /// Sends a request to its handler.
 #[allow(clippy::result_large_err, reason = "an answer that takes the place of the handler's is moved once")]
 pub(super) async fn dispatch(handlers: &ControllerHandlers, request: Request) -> Answer {
-    let checked = routes::check(Side::Controller, &request).and_then(|()| sasl::check(&request).map_err(Err));
+    let checked = routes::check(Side::Controller, &request)
+        .and_then(|()| sasl::check(&handlers.sasl, &request).map_err(Err));
     routes::answered(match checked {
         Ok(()) => route(handlers, &request).await,
         Err(instead) => instead,
@@ -113,6 +117,21 @@ async fn route(handlers: &ControllerHandlers, request: &Request) -> Handled {
         }
         api::ALTER_CONFIGS => Box::pin(alter_configs::handle(controller, authorizer, request)).await,
         api::CREATE_PARTITIONS => Box::pin(create_partitions::handle(controller, authorizer, request)).await,
+        api::CREATE_DELEGATION_TOKEN => {
+            Box::pin(create_delegation_token::handle(controller, authorizer, request)).await
+        }
+        api::RENEW_DELEGATION_TOKEN => Box::pin(renew_delegation_token::handle(controller, request)).await,
+        api::EXPIRE_DELEGATION_TOKEN => Box::pin(expire_delegation_token::handle(controller, request)).await,
+        api::DESCRIBE_DELEGATION_TOKEN => {
+            let (image, properties) = (controller.image(), &controller.settings().properties);
+            crate::describe_delegation_token::handle(
+                &image,
+                properties,
+                Side::Controller,
+                authorizer,
+                request,
+            )
+        }
         api::ELECT_LEADERS => Box::pin(elect_leaders::handle(controller, authorizer, request)).await,
         api::INCREMENTAL_ALTER_CONFIGS => {
             let loggers = loggers.as_deref();

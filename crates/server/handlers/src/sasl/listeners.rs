@@ -77,6 +77,16 @@ impl SaslListeners {
         }
     }
 
+    /// Whether the delegation token of a connection still exists, and has not expired.
+    pub(crate) fn is_token_valid(&self, connection: &ConnectionContext, id: &str) -> bool {
+        let Some((listeners, listener)) = self.of(connection) else { return false };
+        let expires_at_ms = listener.mechanisms.iter().find_map(|mechanism| match &mechanism.checked_by {
+            CheckedBy::Scram(_, credentials) => credentials.token_expires_at_ms(id),
+            _ => None,
+        });
+        expires_at_ms.is_some_and(|at_ms| at_ms > listeners.clock.now_ms())
+    }
+
     /// The listener of a connection; `None` if it has no SASL.
     pub(crate) fn of(&self, connection: &ConnectionContext) -> Option<(&Listeners, &SaslListener)> {
         let listeners = self.0.as_deref()?;

@@ -6,6 +6,7 @@ mod listeners;
 
 use net::{CloseReason, Request};
 use protocol::api::{self, Api};
+use security::Proof;
 use security::sasl::{Exchange, Mechanism};
 
 pub(crate) use listeners::Listeners;
@@ -19,11 +20,20 @@ pub(crate) enum Progress {
     Over(Mechanism),
 }
 
-/// Lets a request through whose client has authenticated, or need not, or is about to.
-pub(crate) fn check(request: &Request) -> Result<(), CloseReason> {
-    let key = request.header.api_key;
-    let is_known = request.connection.authentication().is_none_or(net::Authentication::is_authenticated);
-    if is_known || [api::API_VERSIONS, api::SASL_HANDSHAKE, api::SASL_AUTHENTICATE].contains(&key) {
+/// Lets a request through whose client has authenticated, or need not, or is about to. A session ends with its delegation token.
+pub(crate) fn check(sasl: &SaslListeners, request: &Request) -> Result<(), CloseReason> {
+    let (key, connection) = (request.header.api_key, &request.connection);
+    let Some(authentication) = connection.authentication() else { return Ok(()) };
+    if [api::SASL_HANDSHAKE, api::SASL_AUTHENTICATE].contains(&key) {
+        return Ok(());
+    }
+    if let Proof::Token(id) = &connection.identity().proof
+        && !sasl.is_token_valid(connection, id)
+    {
+        let reason = format!("the delegation token {id} of the session has expired or was removed");
+        return Err(CloseReason::NotAuthenticated { reason });
+    }
+    if authentication.is_authenticated() || key == api::API_VERSIONS {
         return Ok(());
     }
     let name = Api::by_key(key).map_or("a request", |api| api.name);

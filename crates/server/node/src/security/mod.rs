@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `tls` | the certificates of listeners, and of connections to other nodes |
 //! | `sasl` | what listeners accept |
-//! | `scram_users` | the users in the metadata |
+//! | `scram_users` | the users and delegation tokens in the metadata |
 //! | `peer_links` | how other nodes are reached |
 //! | `renewal` | certificates that change while the node runs |
 
@@ -64,7 +64,7 @@ impl Security {
     /// For the first setting that cannot be used.
     pub(crate) fn new(config: &NodeConfig, environment: &Environment) -> Result<Self, SecurityError> {
         let config = &with_every_listener(config);
-        let scram_users = Arc::new(ScramUsers::default());
+        let scram_users = Arc::new(ScramUsers::new(config.properties.token_secret()));
         let mut tls = BTreeMap::new();
         for listener in config.listeners.iter().filter(|listener| config.protocol(&listener.name).uses_tls())
         {
@@ -192,6 +192,9 @@ fn access(config: &NodeConfig) -> Result<Option<Arc<AclPolicy>>, SecurityError> 
         .map_err(|error| SecurityError { key: SUPER_USERS.to_owned(), reason: error.to_string() })?;
     for user in super_users.iter().filter(|user| is_several(user.name())) {
         tracing::warn!(%user, "super.users has one user with this name: several users are separated by semicolons");
+    }
+    for group in super_users.iter().filter(|user| user.is_group()) {
+        tracing::warn!(%group, "a group in super.users has no effect: give it ACLs");
     }
     let if_no_acl = match get("allow.everyone.if.no.acl.found").eq_ignore_ascii_case("true") {
         true => IfNoAcl::Allow,

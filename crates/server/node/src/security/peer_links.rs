@@ -69,6 +69,12 @@ fn login(
     })?;
     let (user, password) = (user.to_owned(), password.clone());
     Ok(match mechanism {
+        Mechanism::Scram(mechanism) if jaas.is_delegation_token() => SaslLogin::DelegationToken {
+            mechanism,
+            id: user,
+            hmac: password,
+            entropy: environment.entropy.clone(),
+        },
         Mechanism::Scram(mechanism) => {
             SaslLogin::Scram { mechanism, user, password, entropy: environment.entropy.clone() }
         }

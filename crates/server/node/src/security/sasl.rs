@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use config::NodeConfig;
+use config::{GROUPS_CLAIM, NodeConfig};
 use handlers::{CheckedBy, EnabledMechanism, SaslListener, SaslListeners};
 use net::NamedJaasFile;
 use oauth::{ProxySettings, Settings, SigningKeys};
@@ -84,7 +84,10 @@ fn checked_by(
         Mechanism::OauthBearer => match signed_tokens(config, environment, listener, &jaas)? {
             Some(keys) => CheckedBy::SignedTokens(Arc::new(keys)),
             None => {
-                let tokens = jaas.unsecured_tokens().map_err(|invalid| error(&key, invalid.to_string()))?;
+                let mut tokens =
+                    jaas.unsecured_tokens().map_err(|invalid| error(&key, invalid.to_string()))?;
+                tokens.groups_claim =
+                    setting_of_tokens(config, listener, GROUPS_CLAIM).filter(|claim| !claim.is_empty());
                 CheckedBy::UnsecuredTokens(Arc::new(tokens))
             }
         },
@@ -125,6 +128,7 @@ fn signed_tokens(
         },
         scope_claim: get("sasl.oauthbearer.scope.claim.name").unwrap_or(defaults.scope_claim),
         sub_claim: get("sasl.oauthbearer.sub.claim.name").unwrap_or(defaults.sub_claim),
+        groups_claim: get(GROUPS_CLAIM),
     };
     // Kafka 4.4 refuses to start in these cases; earlier files are to start here.
     if rules.audience.is_empty() && !rules.allows_any_audience {

@@ -1,17 +1,20 @@
-//! The users of SCRAM, as the metadata has them.
+//! The users of SCRAM and the delegation tokens, as the metadata has them.
 
 use std::collections::BTreeSet;
 use std::fmt;
 
 use arc_swap::ArcSwap;
-use metadata::{MetadataImage, ScramImage};
-use security::sasl::{ScramCredential, ScramCredentials, ScramMechanism};
+use metadata::{DelegationTokensImage, MetadataImage, ScramImage};
+use security::TokenSecret;
+use security::sasl::{Authenticated, ScramCredential, ScramCredentials, ScramMechanism};
 use types::ColdCollect;
 
 /// The credentials of the newest applied metadata.
 #[derive(Default)]
 pub(super) struct ScramUsers {
     known: ArcSwap<Known>,
+    tokens: ArcSwap<DelegationTokensImage>,
+    token_secret: Option<TokenSecret>,
 }
 
 #[derive(Default)]
@@ -23,7 +26,14 @@ struct Known {
 }
 
 impl ScramUsers {
+    pub(super) fn new(token_secret: Option<&str>) -> Self {
+        Self { token_secret: token_secret.map(TokenSecret::new), ..Self::default() }
+    }
+
     pub(super) fn apply(&self, image: &MetadataImage) {
+        if self.token_secret.is_some() {
+            self.tokens.store(image.delegation_tokens.clone().into());
+        }
         if self.known.load().image != image.scram {
             self.known.store(Known::new(image.scram.clone()).into());
         }
@@ -54,6 +64,18 @@ impl ScramCredentials for ScramUsers {
             server_key: record.server_key.to_vec(),
             iterations: u32::try_from(record.iterations).ok()?,
         })
+    }
+
+    fn token_secret(&self) -> Option<&TokenSecret> {
+        self.token_secret.as_ref()
+    }
+
+    fn token_owner(&self, id: &str) -> Option<Authenticated> {
+        self.tokens.load().owner(id)
+    }
+
+    fn token_expires_at_ms(&self, id: &str) -> Option<i64> {
+        self.tokens.load().expires_at_ms(id)
     }
 
     fn decoy_secret(&self) -> Vec<u8> {

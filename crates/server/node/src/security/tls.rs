@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use config::{NodeConfig, SecurityProtocol};
+use config::{GROUPS_CERTIFICATE_FIELD, NodeConfig, SecurityProtocol};
 use net::tls::{ClientTls, PrincipalMapper, ServerTls, TlsError, TlsSettings};
-use security::mapping::{PrincipalMapping, distinguished_name};
+use security::Identity;
+use security::mapping::{GroupField, PrincipalMapping, distinguished_name};
 
 use super::SecurityError;
 use crate::Environment;
@@ -57,9 +58,17 @@ fn principals(config: &NodeConfig, listener: &str) -> Result<PrincipalMapper, Se
     let mapping: PrincipalMapping = rules.parse().map_err(|error: security::mapping::MappingError| {
         SecurityError { key: MAPPING_RULES.to_owned(), reason: error.to_string() }
     })?;
+    let field =
+        config.setting_of_listener(listener, GROUPS_CERTIFICATE_FIELD).filter(|name| !name.is_empty());
+    let field = field.map(GroupField::named).transpose();
+    let field = field.map_err(|reason| SecurityError { key: GROUPS_CERTIFICATE_FIELD.to_owned(), reason })?;
     Ok(Arc::new(move |subject| {
         let name = distinguished_name(subject).map_err(|error| error.to_string())?;
-        mapping.principal(&name).map_err(|error| error.to_string())
+        let mut identity = Identity::from(mapping.principal(&name).map_err(|error| error.to_string())?);
+        if let Some(field) = field {
+            identity.groups = Some(field.groups(subject)?);
+        }
+        Ok(identity)
     }))
 }
 

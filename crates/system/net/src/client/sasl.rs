@@ -41,6 +41,17 @@ pub enum SaslLogin {
         /// A source of random bytes.
         entropy: Entropy,
     },
+    /// SCRAM with a delegation token (KIP-48).
+    DelegationToken {
+        /// The hash.
+        mechanism: ScramMechanism,
+        /// The token's id.
+        id: String,
+        /// Its HMAC in base64.
+        hmac: Secret,
+        /// A source of random bytes.
+        entropy: Entropy,
+    },
     /// OAUTHBEARER.
     OauthBearer {
         /// Is asked at each login.
@@ -55,7 +66,9 @@ impl SaslLogin {
     pub fn mechanism(&self) -> Mechanism {
         match self {
             Self::Plain { .. } => Mechanism::Plain,
-            Self::Scram { mechanism, .. } => Mechanism::Scram(*mechanism),
+            Self::Scram { mechanism, .. } | Self::DelegationToken { mechanism, .. } => {
+                Mechanism::Scram(*mechanism)
+            }
             Self::OauthBearer { .. } => Mechanism::OauthBearer,
         }
     }
@@ -65,11 +78,10 @@ impl SaslLogin {
         let (exchange, message) = match self {
             Self::Plain { user, password } => ClientExchange::plain(user, password),
             Self::Scram { mechanism, user, password, entropy } => {
-                let mut random = [0; 32];
-                let (first, last) = random.split_at_mut(16);
-                first.copy_from_slice(&entropy.bytes16());
-                last.copy_from_slice(&entropy.bytes16());
-                ClientExchange::scram(*mechanism, user, password.clone(), random)
+                ClientExchange::scram(*mechanism, user, password.clone(), random(entropy))
+            }
+            Self::DelegationToken { mechanism, id, hmac, entropy } => {
+                ClientExchange::delegation_token(*mechanism, id, hmac.clone(), random(entropy))
             }
             Self::OauthBearer { tokens, extensions } => {
                 ClientExchange::oauth_bearer(&tokens.token().await?, extensions)
@@ -77,6 +89,14 @@ impl SaslLogin {
         };
         Ok(BegunLogin { mechanism: self.mechanism(), exchange, message })
     }
+}
+
+fn random(entropy: &Entropy) -> [u8; 32] {
+    let mut random = [0; 32];
+    let (first, last) = random.split_at_mut(16);
+    first.copy_from_slice(&entropy.bytes16());
+    last.copy_from_slice(&entropy.bytes16());
+    random
 }
 
 /// An authentication whose first message is ready.

@@ -57,8 +57,8 @@ impl TlsTransport {
     /// Remembers what the client has proved, in the context of its connection.
     fn introduce(&self, session: TlsSession, context: &ConnectionContext) -> Result<(), CloseReason> {
         if let (Some(mapper), Some(subject)) = (self.tls.principal_mapper(), session.subject()) {
-            let principal = mapper(subject).map_err(|detail| TlsHandshakeError::Principal { detail })?;
-            context.set_principal(principal);
+            let identity = mapper(subject).map_err(|detail| TlsHandshakeError::Principal { detail })?;
+            context.set_identity(identity);
         }
         context.set_tls_session(session);
         Ok(())

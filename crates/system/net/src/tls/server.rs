@@ -6,7 +6,7 @@ use std::sync::Arc;
 use io::Clock;
 use rustls::ServerConfig;
 use rustls::server::WebPkiClientVerifier;
-use security::Principal;
+use security::Identity;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::TlsAcceptor;
 
@@ -17,9 +17,9 @@ use super::store_settings::StorePurpose;
 use super::trust::ClientVerifier;
 use super::{BulkReader, Certificates, ClientAuth, TlsError, TlsSettings, TlsVersion};
 
-/// Makes the principal of a client from the distinguished name (DER) in its certificate; the error says why there is none, and
+/// Makes the identity of a client from the distinguished name (DER) in its certificate; the error says why there is none, and
 /// closes the connection.
-pub type PrincipalMapper = Arc<dyn Fn(&[u8]) -> Result<Principal, String> + Send + Sync>;
+pub type PrincipalMapper = Arc<dyn Fn(&[u8]) -> Result<Identity, String> + Send + Sync>;
 
 /// TLS of a listener. Clones share its certificates.
 #[derive(Clone)]

@@ -9,9 +9,13 @@ use protocol::frame::{decode_response_header, encode_response_header};
 use protocol::{Message, Reader, Writer, api};
 use types::ErrorCode;
 
+use crate::Authorizer;
 use crate::common::controlled::Refusal;
+use crate::common::token_requests;
 use crate::controller::common::refuse;
+use crate::controller::create_delegation_token;
 use crate::exchange::Handled;
+use crate::routes::Side;
 
 /// How long a controller is looked for: no longer than clients wait for an answer (`request.timeout.ms`).
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(25);
@@ -26,6 +30,25 @@ pub(crate) async fn pass_on(
     match forward(controller, metadata, copy(request)).await? {
         Ok(response) => Ok(Answer::Now(throttled(request, response))),
         Err(refusal) => refuse::all(request, refusal),
+    }
+}
+
+/// As [`pass_on`], for a request about a delegation token: only the broker knows how its client has connected.
+pub(crate) async fn pass_on_for_token(
+    controller: &ControllerChannel,
+    metadata: &AppliedMetadata,
+    authorizer: &Authorizer,
+    request: &Request,
+) -> Handled {
+    let checked = if request.header.api_key == api::CREATE_DELEGATION_TOKEN {
+        let new = create_delegation_token::read(request)?;
+        create_delegation_token::check(authorizer, request, &new, Side::Broker)
+    } else {
+        token_requests::check(&request.connection, Side::Broker)
+    };
+    match checked {
+        Ok(()) => pass_on(controller, metadata, request).await,
+        Err(error) => refuse::all(request, (error, String::new())),
     }
 }
 

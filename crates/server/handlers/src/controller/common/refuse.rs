@@ -15,6 +15,13 @@ pub(crate) fn all(request: &Request, refusal: Refusal) -> Handled {
         api::CREATE_ACLS => crate::controller::create_acls::refuse(request, refusal),
         api::DELETE_ACLS => crate::controller::delete_acls::refuse(request, refusal),
         api::CREATE_PARTITIONS => crate::controller::create_partitions::refuse(request, refusal),
+        api::CREATE_DELEGATION_TOKEN => {
+            crate::controller::create_delegation_token::refuse(request, refusal.0)
+        }
+        api::RENEW_DELEGATION_TOKEN => crate::controller::renew_delegation_token::refuse(request, refusal.0),
+        api::EXPIRE_DELEGATION_TOKEN => {
+            crate::controller::expire_delegation_token::refuse(request, refusal.0)
+        }
         api::ELECT_LEADERS => crate::controller::elect_leaders::refuse(request, refusal),
         api::ALTER_PARTITION_REASSIGNMENTS => {
             crate::controller::alter_partition_reassignments::refuse(request, refusal)

@@ -21,7 +21,7 @@ async fn a_client_with_a_certificate_has_its_principal() {
         let tls = server_tls(settings(Some(&node), Some(&authority.pem), &more));
         let tls = tls.with_principals(std::sync::Arc::new(|subject: &[u8]| {
             let name = crate::tls::certificate::common_name(subject);
-            name.map(Principal::user).ok_or_else(|| "no name".to_owned())
+            name.map(Principal::user).map(security::Identity::from).ok_or_else(|| "no name".to_owned())
         }));
         let running = listen(Some(tls)).await;
         let client = client_tls(settings(Some(&alice), Some(&authority.pem), &[]));
