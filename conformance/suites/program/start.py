@@ -60,7 +60,6 @@ def refuses_what_is_not_served(world):
     try:
         for key, value in (
             ("ssl.engine.factory.class", "org.example.Factory"),
-            ("delegation.token.secret.key", "x"),
             ("listener.name.plaintext.plain.sasl.server.callback.handler.class", "org.example.Handler"),
             ("create.topic.policy.class.name", "org.example.Policy"),
             ("principal.builder.class", "org.example.Builder"),

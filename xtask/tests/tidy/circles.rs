@@ -68,7 +68,7 @@ const EXCEPTIONS: &[(&str, &str, &[&str], &str)] = &[
     (
         "controller-node",
         "controller_driver",
-        &["controller_handle", "controller_node", "election_timers", "idle_records"],
+        &["controller_handle", "controller_node", "idle_records", "timers"],
         "the driver and the parts that it runs",
     ),
     ("embedded", "host", &["milena"], "the thread of a node and its handle"),
