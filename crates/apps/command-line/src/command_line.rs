@@ -2,6 +2,7 @@
 
 use clap::{Parser, Subcommand};
 use commands::acl::AclVerb;
+use commands::audit::AuditArguments;
 use commands::backup::BackupArguments;
 use commands::balance::BalanceArguments;
 use commands::bus::BusVerb;
@@ -168,6 +169,8 @@ pub enum Command {
         #[command(subcommand)]
         verb: AclVerb,
     },
+    /// The audit trail: who did what, and who was refused
+    Audit(AuditArguments),
     /// Certificates, passwords and settings for a secured cluster
     Security {
         /// The verb.

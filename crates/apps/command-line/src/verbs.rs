@@ -3,8 +3,8 @@
 use clap::CommandFactory;
 use commands::caller::Caller;
 use commands::{
-    acl, backup, balance, bus, cluster, config, connector, consume, ctx, feature, group, node, partition,
-    perf, produce, quota, restore, rule, schema, security, token, top, topic, txn, user, why,
+    acl, audit, backup, balance, bus, cluster, config, connector, consume, ctx, feature, group, node,
+    partition, perf, produce, quota, restore, rule, schema, security, token, top, topic, txn, user, why,
 };
 use terminal::failure::Failure;
 
@@ -38,6 +38,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::User { verb } => user::perform(&verb, &Caller::Shell),
         Command::Token { verb } => token::perform(&verb, &Caller::Shell),
         Command::Acl { verb } => acl::perform(&verb, &Caller::Shell),
+        Command::Audit(arguments) => audit::audit(&arguments, &Caller::Shell),
         Command::Security { verb } => security::perform(&verb),
         Command::Node { verb } => node::perform(&verb, &Caller::Shell),
         Command::Storage { verb } => storage::perform(&verb),

@@ -111,7 +111,7 @@ pub(crate) async fn settings(admin: &Admin, resource: ConfigResource) -> Option<
     admin.describe_configs(&[resource]).await.ok()?.into_values().next()?.ok()
 }
 
-fn value<'a>(settings: &'a [ConfigEntry], key: &str) -> Option<&'a str> {
+pub(crate) fn value<'a>(settings: &'a [ConfigEntry], key: &str) -> Option<&'a str> {
     settings.iter().find(|entry| entry.name == key)?.value.as_deref()
 }
 

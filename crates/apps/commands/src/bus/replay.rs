@@ -2,7 +2,6 @@
 
 use clap::Args;
 use io::Clock;
-use record_formats::{datetime, duration};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, View, column, wide, words};
@@ -14,6 +13,7 @@ use super::progress::{self, PaceArguments, has_ended};
 use super::{BusArguments, Changing, PartArguments};
 use crate::checks::named;
 use crate::connector::session::Session;
+use crate::past_time;
 use crate::rule::pattern_text;
 use crate::workers::{object, text};
 
@@ -35,11 +35,11 @@ pub struct ReplayArguments {
     bus: String,
 
     /// The time of the first event, such as 2026-11-21T15:00:00Z, or 2h for two hours ago.
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    #[arg(long, value_name = "TIME", value_parser = past_time::parse)]
     from: i64,
 
     /// Only events before this time [default: all that the bus has now].
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    #[arg(long, value_name = "TIME", value_parser = past_time::parse)]
     until: Option<i64>,
 
     /// Only for this rule; may be repeated [default: all enabled rules].
@@ -59,13 +59,6 @@ pub struct ReplayArguments {
 
     #[command(flatten)]
     pub(super) how: Changing,
-}
-
-fn parse_time(text: &str) -> Result<i64, String> {
-    datetime::parse_ms(text).or_else(|reason| {
-        let ago = duration::parse(text).map_err(|_| reason)?.as_millis();
-        Ok((Clock::System.now_ms() - i64::try_from(ago).unwrap_or(i64::MAX)).max(0))
-    })
 }
 
 pub(super) async fn start(arguments: &ReplayArguments, session: Session<'_>) -> Result<(), Failure> {

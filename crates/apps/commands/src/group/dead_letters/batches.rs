@@ -7,8 +7,8 @@ use client::producer::partitioner::partition_of_key;
 use types::TopicPartition;
 
 use super::letter_set::{LetterRange, LetterSet};
-use super::log::Record;
 use super::outcomes::Outcome;
+use crate::log_reader::Record;
 
 /// The bytes of a batch with several records. The limit is below the default of `max.message.bytes`.
 const BATCH_BYTES_MAX: usize = 1_000_000;

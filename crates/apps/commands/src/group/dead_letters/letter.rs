@@ -3,7 +3,7 @@
 use types::TopicPartition;
 
 use super::letter_set::LetterRange;
-use super::log::Record;
+use crate::log_reader::Record;
 
 /// The length of the longest name of a topic.
 pub(super) const TOPIC_LENGTH_MAX: usize = 249;

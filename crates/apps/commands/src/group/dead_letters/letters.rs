@@ -11,9 +11,9 @@ use types::TopicPartition;
 
 use super::letter::{Letter, Writer};
 use super::letter_set::{LetterRange, LetterSet};
-use super::log::{self, Reader};
 use super::receipts::Receipts;
 use crate::any_group::Group;
+use crate::log_reader::{self, Reader};
 use crate::workers::Secrets;
 use crate::{completion, missing};
 
@@ -71,7 +71,7 @@ impl<'a> Letters<'a> {
             Some(topic) => topic.clone(),
             None => topic_of(admin, &arguments.group).await?,
         };
-        let Some(described) = log::find_topic(admin, &topic).await? else {
+        let Some(described) = log_reader::find_topic(admin, &topic).await? else {
             return Err(missing::topic(admin, &topic).await);
         };
         let indexes = described.partitions.iter().map(|it| it.index.0);
@@ -85,7 +85,7 @@ impl<'a> Letters<'a> {
         for ranges in Vec::from_iter(wanted.ranges()).chunk_by(|one, next| one.partition == next.partition) {
             let Some(index) = indexes.clone().find(|index| *index == ranges[0].partition) else { continue };
             let partition = TopicPartition::new(topic.as_str(), index);
-            let Range { start, end } = log::extent(admin, &partition).await?;
+            let Range { start, end } = log_reader::extent(admin, &partition).await?;
             let present = ranges.iter().map(|it| LetterRange {
                 first: it.first.max(start),
                 last: it.last.min(end - 1),

@@ -9,10 +9,10 @@ use terminal::output::{Column, Report, Value, View, column, wide};
 
 use super::letter::Letter;
 use super::letters::{LetterArguments, Letters};
-use super::log::Reader;
 use crate::any_group;
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
+use crate::log_reader::Reader;
 
 const COLUMNS: &[Column] = &[
     column("LETTER", "name"),

@@ -12,7 +12,6 @@
 //! | `originals` | looks for the record that a letter names |
 //! | `verdict` | what is sent for a letter, or why nothing is: pure rules |
 //! | `outcomes` | the report of `send_back` |
-//! | `log` | reads records by offset |
 
 mod batches;
 mod journal;
@@ -20,7 +19,6 @@ mod letter;
 mod letter_set;
 mod letters;
 pub(crate) mod list;
-mod log;
 mod originals;
 mod outcomes;
 mod receipts;

@@ -8,9 +8,9 @@ use client::consumer::IsolationLevel;
 use terminal::failure::Failure;
 use types::{Offset, TopicPartition};
 
-use super::log::{self, Reader, Record};
 use super::verdict::{Obstacle, Source};
 use crate::any_group::Group;
+use crate::log_reader::{self, Reader, Record};
 
 /// A partition before anything was sent to it.
 #[derive(Clone, Debug)]
@@ -75,14 +75,14 @@ impl<'a> Originals<'a> {
     }
 
     async fn look_at(&mut self, partition: &TopicPartition) -> Result<Option<Log>, Failure> {
-        let topic = log::find_topic(self.admin, &partition.topic).await?;
+        let topic = log_reader::find_topic(self.admin, &partition.topic).await?;
         let Some(topic) =
             topic.filter(|topic| topic.partitions.iter().any(|it| it.index == partition.partition))
         else {
             return Ok(None);
         };
         let policies = self.admin.topic_config_values(&[topic.name], "cleanup.policy").await?;
-        let committed = log::extent(self.admin, partition).await?;
+        let committed = log_reader::extent(self.admin, partition).await?;
         let source = Source {
             is_read: self.offsets.get(partition).is_some_and(Option::is_some),
             is_compacted: policies.values().next().map(|policy| policy.contains("compact")),
@@ -95,7 +95,7 @@ impl<'a> Originals<'a> {
         Ok(Some(Log {
             source,
             committed,
-            end: log::end_of(self.admin, partition, IsolationLevel::ReadUncommitted).await?,
+            end: log_reader::end_of(self.admin, partition, IsolationLevel::ReadUncommitted).await?,
         }))
     }
 }

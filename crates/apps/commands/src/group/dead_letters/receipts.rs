@@ -11,7 +11,7 @@ use types::{ErrorCode, Offset, TopicPartition};
 
 use super::journal::{Journal, Receipt};
 use super::letter::TOPIC_LENGTH_MAX;
-use super::log::{self, Reader};
+use crate::log_reader::{self, Reader};
 use crate::refusals;
 
 const SUFFIX: &str = ".sent-back";
@@ -44,10 +44,10 @@ impl Receipts {
 
     /// Adds the new receipts to the journal. Records that are no receipts are ignored.
     pub(super) async fn read(&mut self, admin: &Admin, reader: &mut Reader) -> Result<(), Failure> {
-        if log::find_topic(admin, &self.partition.topic).await?.is_none() {
+        if log_reader::find_topic(admin, &self.partition.topic).await?.is_none() {
             return Ok(());
         }
-        let mut left = log::extent(admin, &self.partition).await?;
+        let mut left = log_reader::extent(admin, &self.partition).await?;
         left.start = left.start.max(self.end);
         while let Some(record) = reader.first(&self.partition, left.clone()).await? {
             left.start = record.offset + 1;
@@ -63,7 +63,7 @@ impl Receipts {
     /// Creates their topic if it is missing. With [`Effect::ValidateOnly`], checks that this user could create the topic, or write to it.
     pub(super) async fn prepare_topic(&self, admin: &Admin, effect: Effect) -> Result<(), Failure> {
         let name = &self.partition.topic;
-        if log::find_topic(admin, name).await?.is_none() {
+        if log_reader::find_topic(admin, name).await?.is_none() {
             let configs = [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
             let topic = NewTopic {
                 name: name.to_string(),

@@ -12,8 +12,8 @@ use types::{ColdCollect, ErrorCode, ProducerId, TopicPartition};
 use super::Sending;
 use crate::group::dead_letters::batches::{Batches, Entry, letters_of};
 use crate::group::dead_letters::journal::{Announcement, Receipt};
-use crate::group::dead_letters::log::Record;
 use crate::group::dead_letters::outcomes::Outcome;
+use crate::log_reader::Record;
 use crate::refusals;
 
 impl Sending<'_> {

@@ -22,12 +22,12 @@ use super::batches::{Entry, Identity, bytes_of};
 use super::journal::Receipt;
 use super::letter::{Letter, Writer};
 use super::letters::{LetterArguments, Letters};
-use super::log::{self, KEPT_BYTES_MAX, Reader, Record};
 use super::originals::Originals;
 use super::outcomes::{Outcome, Outcomes};
 use super::verdict::{Content, Obstacle, Rules};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
+use crate::log_reader::{self, KEPT_BYTES_MAX, Reader, Record};
 use crate::{completion, missing};
 
 /// Letters in a round.
@@ -139,7 +139,7 @@ struct Sending<'a> {
 impl Sending<'_> {
     async fn run(&mut self) -> Result<(), Failure> {
         if let Some(to) = &self.arguments.route.to {
-            self.to = log::find_topic(self.admin, to).await?;
+            self.to = log_reader::find_topic(self.admin, to).await?;
             if self.to.is_none() {
                 return Err(missing::topic(self.admin, to).await);
             }

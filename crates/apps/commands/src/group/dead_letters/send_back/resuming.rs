@@ -14,9 +14,9 @@ use crate::group::dead_letters::batches::{Entry, bytes_of};
 use crate::group::dead_letters::journal::{Announcement, Receipt, Remedy, Trace};
 use crate::group::dead_letters::letter::Letter;
 use crate::group::dead_letters::letter_set::LetterSet;
-use crate::group::dead_letters::log::{self, KEPT_BYTES_MAX, Reader};
 use crate::group::dead_letters::outcomes::Outcome;
 use crate::group::dead_letters::verdict::Obstacle;
+use crate::log_reader::{self, KEPT_BYTES_MAX, Reader};
 use crate::refusals;
 
 const EXPIRATION: &str = "producer.id.expiration.ms";
@@ -130,12 +130,14 @@ async fn expiration_ms(admin: &Admin) -> Option<u64> {
 
 /// Looks for the producer id of a batch in the records that its partition has got since the announcement.
 async fn search(admin: &Admin, reader: &mut Reader, batch: &Announcement) -> Result<Trace, Failure> {
-    if log::find_topic(admin, &batch.topic).await?.is_none_or(|it| it.id.to_string() != batch.topic_id) {
+    if log_reader::find_topic(admin, &batch.topic).await?.is_none_or(|it| it.id.to_string() != batch.topic_id)
+    {
         return Ok(Trace::TopicGone);
     }
     let partition = batch.destination();
-    let start = log::extent(admin, &partition).await?.start;
-    let mut left = batch.offset_min.max(start)..log::end_of(admin, &partition, ReadUncommitted).await?;
+    let start = log_reader::extent(admin, &partition).await?.start;
+    let mut left =
+        batch.offset_min.max(start)..log_reader::end_of(admin, &partition, ReadUncommitted).await?;
     // Compaction leaves gaps in the offsets. So do transaction markers, which a reader cannot tell from removed records.
     let mut has_gap = false;
     while let Some(record) = reader.first(&partition, left.clone()).await? {
@@ -147,6 +149,6 @@ async fn search(admin: &Admin, reader: &mut Reader, batch: &Announcement) -> Res
     }
     has_gap |= batch.fits_into(left);
     // Retention may have deleted records during the search.
-    let is_complete = log::extent(admin, &partition).await?.start <= batch.offset_min;
+    let is_complete = log_reader::extent(admin, &partition).await?.start <= batch.offset_min;
     Ok(if is_complete && !has_gap { Trace::Absent } else { Trace::Hidden })
 }

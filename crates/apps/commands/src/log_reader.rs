@@ -14,24 +14,24 @@ use terminal::failure::{Failure, FailureClass};
 use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
 
 /// The memory for records that are read ahead: a small batch may be huge after decompression.
-pub(super) const KEPT_BYTES_MAX: usize = 16 << 20;
+pub(crate) const KEPT_BYTES_MAX: usize = 16 << 20;
 
 /// A record with its own bytes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Record {
-    pub(super) offset: i64,
-    pub(super) timestamp_ms: i64,
-    pub(super) key: Option<Vec<u8>>,
-    pub(super) value: Option<Vec<u8>>,
-    pub(super) headers: Vec<(Vec<u8>, Option<Vec<u8>>)>,
+pub(crate) struct Record {
+    pub(crate) offset: i64,
+    pub(crate) timestamp_ms: i64,
+    pub(crate) key: Option<Vec<u8>>,
+    pub(crate) value: Option<Vec<u8>>,
+    pub(crate) headers: Vec<(Vec<u8>, Option<Vec<u8>>)>,
     /// That of its batch. Without it, the record may be too large for its topic.
-    pub(super) codec: Option<Codec>,
+    pub(crate) codec: Option<Codec>,
     /// The producer id of its batch.
-    pub(super) producer_id: Option<i64>,
+    pub(crate) producer_id: Option<i64>,
 }
 
 impl Record {
-    pub(super) fn memory_bytes(&self) -> usize {
+    pub(crate) fn memory_bytes(&self) -> usize {
         let length = |bytes: &Option<Vec<u8>>| bytes.as_ref().map_or(0, Vec::len);
         let headers: usize = self.headers.iter().map(|it| size_of_val(it) + it.0.len() + length(&it.1)).sum();
         size_of::<Self>() + length(&self.key) + length(&self.value) + headers
@@ -39,7 +39,7 @@ impl Record {
 }
 
 /// A topic as it is now, if it exists. The client learns it, too: that of the console may know an earlier one with this name.
-pub(super) async fn find_topic(admin: &Admin, name: &str) -> Result<Option<TopicDescription>, ClientError> {
+pub(crate) async fn find_topic(admin: &Admin, name: &str) -> Result<Option<TopicDescription>, ClientError> {
     let is_absent =
         |code| matches!(code, ErrorCode::UnknownTopicOrPartition | ErrorCode::InvalidTopicException);
     let found = match admin.describe_topics(&[name.to_owned()]).await?.into_values().next().transpose() {
@@ -51,7 +51,7 @@ pub(super) async fn find_topic(admin: &Admin, name: &str) -> Result<Option<Topic
 }
 
 /// The offset after the last record of a partition.
-pub(super) async fn end_of(
+pub(crate) async fn end_of(
     admin: &Admin,
     partition: &TopicPartition,
     level: IsolationLevel,
@@ -60,7 +60,7 @@ pub(super) async fn end_of(
 }
 
 /// The offsets that a [`Reader`] of committed records can read now.
-pub(super) async fn extent(admin: &Admin, partition: &TopicPartition) -> Result<Range<i64>, ClientError> {
+pub(crate) async fn extent(admin: &Admin, partition: &TopicPartition) -> Result<Range<i64>, ClientError> {
     let level = IsolationLevel::ReadCommitted;
     Ok(offset(admin, partition, OffsetSpec::Earliest, level).await?..end_of(admin, partition, level).await?)
 }
@@ -81,7 +81,7 @@ async fn offset(
 }
 
 /// Keeps the records of its last fetch, so that rising offsets of one partition are cheap.
-pub(super) struct Reader {
+pub(crate) struct Reader {
     consumer: Consumer,
     timeout: Duration,
     /// `records` are all that this partition has in these offsets.
@@ -91,11 +91,11 @@ pub(super) struct Reader {
 
 impl Reader {
     /// A reader of committed records.
-    pub(super) fn new(admin: &Admin, timeout: Duration) -> Self {
+    pub(crate) fn new(admin: &Admin, timeout: Duration) -> Self {
         Self::with_level(admin, timeout, IsolationLevel::ReadCommitted)
     }
 
-    pub(super) fn with_level(admin: &Admin, timeout: Duration, isolation_level: IsolationLevel) -> Self {
+    pub(crate) fn with_level(admin: &Admin, timeout: Duration, isolation_level: IsolationLevel) -> Self {
         let config = ConsumerConfig {
             isolation_level,
             // Retention may delete records while they are read.
@@ -114,7 +114,7 @@ impl Reader {
     }
 
     /// The first record in `offsets`, which end at or before the end of the partition.
-    pub(super) async fn first(
+    pub(crate) async fn first(
         &mut self,
         partition: &TopicPartition,
         mut offsets: Range<i64>,
@@ -166,7 +166,7 @@ impl Reader {
     }
 
     /// Brokers would keep its fetch sessions.
-    pub(super) async fn close(self) {
+    pub(crate) async fn close(self) {
         // It has nothing to commit.
         let _ = self.consumer.close().await;
     }
