@@ -6,6 +6,7 @@
 //! | [`client_settings`] | a file with settings of Kafka's clients, and the settings in it that a client gets |
 //! | [`librdkafka`] | the table of librdkafka's settings, and their translation for Kafka's clients |
 //! | [`logins`] | connections to a cluster as the user of an HTTP request |
+//! | [`audited`] | an HTTP request as an event of the audit trail |
 //! | `runtime`, `randomness` | the threads and the random numbers that a client needs |
 //! | [`hanging`] | the search for hanging transactions, for `milena txn` and `kafka-transactions` |
 //!
@@ -14,6 +15,7 @@
 // `eprintln!` panics when standard error is closed or full; `log_output::print` does not.
 #![warn(clippy::print_stderr)]
 
+pub mod audited;
 pub mod broker_address;
 pub mod client_settings;
 pub mod hanging;

@@ -4,6 +4,8 @@ use std::net::TcpListener;
 use std::sync::Arc;
 use std::time::Duration;
 
+use audit_trail::Trail;
+use connection::audited::Audited;
 use connection::logins::Logins;
 use io::BoxFuture;
 use tokio::sync::{Semaphore, watch};
@@ -30,6 +32,8 @@ pub struct Setup {
     pub sockets: Vec<TcpListener>,
     /// The way to the cluster.
     pub logins: Logins,
+    /// Where logins and requests are recorded.
+    pub trail: Trail,
     /// The schema registry of the same node. `schema.registry.url` replaces it.
     pub registry_url: Option<String>,
 }
@@ -37,6 +41,7 @@ pub struct Setup {
 struct Gateway {
     common: Arc<Common>,
     logins: Logins,
+    trail: Trail,
     routes: Routes<(Api, &'static Route)>,
 }
 
@@ -47,7 +52,7 @@ struct Gateway {
 #[io::boxed]
 pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), String> {
     let registry = setup.settings.registry.choose(setup.registry_url.as_deref())?;
-    let Setup { settings, mut http, sockets, logins, .. } = setup;
+    let Setup { settings, mut http, sockets, logins, trail, .. } = setup;
     let advertised =
         settings.advertised_url.as_deref().and_then(|url| url.split('/').nth(2)?.split(':').next());
     http.host_names.extend(advertised.map(str::to_owned));
@@ -69,9 +74,13 @@ pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), Str
         is_closing: watch::Sender::new(false),
         settings,
     });
-    let served =
-        web_api::serve(sockets, http, Arc::new(Gateway { common: common.clone(), logins, routes }), stop)
-            .await;
+    let served = web_api::serve(
+        sockets,
+        http,
+        Arc::new(Gateway { common: common.clone(), logins, trail, routes }),
+        stop,
+    )
+    .await;
     common.is_closing.send_replace(true);
     let all_closed = common.consumers.acquire_many(common.settings.consumers_max as u32);
     if tokio::time::timeout(LEAVE_TIME, all_closed).await.is_err() {
@@ -84,7 +93,9 @@ impl Service for Gateway {
     fn answer(self: Arc<Self>, request: Request) -> BoxFuture<'static, Response> {
         Box::pin(async move {
             let (mut media_type, is_of_event_source) = (JSON, request.is_of_event_source());
-            let answer = self.route(request, &mut media_type).await;
+            let mut audited = Audited::new(&self.trail, "rest", Some(request.client));
+            let answer = self.route(request, &mut media_type, &mut audited).await;
+            audited.end(answer.as_ref().map_or_else(ApiError::status, |response| response.status).as_u16());
             // Records hold the text of users, which no browser may take for a page.
             answer
                 .unwrap_or_else(|error| {
@@ -104,17 +115,32 @@ impl Service for Gateway {
 }
 
 impl Gateway {
-    async fn route(&self, request: Request, media_type: &mut &'static str) -> Answer {
+    async fn route(&self, request: Request, media_type: &mut &'static str, audited: &mut Audited) -> Answer {
         let (&(api, route), path) = self.routes.find(&request.method, request.path())?;
         if api == Api::V2 {
             *media_type = request.accepted(&[V2_JSON, JSON]).unwrap_or(V2_JSON);
         }
+        if audited.is_on() {
+            audited.route(request.method.as_str(), route.path());
+            let types = [("Topic", "topic"), ("Group", "group"), ("Broker", "broker")];
+            if let Some((kind, name)) = types.iter().find_map(|(kind, key)| Some((kind, path.get(key)?))) {
+                audited.resource(kind, name);
+            }
+        }
         let login = match self.logins.everybody() {
             Some(login) => login,
-            None => {
-                self.logins.log_in(request.credentials()?, request.client).await.map_err(Refusal::from)?
-            }
+            None => self
+                .logins
+                .log_in_audited(request.credentials()?, request.client, audited)
+                .await
+                .map_err(Refusal::from)?,
         };
+        if audited.is_on() && api == Api::V3 && !request.method.is_safe() {
+            match route.path().contains("/records") {
+                true => audited.rule(&"the brokers decide on each record"),
+                false => audited.change(),
+            }
+        }
         let user = User { common: self.common.clone(), login };
         let call = Call { user, query: request.query()?, request, path, media_type };
         // Confluent's server ignores unknown parameters. Here a misspelt filter must at least not widen a deletion.

@@ -29,6 +29,7 @@ mod topic;
 use std::net::TcpListener;
 use std::sync::Arc;
 
+use audit_trail::Trail;
 use client::ClientConfig;
 use connection::logins::Logins;
 use io::{BoxFuture, TaskSet};
@@ -49,6 +50,8 @@ pub struct Setup {
     pub client: ClientConfig,
     /// The logins of users. If nobody has to log in, everybody may do everything.
     pub logins: Logins,
+    /// Where logins and requests are recorded.
+    pub trail: Trail,
     /// Where the node listens.
     pub sockets: Vec<TcpListener>,
     /// The settings of the HTTP server.
@@ -77,6 +80,7 @@ impl Setup {
             http: web_api::Settings::default(),
             host: if address.is_ipv6() { format!("[{}]", address.ip()) } else { address.ip().to_string() },
             port: address.port(),
+            trail: Trail::default(),
             on_ready: || {},
         })
     }
@@ -88,7 +92,7 @@ impl Setup {
 /// If the sockets cannot be served, or a task has panicked.
 #[io::boxed]
 pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), String> {
-    let Setup { settings, client, logins, sockets, http, host, port, on_ready } = setup;
+    let Setup { settings, client, logins, trail, sockets, http, host, port, on_ready } = setup;
     let identity = Identity {
         scheme: if http.tls.is_some() { "https" } else { "http" }.to_owned(),
         host,
@@ -115,6 +119,7 @@ pub async fn serve(setup: Setup, stop: BoxFuture<'static, ()>) -> Result<(), Str
     let service = Arc::new(Service {
         settings,
         logins,
+        trail,
         loading,
         leadership,
         routes: routes::all(),

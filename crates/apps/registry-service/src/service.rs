@@ -2,8 +2,10 @@
 
 mod exchange;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
+use audit_trail::Trail;
+use connection::audited::Audited;
 use connection::logins::Logins;
 use io::BoxFuture;
 use registry::Fields;
@@ -27,7 +29,8 @@ pub(crate) struct Service {
     pub logins: Logins,
     pub loading: watch::Receiver<Loading>,
     pub leadership: Leadership,
-    pub routes: Routes<Route>,
+    pub routes: Routes<(&'static str, Route)>,
+    pub trail: Trail,
     pub requests: Requests,
 }
 
@@ -40,8 +43,14 @@ impl web_api::Service for Service {
                 Err(_) if request.path() == metrics_page::PATH => MEDIA_TYPES[0],
                 Err(refusal) => return self.refuse(refusal),
             };
-            let answered = self.admit(&mut request, media_type).await;
-            self.requests.counted(answered.unwrap_or_else(|error| error.response(media_type)))
+            let mut audited = Audited::new(&self.trail, "registry", Some(request.client));
+            let answered = self.admit(&mut request, media_type, &mut audited).await;
+            if let Err(Error::Denied(right)) = &answered {
+                audited.rule(&format!("the user lacks {right}"));
+            }
+            let response = answered.unwrap_or_else(|error| error.response(media_type));
+            audited.end(response.status.as_u16());
+            self.requests.counted(response)
         })
     }
 
@@ -51,14 +60,25 @@ impl web_api::Service for Service {
 }
 
 impl Service {
-    async fn admit(&self, request: &mut Request, media_type: &'static str) -> Result<Response, Error> {
+    async fn admit(
+        &self,
+        request: &mut Request,
+        media_type: &'static str,
+        audited: &mut Audited,
+    ) -> Result<Response, Error> {
         let (context, path) = routes::split_context(request.path())?;
-        let (&route, path) = self.routes.find(&request.method, path)?;
+        let (&(pattern, route), path) = self.routes.find(&request.method, path)?;
         let is_root = matches!(route, Route::Root);
+        if !is_root {
+            audited.route(request.method.as_str(), pattern);
+        }
         let login = match is_root || self.logins.everybody().is_some() {
             true => None,
             false => Some(
-                self.logins.log_in(request.credentials()?, request.client).await.map_err(Refusal::from)?,
+                self.logins
+                    .log_in_audited(request.credentials()?, request.client, audited)
+                    .await
+                    .map_err(Refusal::from)?,
             ),
         };
         let takes_all = request.header(ALL_FIELDS).is_some_and(|value| value.eq_ignore_ascii_case("true"));
@@ -71,9 +91,31 @@ impl Service {
             fields: if takes_all { Fields::All } else { Fields::Classic },
             rights: Rights::of(login),
         });
+        if audited.is_on()
+            && let Some(name) = call.path.get("subject")
+        {
+            audited.resource("Subject", call.qualified(name).as_str());
+        }
+        if matches!(route, Route::Register(_) | Route::Write(_)) {
+            audited.change();
+        }
         let deadline = Instant::now() + self.settings.request_time;
         let store = self.loaded(deadline).await?;
-        Exchange { service: self, request, route, call, store, media_type, deadline }.answer().await
+        let exchange = Exchange {
+            service: self,
+            request,
+            route,
+            call,
+            store,
+            media_type,
+            deadline,
+            forwarded: OnceLock::new(),
+        };
+        let answered = exchange.answer().await;
+        if exchange.forwarded.get().is_some() {
+            audited.discard();
+        }
+        answered
     }
 
     async fn loaded(&self, deadline: Instant) -> Result<Arc<Store>, Error> {

@@ -13,12 +13,14 @@ pub struct Login {
     user: Option<String>,
     /// The channel closes when the login ends; `None`: it never ends.
     validity: Option<watch::Receiver<()>>,
+    /// Set when the audit trail has the login.
+    pub(super) recorded: OnceLock<()>,
     attachment: OnceLock<Box<dyn Any + Send + Sync>>,
 }
 
 impl Login {
     pub(super) fn new(admin: Admin, user: Option<String>, validity: Option<watch::Receiver<()>>) -> Self {
-        Self { admin, user, validity, attachment: OnceLock::new() }
+        Self { admin, user, validity, recorded: OnceLock::new(), attachment: OnceLock::new() }
     }
 
     /// The admin client of this user.

@@ -22,6 +22,7 @@ use client::{ClientConfig, NetworkClient};
 use terminal::failure::Failure;
 use types::SecurityProtocol;
 
+use crate::audited::Audited;
 use login_driver::LoginDriver;
 use table::Table;
 
@@ -85,5 +86,30 @@ impl Logins {
         })?;
         let verdict = verdict.wait_for(Option::is_some).await.ok().and_then(|verdict| verdict.clone());
         verdict.unwrap_or(Err(LoginError::Unavailable))
+    }
+
+    /// [`Self::log_in`], with an event for each failure and for the first use of a login.
+    ///
+    /// # Errors
+    /// Those of [`Self::log_in`].
+    #[io::boxed]
+    pub async fn log_in_audited(
+        &self,
+        credentials: Credentials,
+        address: IpAddr,
+        audited: &mut Audited,
+    ) -> Result<Arc<Login>, LoginError> {
+        let user = match &credentials {
+            Credentials::Password { user, .. } if audited.is_on() => Some(user.clone()),
+            _ => None,
+        };
+        let verdict = self.log_in(credentials, address).await;
+        match &verdict {
+            Ok(login) if login.recorded.set(()).is_ok() => audited.login(user.as_deref(), None),
+            Ok(_) => {}
+            Err(error) => audited.login(user.as_deref(), Some(&error.to_string())),
+        }
+        audited.user(user.as_deref());
+        verdict
     }
 }

@@ -71,7 +71,14 @@ impl Server {
         let http = web_api::Settings { has_logins: logins.everybody().is_none(), ..Default::default() };
         let mut http = http.read(&|key| Some(file.iter().find(|it| it.0 == key)?.1.to_owned())).unwrap();
         http.limits.body_bytes_max = BODY_BYTES_MAX;
-        let setup = Setup { settings, http, sockets: vec![socket], logins, registry_url: None };
+        let setup = Setup {
+            settings,
+            http,
+            sockets: vec![socket],
+            logins,
+            trail: Default::default(),
+            registry_url: None,
+        };
         let task = io::spawn(crate::serve(setup, Box::pin(async { _ = stopped.await })));
         let mut words = vec![
             ("$V3", format!("/v3/clusters/{}", node.cluster_id())),

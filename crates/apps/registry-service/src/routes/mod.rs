@@ -47,7 +47,7 @@ pub(crate) enum Route {
 }
 
 #[rustfmt::skip]
-pub(crate) fn all() -> Routes<Route> {
+pub(crate) fn all() -> Routes<(&'static str, Route)> {
     use Route::{Check, Find, Metrics, Node, Register, Root, Search, Write};
     Routes::new([
         (Method::GET, "/", Root),
@@ -94,7 +94,7 @@ pub(crate) fn all() -> Routes<Route> {
         (Method::GET, metrics_page::PATH, Metrics),
         (Method::GET, "/milena/status", Node(node::status)),
         (Method::DELETE, "/milena/conflicts/{subject}/{version}", Write(node::discard_conflict)),
-    ])
+    ].into_iter().map(|(method, pattern, route)| (method, pattern, (pattern, route))))
 }
 
 /// Splits `/contexts/{context}` from the path of another route.

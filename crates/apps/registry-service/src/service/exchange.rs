@@ -1,6 +1,6 @@
 //! Runs the route of a request: at once, on another thread, or at the leader.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use io::BoxFuture;
 use registry::RegistryError;
@@ -25,6 +25,8 @@ pub(super) struct Exchange<'a> {
     pub store: Arc<Store>,
     pub media_type: &'static str,
     pub deadline: Instant,
+    /// Set when the leader has answered, which also records the event of the audit trail.
+    pub forwarded: OnceLock<()>,
 }
 
 impl Exchange<'_> {
@@ -126,6 +128,7 @@ impl Exchange<'_> {
             Written::Here(Json::Null) => Ok(Response::empty(StatusCode::NO_CONTENT)),
             Written::Here(json) => Ok(self.ok(json.to_string())),
             Written::AtLeader(response) => {
+                _ = self.forwarded.set(());
                 // The client's next request to this node should see the write.
                 if response.status.is_success() {
                     _ = self.in_time(Box::pin(store.catch_up())).await;

@@ -105,7 +105,7 @@ fn parsed(request: &str) -> (Route, Call) {
     let mut words = request.splitn(3, ' ');
     let (method, target) = (words.next().unwrap().parse::<web_api::Method>().unwrap(), words.next().unwrap());
     let ((path, query), routes) = (target.split_once('?').unwrap_or((target, "")), crate::routes::all());
-    let (&route, path) = routes.find(&method, path).unwrap();
+    let (&(_, route), path) = routes.find(&method, path).unwrap();
     // Outside a server, only a router makes parameters.
     let patterns = [
         "/",
