@@ -54,6 +54,7 @@ SUITES = [
     "console_secured",
     "console_schemas",
     "console_buses",
+    "console_audit",
     "http_api",
     "registry",
     "registry_faults",

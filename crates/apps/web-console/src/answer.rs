@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use client::Secret;
+use connection::audited::Audited;
 use percent_encoding::percent_decode_str;
 use terminal::failure::{Failure, FailureClass};
 use tokio::time::Instant;
@@ -13,7 +14,7 @@ use web::site::{Method, Pages, Request, Response, StatusCode, client_address};
 
 use crate::access::Session;
 use crate::html::{Frame, Page, assets};
-use crate::pages::{change, clusters, login};
+use crate::pages::{audit, change, clusters, login};
 use crate::query::Query;
 use crate::response::{self, TEXT};
 use crate::routes::{self, Show};
@@ -29,20 +30,29 @@ impl Pages for Console {
         if ![Method::GET, Method::HEAD, Method::POST].contains(request.method()) {
             return Some(wrong_method(self.address.inner(request.uri().path())));
         }
-        admit(self, request).err().map(|(status, reason)| response::whole(status, TEXT, reason))
+        let (status, reason) = admit(self, request).err()?;
+        let mut audited = Audited::new(&self.trail, "console", None);
+        audited.route(request.method().as_str(), "*");
+        audited.rule(&"a foreign Host or Origin");
+        audited.end(status.as_u16());
+        Some(response::whole(status, TEXT, reason))
     }
 
     fn answer(self: Arc<Self>, request: &Request, peer: IpAddr) -> Response {
-        answer(&self, request, client_address(request, peer, &self.trusted_proxies))
+        let peer = client_address(request, peer, &self.trusted_proxies);
+        let mut audited = Audited::new(&self.trail, "console", Some(peer));
+        let response = answer(&self, request, peer, &mut audited);
+        audited.end(response.status().as_u16());
+        response
     }
 }
 
-fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr) -> Response {
+fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr, audited: &mut Audited) -> Response {
     let path = console.address.inner(request.uri().path());
     let cookies = request.headers().get_all(header::COOKIE).into_iter();
     let ids: Vec<&str> = cookies.flat_map(|it| console.address.sessions_in(it.as_bytes())).collect();
     let session = ids.iter().find_map(|id| console.sessions.find(id, Instant::now()));
-    let session = session.or_else(|| bearer(console, request)).unwrap_or_default();
+    let session = session.or_else(|| bearer(console, request, audited)).unwrap_or_default();
     let query = Query::parse(request.uri().query().unwrap_or_default().as_bytes());
     let (path, is_json) = match path.strip_prefix("/api") {
         Some(inner) if inner.is_empty() || inner.starts_with('/') => (inner, true),
@@ -51,13 +61,13 @@ fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr) -> Response {
     let frame = Frame { console, session: &session, visit: None, is_json };
     let form = (request.method() == Method::POST).then(|| Query::parse(request.body()));
     match (path, form) {
-        ("" | "/", None) if query.has("token") => login::log_in(&frame, &ids, &query, peer),
+        ("" | "/", None) if query.has("token") => login::log_in(&frame, &ids, &query, peer, audited),
         ("" | "/", None) => clusters::show(&frame),
-        ("/login", Some(form)) => login::log_in(&frame, &ids, &form, peer),
+        ("/login", Some(form)) => login::log_in(&frame, &ids, &form, peer, audited),
         ("/logout", Some(_)) => login::log_out(console, &ids),
         ("/openapi.json", None) => openapi::describe(console),
         (path, form) => assets::find(path)
-            .or_else(|| of_cluster(&frame, &session, path, query, form))
+            .or_else(|| of_cluster(&frame, &session, path, query, form, audited))
             .unwrap_or_else(|| frame.failure(&Failure::not_found("usage", "there is no such page"))),
     }
 }
@@ -98,10 +108,14 @@ fn headers(request: &Request, name: HeaderName) -> impl Iterator<Item = &str> {
 }
 
 /// Creates a session that lasts for this request only, if the `Authorization` header carries the console's token as a bearer token.
-fn bearer(console: &Console, request: &Request) -> Option<Arc<Session>> {
+fn bearer(console: &Console, request: &Request, audited: &mut Audited) -> Option<Arc<Session>> {
     let (scheme, token) = headers(request, header::AUTHORIZATION).next()?.split_once(' ')?;
-    (scheme.eq_ignore_ascii_case("Bearer") && Secret::from(token.trim_start()) == console.token)
-        .then(|| Arc::new(Session::new(login::with_token(console).cold_collect())))
+    let is_right =
+        scheme.eq_ignore_ascii_case("Bearer").then(|| Secret::from(token.trim_start()) == console.token)?;
+    if !is_right {
+        audited.login(None, Some("this is not the token"));
+    }
+    is_right.then(|| Arc::new(Session::new(login::with_token(console).cold_collect())))
 }
 
 /// The response for a path below `/clusters/`; `None` if there is no such page.
@@ -111,6 +125,7 @@ fn of_cluster(
     path: &str,
     query: Query,
     form: Option<Query>,
+    audited: &mut Audited,
 ) -> Option<Response> {
     let console = frame.console;
     let named = path.strip_prefix("/clusters/")?;
@@ -119,9 +134,20 @@ fn of_cluster(
     let cluster = console.clusters.iter().find(|cluster| cluster.name() == name)?.clone();
     let inner = inner.trim_end_matches('/');
     let (route, parts) = routes::find(inner)?;
+    audited
+        .route(if form.is_some() { "POST" } else { "GET" }, if inner.is_empty() { "/" } else { route.path });
+    audit::name_resource(
+        audited,
+        route.path,
+        if parts.has("topic") || parts.has("node") { &parts } else { &query },
+    );
     let Some(login) = session.login(&name).cloned() else {
         return Some(login::ask(frame, &cluster, &format!("{inner}{query}"), None));
     };
+    match login.user.as_deref() {
+        None => audited.rule(&"the console's token"),
+        user => audited.user(user),
+    }
     let console = console.clone();
     let session = session.clone();
     let visit = Visit { console, cluster, session, login, path: inner.to_owned(), parts, query };
@@ -135,10 +161,11 @@ fn of_cluster(
         (Show::Page(show), None) => show(&visit).map(|page: Page| frame.page(page)),
         (Show::Other(_, respond), None) => respond(&visit),
         (Show::Change, _) if visit.console.is_read_only => {
+            audited.rule(&"the console only reads");
             let code = ErrorCode::PolicyViolation.name();
             Err(Failure::new(FailureClass::Denied, code, "this console only reads"))
         }
-        (Show::Change, form) => change::answer(&frame, &visit, form),
+        (Show::Change, form) => change::answer(&frame, &visit, form, audited),
         (_, Some(_)) => Ok(wrong_method(path)),
     };
     Some(answered.unwrap_or_else(|failure| frame.failure(&failure)))

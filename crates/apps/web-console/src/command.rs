@@ -5,8 +5,8 @@ use client::Secret;
 use client::admin::Admin;
 use commands::caller::{Caller, Program};
 use commands::{
-    acl, balance, bus, cluster, config, connector, feature, group, node, partition, quota, rule, schema,
-    topic, txn, user, why,
+    acl, audit, balance, bus, cluster, config, connector, feature, group, node, partition, quota, rule,
+    schema, topic, txn, user, why,
 };
 use terminal::failure::Failure;
 use terminal::output::{Report, Value};
@@ -21,6 +21,7 @@ use crate::cluster::Login;
 enum Noun {
     #[command(subcommand)]
     Acl(acl::AclVerb),
+    Audit(audit::AuditArguments),
     Balance(balance::BalanceArguments),
     #[command(subcommand)]
     Bus(bus::BusVerb),
@@ -190,6 +191,7 @@ impl Command {
         let caller = &Caller::Program(&program);
         let ended = self.parse().and_then(|noun| match &noun {
             Noun::Acl(verb) => acl::perform(verb, caller),
+            Noun::Audit(arguments) => audit::audit(arguments, caller),
             Noun::Balance(arguments) => balance::balance(arguments, caller),
             Noun::Bus(verb) => bus::perform(verb, caller),
             Noun::Cluster(verb) => cluster::perform(verb, caller),

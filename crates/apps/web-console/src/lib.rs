@@ -40,6 +40,7 @@ mod watch;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 
+use audit_trail::Trail;
 use client::Secret;
 use commands::caller::LastMoves;
 use config::ConsoleUrl;
@@ -66,6 +67,8 @@ pub struct Settings {
     pub trusted_proxies: Vec<TrustedProxy>,
     /// Whether every change is refused.
     pub is_read_only: bool,
+    /// Where logins and requests are recorded.
+    pub trail: Trail,
 }
 
 /// The state that all requests share.
@@ -78,6 +81,7 @@ struct Console {
     throttle: Throttle,
     trusted_proxies: Vec<TrustedProxy>,
     is_read_only: bool,
+    trail: Trail,
     last_moves: LastMoves,
     runtime: Handle,
 }
@@ -106,6 +110,7 @@ pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<String, Fa
         throttle: Throttle::default(),
         trusted_proxies: settings.trusted_proxies,
         is_read_only: settings.is_read_only,
+        trail: settings.trail,
         last_moves: LastMoves::default(),
         runtime: site.runtime().clone(),
     });

@@ -9,8 +9,8 @@ use web::site::Response;
 
 use crate::html::Page;
 use crate::pages::{
-    access, analysis, bus, bus_letters, connector, connectors, export, groups, moves, nodes, overview, queue,
-    record, records, rule, streams, subject, subjects, tail, topic, topics, transactions,
+    access, analysis, audit, bus, bus_letters, connector, connectors, export, groups, moves, nodes, overview,
+    queue, record, records, rule, streams, subject, subjects, tail, topic, topics, transactions,
 };
 use crate::query::Query;
 use crate::visit::Visit;
@@ -75,10 +75,19 @@ const MAY: &[(&str, &str)] = &[
     ("find", "Only ACLs whose principal or name contains this text, in any case."),
     ("user", "Ask whether this user may do something."),
     ("operation", "What, such as read or write."),
-    ("resource", "With what: topic, group, transactional-id or cluster."),
+    ("resource", "With what: topic, group, transactional-id, user, delegation-token or cluster."),
     ("name", "Its name."),
     ("host", "The IP address of the client."),
     ("member-of", "A group of users to which the user belongs."),
+];
+
+const AUDIT: &[(&str, &str)] = &[
+    ("principal", "Only the events of this user."),
+    ("resource", "Only those about the resource with this name."),
+    ("kind", "Only these kinds, such as admin,login."),
+    ("since", "Not before this time, such as 2026-11-21T15:00:00Z, or 2h ago as 2h."),
+    ("until", "Before this time."),
+    ("refused", "With any value: only refusals."),
 ];
 
 const EVENTS: &str = "text/event-stream";
@@ -110,6 +119,7 @@ pub(crate) const ROUTES: &[Route] = &[
     page("/acls", "All ACLs, and which of them decides a question", MAY, access::acls),
     page("/users", "The users with SCRAM credentials", &[FIND], access::users),
     page("/quotas", "The quotas of users, clients and addresses", &[], access::quotas),
+    page("/audit", "The latest events of the audit trail", AUDIT, audit::show),
     Route { path: "/topics/{topic}/records.jsonl", summary: "All records that a search finds, in the form of milena consume --json", parameters: SEARCH, show: Show::Other("application/jsonl", export::lines) },
     Route { path: "/topics/{topic}/records.csv", summary: "All records that a search finds, as a table", parameters: SEARCH, show: Show::Other("text/csv", export::table) },
     Route { path: "/topics/{topic}/records/{partition}/{offset}/value", summary: "The bytes of a value", parameters: &[], show: Show::Other("application/octet-stream", record::value) },

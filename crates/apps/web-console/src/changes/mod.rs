@@ -119,6 +119,8 @@ pub(crate) const OPERATION: Field = Field::new(
         ("cluster_action", "act as a broker"),
         ("idempotent_write", "write idempotently"),
         ("two_phase_commit", "commit in two phases"),
+        ("create_tokens", "create tokens"),
+        ("describe_tokens", "describe tokens"),
         ("all", "all"),
     ]),
 )
@@ -131,6 +133,8 @@ pub(crate) const RESOURCE: Field = Field::new(
         ("topic", "topic"),
         ("group", "group"),
         ("transactional-id", "transactional id"),
+        ("user", "owner of tokens"),
+        ("delegation-token", "delegation token"),
         ("cluster", "cluster"),
     ]),
 )
@@ -143,6 +147,8 @@ pub(crate) fn with_resource(command: Command, values: &Query) -> Command {
         "cluster" => command.flag("cluster"),
         "group" => command.option("group", name),
         "transactional-id" => command.option("transactional-id", name),
+        "user" => command.option("user", name),
+        "delegation-token" => command.option("token", name),
         _ => command.option("topic", name),
     }
 }

@@ -21,8 +21,8 @@ const QUESTION: [Field; 6] = [
     Field::new("name", "Name", Kind::Text),
 ];
 
-fn page(visit: &Visit) -> Page {
-    let tabs = [("ACLs", "/acls"), ("Users", "/users"), ("Quotas", "/quotas")];
+pub(super) fn page(visit: &Visit) -> Page {
+    let tabs = [("ACLs", "/acls"), ("Users", "/users"), ("Quotas", "/quotas"), ("Audit trail", "/audit")];
     let mut page = Page::new(Place::Access, "Access");
     page.tabs = tabs.map(|(text, path)| visit.link(text, path)).into();
     page

@@ -4,12 +4,13 @@
 use client::Secret;
 use commands::config::value;
 use commands::workers::without_secrets;
+use connection::audited::Audited;
 use maud::html;
 use terminal::failure::Failure;
 use terminal::output::Value;
 use web::site::Response;
 
-use super::{connector_form, list, record, rule_form, schema, settings, text, topic};
+use super::{audit, connector_form, list, record, rule_form, schema, settings, text, topic};
 use crate::changes::schemas::REGISTER;
 use crate::changes::send::{self, Draft};
 use crate::changes::{
@@ -25,7 +26,12 @@ use crate::visit::{Visit, topic_path};
 /// To send a record again, the console copies the record into the send form. This is the size limit for the copied value, in bytes.
 const SENT_AGAIN_MAX: usize = 1 << 20;
 
-pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> Result<Response, Failure> {
+pub(crate) fn answer(
+    frame: &Frame<'_>,
+    visit: &Visit,
+    form: Option<Query>,
+    audited: &mut Audited,
+) -> Result<Response, Failure> {
     let mut offered = [CHANGES, SCHEMA_CHANGES, CONNECTOR_CHANGES, BUS_CHANGES, RULE_CHANGES]
         .into_iter()
         .flatten()
@@ -36,6 +42,8 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
         return Ok(frame.page(ask(visit, change, &suggested(visit, change)?, None)));
     };
     let mut values = values(change, &visit.query, &form);
+    audited.route("POST", &format!("/change/{}", change.name));
+    audit::name_resource(audited, change.name, &values);
     if let Err(failure) = connector_form::gather(visit, change, &form, &mut values) {
         return Ok(frame.page(ask(visit, change, &values, Some(&failure))));
     }
@@ -46,6 +54,9 @@ pub(crate) fn answer(frame: &Frame<'_>, visit: &Visit, form: Option<Query>) -> R
         let notice = html! { p.sentence { "This was confirmed before, and is not done again." } };
         visit.session.notice.lock().get_or_insert(notice);
         return Ok(response::redirect(&visit.href((change.then)(&values))));
+    }
+    if form.has("confirm") && !matches!(change.work, Work::Send) {
+        audited.change();
     }
     // The preview's dry runs are repeated when the user confirms. If they show that one of the change's commands would fail, no command
     // runs, so the change is not left half done by a foreseeable failure.

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use client::Secret;
+use connection::audited::Audited;
 use maud::html;
 use terminal::failure::Failure;
 use tokio::time::Instant;
@@ -77,7 +78,13 @@ pub(crate) fn ask(
 /// session also keeps the logins of the old one (`frame.session`), so the user stays logged in at other clusters.
 ///
 /// `ids` are the session ids in the request's cookies. After a successful login, none of these ids is valid any more.
-pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr) -> Response {
+pub(crate) fn log_in(
+    frame: &Frame<'_>,
+    ids: &[&str],
+    form: &Query,
+    peer: IpAddr,
+    audited: &mut Audited,
+) -> Response {
     let console = frame.console;
     let token = form.get("token").map(str::trim);
     let named = console.clusters.iter().find(|cluster| cluster.name() == form.text("cluster"));
@@ -89,6 +96,7 @@ pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr
         Some(_) => Err(refused("this is not the token; each start prints a new one")),
         None => {
             let Some(attempt) = console.throttle.admit(peer, form.text("user"), Instant::now()) else {
+                audited.login(Some(form.text("user")), Some("too many logins have failed"));
                 let failure = refused("too many logins have failed; wait a minute");
                 return ask(frame, cluster, back, Some((StatusCode::TOO_MANY_REQUESTS, failure)));
             };
@@ -104,6 +112,7 @@ pub(crate) fn log_in(frame: &Frame<'_>, ids: &[&str], form: &Query, peer: IpAddr
             login.map(|login| vec![(cluster.name().to_owned(), Arc::new(login))])
         }
     };
+    audited.login(token.is_none().then(|| form.text("user")), logins.as_ref().err().map(Failure::code));
     let (logins, id) = match logins.and_then(|logins| Ok((logins, connection::secret()?))) {
         Ok(begun) => begun,
         Err(failure) => {

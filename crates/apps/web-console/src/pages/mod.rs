@@ -3,6 +3,7 @@
 
 pub(crate) mod access;
 pub(crate) mod analysis;
+pub(crate) mod audit;
 pub(crate) mod bus;
 pub(crate) mod bus_letters;
 pub(crate) mod change;
