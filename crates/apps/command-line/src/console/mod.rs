@@ -22,6 +22,7 @@ use web_console::{ClusterSettings, RegistrySettings, Settings, TrustedProxy};
 
 pub(crate) use self::of_node::NodeConsole;
 use crate::http::alone::{self, expecting};
+use crate::http::own_trail::OwnTrail;
 
 /// How long a page waits for a cluster.
 const TIMEOUT: Duration = Duration::from_secs(8);
@@ -67,6 +68,10 @@ pub struct ConsoleArguments {
     #[arg(long)]
     read_only: bool,
 
+    /// A properties file with the settings milena.audit.*, which record logins, changes and requests.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    audit_config: Option<PathBuf>,
+
     #[command(flatten)]
     log: LogArguments,
 }
@@ -78,12 +83,15 @@ pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
     let clusters = clusters(arguments)?;
     let sockets = listener::bind(arguments.listener.as_ref(), arguments.url.as_ref())?;
     let (runtime, mut signals) = alone::signals()?;
+    let client = (clusters.len() == 1).then(|| clusters[0].client.as_slice());
+    let own = OwnTrail::of_file(arguments.audit_config.as_deref(), client)?;
     let settings = Settings {
         clusters,
         host_names: vec![io::host_name()],
         url: arguments.url.clone(),
         trusted_proxies: arguments.trusted_proxies.clone(),
         is_read_only: arguments.read_only,
+        trail: own.trail(),
     };
     alone::announce(&web_console::serve(sockets, settings)?)?;
     connection::block_on(&runtime, signals.stop());

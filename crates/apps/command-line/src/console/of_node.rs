@@ -69,6 +69,7 @@ impl NodeConsole {
             url: config.console.url.clone(),
             trusted_proxies: self.trusted_proxies,
             is_read_only: config.console.is_read_only,
+            trail: node.audit().clone(),
         };
         web_console::serve(self.sockets, settings)
     }

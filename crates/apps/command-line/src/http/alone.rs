@@ -13,8 +13,9 @@ use terminal::logging::{self, LogArguments};
 use terminal::stop_signals::StopSignals;
 use tokio::runtime::Runtime;
 
-use super::file::ServiceFile;
+use super::file::{SERVERS, ServiceFile};
 use super::kind::Kind;
+use super::own_trail::OwnTrail;
 use super::service::{Prepared, Surroundings};
 
 /// Options of a service that runs alone.
@@ -72,6 +73,8 @@ pub(crate) fn serve_alone(kind: &'static Kind, arguments: &ServiceArguments) -> 
         timeout: Duration::default(),
     })?;
     file.client.extend(settings);
+    let client = [file.client.clone(), vec![(SERVERS.to_owned(), servers.join(","))]].concat();
+    let own = OwnTrail::start(&file.properties, Some(&client))?;
     let service = Prepared::new(kind, file, arguments.listener.as_ref())?;
     let (runtime, mut signals) = signals()?;
     let around = Surroundings {
@@ -79,6 +82,7 @@ pub(crate) fn serve_alone(kind: &'static Kind, arguments: &ServiceArguments) -> 
         host: io::host_name(),
         host_names: vec![io::host_name()],
         registry_url: None,
+        trail: own.trail(),
     };
     let mut running = service.start(around).map_err(connection::no_threads)?;
     announce(&running.url)?;

@@ -15,7 +15,7 @@ pub(super) const SERVERS: &str = "bootstrap.servers";
 
 /// Parts of the keys with which Confluent's servers restrict access or protect data. A server that ignored such a key would be more
 /// open than its operator believes.
-const PROTECTING: [&str; 19] = [
+const PROTECTING: [&str; 20] = [
     "acl.",
     "allowlist",
     "auth",
@@ -28,6 +28,7 @@ const PROTECTING: [&str; 19] = [
     "initializor",
     "listener.protocol",
     "metadata.encoder.",
+    "milena.audit.",
     "proxy.protocol",
     "public.key",
     "response.http.headers",
@@ -116,7 +117,7 @@ impl ServiceFile {
     }
 }
 
-fn parse(path: &Path) -> Result<Properties, String> {
+pub(super) fn parse(path: &Path) -> Result<Properties, String> {
     let unreadable = |error: &dyn std::fmt::Display| format!("cannot read {}: {error}", path.display());
     Properties::parse(&std::fs::read(path).map_err(|error| unreadable(&error))?)
         .map_err(|error| unreadable(&error))
@@ -128,7 +129,9 @@ fn items(list: Option<&str>) -> impl Iterator<Item = &str> {
 
 /// `debug` adds Java's stack traces to responses, and is in the file that Confluent ships.
 fn is_common(key: &str) -> bool {
-    matches!(key, "listeners" | "port" | "host.name" | "debug") || web_api::Settings::knows(key)
+    matches!(key, "listeners" | "port" | "host.name" | "debug")
+        || web_api::Settings::knows(key)
+        || audit::Settings::KEYS.contains(&key)
 }
 
 fn client_key<'a>(key: &'a str, prefix: &str) -> Option<&'a str> {

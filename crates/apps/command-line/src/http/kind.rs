@@ -2,6 +2,7 @@
 
 use std::net::TcpListener;
 
+use audit_trail::Trail;
 use config::{HttpServiceConfig, NodeConfig, Properties};
 use connection::logins::Logins;
 use io::BoxFuture;
@@ -52,6 +53,7 @@ pub(crate) struct Serving {
     pub client: Vec<(String, String)>,
     /// The logins of its users.
     pub logins: Logins,
+    pub trail: Trail,
     /// Its host for other machines, as a URL has it.
     pub host: String,
     pub port: u16,

@@ -45,6 +45,9 @@ impl NodeServices {
             }
             let mut file =
                 ServiceFile::read(kind, own.file.as_deref(), &[]).map_err(|it| kind.refusal(it))?;
+            if let Some(key) = audit::Settings::KEYS.iter().find(|key| file.properties.get(key).is_some()) {
+                return Err(kind.refusal(format!("{key} belongs into the settings of the node")));
+            }
             let choose = || WayIn::choose(config, kind.name, kind.title, Proof::PasswordOrToken);
             let way_in = file.servers.is_empty().then(choose).transpose()?;
             file.client.splice(..0, way_in.iter().flat_map(|way_in| way_in.client.clone()));
@@ -73,6 +76,7 @@ impl NodeServices {
                 host: address.rsplit_once(':').map_or(address.as_str(), |(host, _)| host).to_owned(),
                 host_names: [host_names, way_in::host_names(node)].concat(),
                 registry_url: registry.map(|registry| registry.local_url.clone()),
+                trail: node.audit().clone(),
             };
             self.running.push(service.start(around)?);
         }
@@ -142,8 +146,13 @@ mod tests {
         let start = |end: &str| {
             let file = ServiceFile::read(&MORTAL, None, &[format!("host.name={end}")]).unwrap();
             let servers = broker.local_addr().unwrap().to_string();
-            let around =
-                Surroundings { servers, host: String::new(), host_names: Vec::new(), registry_url: None };
+            let around = Surroundings {
+                servers,
+                host: String::new(),
+                host_names: Vec::new(),
+                registry_url: None,
+                trail: Default::default(),
+            };
             Prepared::new(&MORTAL, file, Some(&loopback(0))).unwrap().start(around).unwrap()
         };
         for end in ["panic", "error", "ended"] {

@@ -26,11 +26,11 @@ fn prepare(file: &Properties, client: &[(String, String)]) -> Result<Start, Stri
     client_config(client).map_err(|reason| {
         format!("its own connection to the brokers, whose keys begin with \"kafkastore.\": {reason}")
     })?;
-    Ok(Box::new(|Serving { sockets, http, client, logins, host, port, stop, .. }| {
+    Ok(Box::new(|Serving { sockets, http, client, logins, trail, host, port, stop, .. }| {
         Box::pin(async move {
             let client = client_config(&client)?;
             let on_ready = || drop(io::Blocking::Threads.spawn(io::release_program_pages));
-            let setup = Setup { settings, client, logins, sockets, http, host, port, on_ready };
+            let setup = Setup { settings, client, logins, trail, sockets, http, host, port, on_ready };
             registry_service::serve(setup, stop).await
         })
     }))

@@ -24,11 +24,11 @@ fn prepare(file: &Properties, client: &[(String, String)]) -> Result<Start, Stri
     let all = file.iter().chain(shared.iter().map(|(key, value)| (key.as_str(), value.as_str())));
     let mut settings = Settings::read(&all.collect::<Vec<_>>())?;
     let has_host_name = file.get("host.name").is_some_and(|name| !name.trim().is_empty());
-    Ok(Box::new(move |Serving { sockets, http, logins, host, port, registry_url, stop, .. }| {
+    Ok(Box::new(move |Serving { sockets, http, logins, trail, host, port, registry_url, stop, .. }| {
         if has_host_name {
             settings
                 .advertise(format!("{}://{host}:{port}", if http.tls.is_some() { "https" } else { "http" }));
         }
-        Box::pin(gateway::serve(Setup { settings, http, sockets, logins, registry_url }, stop))
+        Box::pin(gateway::serve(Setup { settings, http, sockets, logins, trail, registry_url }, stop))
     }))
 }

@@ -3,6 +3,7 @@
 use std::net::{IpAddr, TcpListener};
 use std::time::Duration;
 
+use audit_trail::Trail;
 use client::ClientConfig;
 use config::ConsoleListener;
 use connection::logins::{LoginLimits, Logins};
@@ -39,6 +40,7 @@ pub(super) struct Surroundings {
     pub host: String,
     pub host_names: Vec<String>,
     pub registry_url: Option<String>,
+    pub trail: Trail,
 }
 
 impl Prepared {
@@ -85,7 +87,7 @@ impl Prepared {
     /// If the system has no threads.
     pub(super) fn start(self, around: Surroundings) -> std::io::Result<Running> {
         let Self { kind, file, bound_host, sockets, mut http, start } = self;
-        let Surroundings { servers, host, host_names, registry_url } = around;
+        let Surroundings { servers, host, host_names, registry_url, trail } = around;
         let port = sockets[0].local_addr()?.port();
         let host = in_url(file.get("host.name").or(bound_host.as_deref()).unwrap_or(&host));
         let url = format!("{}://{host}:{port}", file.scheme());
@@ -115,7 +117,7 @@ impl Prepared {
                 false => Logins::shared(client_config(&client)?),
             };
             let stop = Box::pin(async { _ = stopped.await });
-            start(Serving { sockets, http, client, logins, host, port, registry_url, stop }).await
+            start(Serving { sockets, http, client, logins, trail, host, port, registry_url, stop }).await
         });
         drop(entered);
         Ok(Running { kind, url, local_url, stop: Some(stop), stop_time, task, runtime: Some(runtime) })

@@ -1,5 +1,6 @@
 //! The console over HTTP. The suites `console…` drive it with a browser.
 
+mod audit;
 mod changes;
 mod connectors;
 mod logins;
