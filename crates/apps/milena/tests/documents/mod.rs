@@ -42,6 +42,7 @@ const NOT_RUN: &[&str] = &[
     "export",
     "git",
     "journalctl",
+    "kadmin",
     "kafka-acls.sh",
     "kafka-features.sh",
     "kcat",
