@@ -119,13 +119,13 @@ def endpoints(text):
 
 
 def api_versions(both):
-    with case("kafka-broker-api-versions: what is served is served at Kafka's versions"):
+    with case("kafka-broker-api-versions: all of Kafka's APIs are served, at Kafka's versions"):
         found, expected = both.both("kafka-broker-api-versions", *SERVER)
-        served = [line for line in found.splitlines() if "UNSUPPORTED" not in line]
+        served = found.splitlines()
         known = [line.rstrip(",") for line in expected.splitlines()]
         equal([line for line in served if line.rstrip(",") not in known], [], "lines that Kafka does not print")
         true(len(served) >= 25, f"{len(served)} lines of what is served")
-        equal(len(found.splitlines()), len(known), "lines")
+        equal(len(served), len(known), "lines")
 
 
 def log_dirs(both):

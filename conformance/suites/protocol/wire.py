@@ -6,9 +6,7 @@ docs/differences.md.
 """
 
 import collections
-import functools
 import json
-import re
 
 from harness import processes
 from harness.checks import Mismatch, case, true
@@ -99,21 +97,6 @@ def without(answer, *fields):
     return answer
 
 
-def fewer_apis(question, found, expected):
-    """Every API is advertised as Kafka does, or the document names it as missing; nothing else of the answer differs."""
-    if question[0] != "API_VERSIONS" or "apiKeys" not in found:
-        return False
-    served = [api for api in expected["apiKeys"] if api["apiKey"] not in missing_apis()]
-    return found == {**expected, "apiKeys": served}
-
-
-@functools.cache
-def missing_apis() -> set[int]:
-    """The keys in the document's table of APIs that are not advertised."""
-    table = DOCUMENT.read_text().partition("| APIs that are not advertised |")[2].partition("\n\n")[0]
-    return {int(key) for key in re.findall(r"\((\d+)\)", table)}
-
-
 def kafka_stumbles(question, found, expected):
     """Kafka's answer is UNKNOWN_SERVER_ERROR, or nothing: an exception that nobody expected there."""
     return expected == "no answer" or f'"errorCode": {UNKNOWN_SERVER_ERROR}' in json.dumps(expected)
@@ -179,7 +162,6 @@ REFUSED = [
 ]
 
 DIFFERENCES = [
-    ("fewer-apis", fewer_apis),
     ("kafka-stumbles", kafka_stumbles),
     ("automatic-creation", automatic_creation),
     ("refused-settings", refused_settings),
