@@ -32,17 +32,17 @@ class Authority:
         self.settings.write_text(SETTINGS)
         self.certificate, self.key = directory / "authority.pem", directory / "authority.key"
         signed = ("-x509", "-days", DAYS, "-extensions", "authority", "-out", self.certificate)
-        self.request("authority", self.key, *signed)
+        self.request("/CN=authority", self.key, *signed)
 
-    def request(self, name: str, key: pathlib.Path, *options: object) -> None:
+    def request(self, subject: str, key: pathlib.Path, *options: object) -> None:
         """Makes a key, and with it what the options ask for."""
-        made = ("-newkey", "rsa:2048", "-nodes", "-keyout", key, "-subj", f"/CN={name}")
+        made = ("-newkey", "rsa:2048", "-nodes", "-keyout", key, "-subj", subject)
         openssl("req", "-config", self.settings, *made, *options)
 
-    def identity(self, name: str) -> pathlib.Path:
-        """A PEM file with a private key and its certificate, whose subject is CN=name."""
+    def identity(self, name: str, *units: str) -> pathlib.Path:
+        """A PEM file with a private key and its certificate, whose subject is CN=name with an OU for each unit."""
         key, request, certificate = (self.directory / f"{name}.{kind}" for kind in ("key", "request", "certificate"))
-        self.request(name, key, "-out", request)
+        self.request("".join(f"/OU={unit}" for unit in units) + f"/CN={name}", key, "-out", request)
         signer = ("-CA", self.certificate, "-CAkey", self.key, "-CAcreateserial", "-days", DAYS)
         extensions = ("-extfile", self.settings, "-extensions", "identity")
         openssl("x509", "-req", "-in", request, *signer, *extensions, "-out", certificate)

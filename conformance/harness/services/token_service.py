@@ -35,11 +35,11 @@ class Signer:
         """What others need to check the tokens: a set of keys as JSON (RFC 7517)."""
         return json.dumps({"keys": [self.key]})
 
-    def token(self, user: str) -> str:
-        """A token for an hour."""
+    def token(self, user: str, **more: object) -> str:
+        """A token for an hour, perhaps with more claims."""
         now = int(time.time())
         header = {"alg": "RS256", "kid": self.key["kid"]}
-        claims = {"sub": user, "iat": now, "exp": now + 3600, "scope": "kafka"}
+        claims = {"sub": user, "iat": now, "exp": now + 3600, "scope": "kafka", **more}
         content = ".".join(url_safe(json.dumps(part).encode()) for part in (header, claims))
         signature = processes.run(["openssl", "dgst", "-sha256", "-sign", self.key_file], stdin=content.encode())
         return f"{content}.{url_safe(signature)}"

@@ -1,0 +1,1 @@
+"""Scenes of the suites for delegation tokens and for groups of users."""
