@@ -63,6 +63,9 @@ impl DynamicKey {
                 Support::Only(_) => DynamicEffect::Refused("a change of classes while the broker runs"),
                 Support::NotYet(part) => DynamicEffect::Kept(part),
                 Support::Implemented if !is_per_broker || base == CORDONED_LOG_DIRS => DynamicEffect::AtOnce,
+                Support::Implemented if base.starts_with("sasl.kerberos.") => {
+                    DynamicEffect::Kept("it is read from the properties file, at the start")
+                }
                 Support::Implemented if key.is_of_security() => DynamicEffect::Refused(
                     "a change of the security of all listeners at once (certificates are set for each, with \
                      listener.name.NAME.KEY)",
@@ -106,6 +109,7 @@ mod tests {
         assert!(matches!(effect("ssl.keystore.location"), Some(DynamicEffect::Refused(_))));
         assert_eq!(effect("listener.name.outside.ssl.keystore.location"), Some(DynamicEffect::AtOnce));
         assert!(matches!(effect("listener.name.outside.ssl.client.auth"), Some(DynamicEffect::Refused(_))));
+        assert!(matches!(effect("sasl.kerberos.service.name"), Some(DynamicEffect::Kept(_))));
         assert_eq!(effect("log.retention.hours"), None);
         assert_eq!(effect("node.id"), None);
         assert_eq!(effect("no.such.key"), None);

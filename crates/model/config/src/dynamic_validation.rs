@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn what_kerberos_would_need_is_kept_without_effect() {
+    fn a_change_of_kerberos_settings_is_kept_without_effect() {
         let set =
             [("sasl.kerberos.min.time.before.relogin", "58000"), ("sasl.kerberos.service.name", "kafka")];
         assert_eq!(check(&set, false), Ok(()));

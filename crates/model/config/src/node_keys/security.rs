@@ -6,7 +6,7 @@ use crate::node_key::Valid::*;
 use crate::node_key::{NodeKey, implemented, no_effect, not_yet, only, refused};
 
 const PLUG_IN: &str = "a plug-in class";
-const KERBEROS: &str = "it is for GSSAPI (Kerberos), which no listener can enable";
+const NO_KINIT: &str = "tickets are renewed without kinit";
 
 /// Classes of Kafka and Java whose work is done here, also by older names.
 mod classes {
@@ -64,12 +64,12 @@ pub(super) const KEYS: &[NodeKey] = &[
     only("sasl.client.callback.handler.class", Class, None, Any, classes::CLIENT_CALLBACKS),
     implemented("sasl.enabled.mechanisms", List, Some("GSSAPI"), Distinct).with(&[PerBroker]),
     no_effect("sasl.jaas.config", Password, None, Any, "each listener and mechanism has its own: listener.name.NAME.MECHANISM.sasl.jaas.config").with(&[PerBroker, PerMechanism]),
-    no_effect("sasl.kerberos.kinit.cmd", Text, Some("/usr/bin/kinit"), Any, KERBEROS).with(&[PerBroker]),
-    no_effect("sasl.kerberos.min.time.before.relogin", Long, Some("60000"), Any, KERBEROS).with(&[PerBroker]),
-    no_effect("sasl.kerberos.principal.to.local.rules", List, Some("DEFAULT"), Distinct, KERBEROS).with(&[PerBroker]),
-    no_effect("sasl.kerberos.service.name", Text, None, Any, KERBEROS).with(&[PerBroker]),
-    no_effect("sasl.kerberos.ticket.renew.jitter", Double, Some("0.05"), Any, KERBEROS).with(&[PerBroker]),
-    no_effect("sasl.kerberos.ticket.renew.window.factor", Double, Some("0.8"), Any, KERBEROS).with(&[PerBroker]),
+    no_effect("sasl.kerberos.kinit.cmd", Text, Some("/usr/bin/kinit"), Any, NO_KINIT).with(&[PerBroker]),
+    implemented("sasl.kerberos.min.time.before.relogin", Long, Some("60000"), Any).with(&[PerBroker]),
+    implemented("sasl.kerberos.principal.to.local.rules", List, Some("DEFAULT"), Distinct).with(&[PerBroker]),
+    implemented("sasl.kerberos.service.name", Text, None, Any).with(&[PerBroker]),
+    implemented("sasl.kerberos.ticket.renew.jitter", Double, Some("0.05"), Any).with(&[PerBroker]),
+    implemented("sasl.kerberos.ticket.renew.window.factor", Double, Some("0.8"), Any).with(&[PerBroker]),
     only("sasl.login.callback.handler.class", Class, None, Any, classes::LOGIN_CALLBACKS).with(&[PerMechanism]),
     only("sasl.login.class", Class, None, Any, classes::LOGINS).with(&[PerMechanism]),
     implemented("sasl.login.connect.timeout.ms", Int, None, Any),
