@@ -31,6 +31,20 @@ pub fn problem(prefix: &str, error: SettingError) -> Problems {
     problems.prefixed(prefix)
 }
 
+/// Checks the settings of a client whose login or servers a connector chooses.
+///
+/// # Errors
+/// If they select Kerberos, which would use the keytabs and tickets of the worker's process.
+pub fn refuse_kerberos(keys: &Config, prefix: &str) -> Result<(), Problems> {
+    let get = |key: &str| keys.get(key).map(|value| value.trim().to_ascii_uppercase()).unwrap_or_default();
+    if get("security.protocol").starts_with("SASL") && matches!(get("sasl.mechanism").as_str(), "" | "GSSAPI")
+    {
+        let reason = "GSSAPI (Kerberos, the default) can be set up only in the settings of the worker";
+        return Err(Problems::of("sasl.mechanism", reason).prefixed(prefix));
+    }
+    Ok(())
+}
+
 /// Checks the names of the settings `PREFIXssl.*`, for code that looks them up one by one and would miss a misspelt one.
 ///
 /// # Errors

@@ -8,7 +8,7 @@ use client::group::MemberConfig;
 use client::producer::ProducerConfig;
 use client::settings::{ClientKind, ConfigKey};
 use connect_model::settings::{Config, Problems, Settings, below};
-use connector::clients::{pairs, problem};
+use connector::clients::{pairs, problem, refuse_kerberos};
 
 const SERVERS: &str = "bootstrap.servers";
 /// The keys that say which servers get a login.
@@ -112,6 +112,9 @@ impl ClientSettings {
         let is_withheld =
             |key: &str| is_redirected && (key.starts_with("sasl.") || key.starts_with("ssl.key"));
         upper.retain(|key, _| !is_withheld(key));
+        let chooses_login = overrides
+            .keys()
+            .any(|key| ["bootstrap.", "security.", "sasl."].iter().any(|it| key.starts_with(it)));
         upper.extend(overrides);
         if let Some((key, _)) =
             MANAGED.iter().find(|(key, value)| upper.get(*key).is_some_and(|given| given != value))
@@ -126,6 +129,9 @@ impl ClientSettings {
         });
         keys.insert("client.id".into(), format!("connector-{word}-{name}"));
         keys.extend(defaults.iter().map(|&(key, value)| (key.into(), value.into())).chain(upper));
+        if chooses_login {
+            refuse_kerberos(&keys, &prefix)?;
+        }
         Ok((prefix, keys))
     }
 }
@@ -134,6 +140,21 @@ impl ClientSettings {
 mod tests {
     use super::*;
     use crate::settings::WorkerSettings;
+
+    #[test]
+    fn a_connector_inherits_a_kerberos_login_but_cannot_change_it() {
+        let mut clients = WorkerSettings::read(&Config::new(), &[]).unwrap().clients;
+        clients.own.insert("security.protocol".into(), "SASL_SSL".into());
+        let allows = |key: &str| {
+            let config = Config::from([(format!("producer.override.{key}"), "sasl_plaintext".into())]);
+            clients.layered(ClientKind::Producer, "a", &config, &[]).is_ok()
+        };
+        assert!(allows("client.id"));
+        assert_eq!(
+            ["security.protocol", "sasl.jaas.config", "sasl.kerberos.service.name"].map(allows),
+            [false; 3]
+        );
+    }
 
     #[test]
     fn no_login_of_the_worker_goes_to_a_server_that_a_connector_names() {
@@ -148,7 +169,8 @@ mod tests {
             let file = file.map(|(key, value)| (format!("{prefix}{key}"), value.into())).into();
             let clients = WorkerSettings::read(&file, &[]).unwrap().clients;
             let keeps_login = |key: &str| {
-                let config = Config::from([(format!("producer.override.{key}"), "other".into())]);
+                let mut config = Config::from([(format!("producer.override.{key}"), "other".into())]);
+                config.insert("producer.override.sasl.mechanism".into(), "PLAIN".into());
                 clients
                     .layered(ClientKind::Producer, "a", &config, &[])
                     .unwrap()
