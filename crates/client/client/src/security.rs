@@ -4,11 +4,15 @@ use std::sync::Arc;
 
 use net::NamedJaasFile;
 use net::client::{Connector, SaslLogin, TokenSource};
+use net::gssapi::KerberosSettings;
 use net::tls::{ClientTls, TlsError, TlsSettings};
 use oauth::{ProxySettings, SettingError, Settings, Tokens};
 use security::Secret;
 use security::jaas::{JaasConfig, JaasError, LoginModule};
 use security::sasl::{Extensions, Mechanism, UnsupportedMechanism};
+
+const MECHANISM: &str = "sasl.mechanism";
+const JAAS: &str = "sasl.jaas.config";
 
 /// TLS and SASL for the connections of a client. By default, neither is used.
 #[derive(Clone, Debug, Default)]
@@ -92,16 +96,29 @@ fn tls_value<'a>(get: &impl Fn(&'static str) -> &'a str, key: &str) -> Option<St
 }
 
 fn login<'a>(get: &impl Fn(&'static str) -> &'a str) -> Result<SaslLogin, SecuritySettingError> {
-    const MECHANISM: &str = "sasl.mechanism";
-    const JAAS: &str = "sasl.jaas.config";
     let wrong = |key, reason| SecuritySettingError { key, reason };
     let entropy = || io::Entropy::from_system().map_err(|error| wrong(MECHANISM, error.to_string()));
     let mechanism: Mechanism =
         get(MECHANISM).parse().map_err(|error: UnsupportedMechanism| wrong(MECHANISM, error.to_string()))?;
     let jaas: JaasConfig = match get(JAAS) {
+        "" if mechanism == Mechanism::Gssapi => {
+            jaas_of_file(mechanism).map_err(|reason| without_kerberos(&reason))?
+        }
         "" => jaas_of_file(mechanism).map_err(|reason| wrong(JAAS, reason))?,
         text => text.parse().map_err(|error: JaasError| wrong(JAAS, error.to_string()))?,
     };
+    if mechanism == Mechanism::Gssapi {
+        if jaas.module() != LoginModule::Kerberos {
+            return Err(without_kerberos("its login module is not Krb5LoginModule"));
+        }
+        let settings = KerberosSettings {
+            get: &|key| Some(get(key).to_owned()),
+            jaas: &jaas,
+            clock: io::Clock::System,
+            blocking: io::Blocking::Threads,
+        };
+        return settings.login(Connector::Tcp).map_err(|reason| wrong(JAAS, reason));
+    }
     if mechanism == Mechanism::OauthBearer {
         let extensions = jaas.extensions().map_err(|error| wrong(JAAS, error.to_string()))?;
         let settings = Settings {
@@ -125,8 +142,15 @@ fn login<'a>(get: &impl Fn(&'static str) -> &'a str) -> Result<SaslLogin, Securi
         Mechanism::Scram(mechanism) => {
             Ok(SaslLogin::Scram { mechanism, user, password, entropy: entropy()? })
         }
-        Mechanism::OauthBearer => unreachable!("it has no password"),
+        Mechanism::OauthBearer | Mechanism::Gssapi => unreachable!("it has no password"),
     }
+}
+
+/// GSSAPI without its login module most often means that the mechanism was forgotten.
+fn without_kerberos(reason: &str) -> SecuritySettingError {
+    let others = "the other mechanisms are PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER";
+    let reason = format!("Kerberos, the default, is not set up ({JAAS}: {reason}); {others}");
+    SecuritySettingError { key: MECHANISM, reason }
 }
 
 /// The login module in the section KafkaClient of the JAAS file. Kafka's clients also use it if

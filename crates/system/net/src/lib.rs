@@ -18,6 +18,7 @@ mod foreign_protocol;
 mod frame;
 #[cfg(test)]
 mod frame_test;
+pub mod gssapi;
 mod jaas_file;
 mod reserved_port;
 pub mod server;

@@ -12,7 +12,7 @@ use std::str::FromStr;
 use super::tokens::{Token, Tokens};
 use super::{JaasConfig, JaasError, LoginModule};
 
-/// The login modules of a file that Kafka has for SASL. Others, such as those for ZooKeeper or Kerberos, are left out.
+/// The login modules of a file that Kafka has for SASL. Others, such as ZooKeeper's, are left out.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct JaasFile(BTreeMap<String, Vec<JaasConfig>>);
 
@@ -94,6 +94,9 @@ mod tests {
         assert_eq!(user("OUTSIDE", LoginModule::OauthBearer), None);
         assert_eq!(user("INSIDE", LoginModule::Plain), Some(""));
         assert_eq!(user("INSIDE", LoginModule::Scram), None, "its section replaces the common one");
+        let kerberos = file.of_listener("OUTSIDE", LoginModule::Kerberos).expect("the third module");
+        assert_eq!(kerberos.option("useKeyTab"), Some(&"true".into()));
+        assert_eq!(kerberos.unknown_options().count(), 0);
         assert_eq!(file.of_client(LoginModule::Plain), None);
     }
 

@@ -1,7 +1,7 @@
 //! JAAS lines of a `server.properties` (`listener.name.NAME.MECHANISM.sasl.jaas.config`) and of clients
 //! (`sasl.jaas.config`), read as data: `org.apache.kafka…PlainLoginModule required user_alice="secret";`.
 //!
-//! No class is ever loaded. Kafka's three login modules for SASL are known by their names, and every other name is refused
+//! No class is ever loaded. Kafka's four login modules for SASL are known by their names, and every other name is refused
 //! (CVE-2023-25194, CVE-2025-27818 and CVE-2025-27819 made Kafka load modules that run the code of strangers).
 
 mod file;
@@ -15,6 +15,9 @@ use self::tokens::{Token, Tokens};
 use crate::Secret;
 use crate::sasl::{Extensions, InvalidExtension, Mechanism, PlainUsers, UnsecuredTokens};
 
+const KERBEROS_OPTIONS: &str = "useKeyTab keyTab principal useTicketCache ticketCache renewTGT serviceName isInitiator \
+    storeKey doNotPrompt debug refreshKrb5Config useFirstPass tryFirstPass storePass clearPass";
+
 /// A login module that Kafka has for SASL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LoginModule {
@@ -24,6 +27,8 @@ pub enum LoginModule {
     Scram,
     /// `OAuthBearerLoginModule`, for OAUTHBEARER.
     OauthBearer,
+    /// Java's `Krb5LoginModule`, for GSSAPI.
+    Kerberos,
 }
 
 /// A login module with its options, all of which may be secret.
@@ -39,10 +44,10 @@ pub enum JaasError {
     /// The form is not `MODULE required NAME="VALUE" …;`.
     #[error("not a JAAS configuration: {0}; expected MODULE required NAME=\"VALUE\" ...;")]
     Form(&'static str),
-    /// The login module is not one of the three.
+    /// The login module is not one of the four.
     #[error(
         "the login module {0} is not supported: there are PlainLoginModule, ScramLoginModule and \
-         OAuthBearerLoginModule of org.apache.kafka.common.security"
+         OAuthBearerLoginModule of org.apache.kafka.common.security, and com.sun.security.auth.module.Krb5LoginModule"
     )]
     Module(String),
     /// `extension_NAME` with a name or a value that no message can contain.
@@ -92,6 +97,7 @@ impl LoginModule {
             Mechanism::Plain => Self::Plain,
             Mechanism::Scram(_) => Self::Scram,
             Mechanism::OauthBearer => Self::OauthBearer,
+            Mechanism::Gssapi => Self::Kerberos,
         }
     }
 
@@ -100,6 +106,7 @@ impl LoginModule {
             Some("plain.PlainLoginModule") => Ok(Self::Plain),
             Some("scram.ScramLoginModule") => Ok(Self::Scram),
             Some("oauthbearer.OAuthBearerLoginModule") => Ok(Self::OauthBearer),
+            None if name == "com.sun.security.auth.module.Krb5LoginModule" => Ok(Self::Kerberos),
             _ => Err(JaasError::Module(name.to_owned())),
         }
     }
@@ -110,6 +117,7 @@ impl LoginModule {
         match self {
             Self::Plain => matches!(option, "username" | "password") || begins(&["user_"]),
             Self::Scram => matches!(option, "username" | "password" | "tokenauth"),
+            Self::Kerberos => KERBEROS_OPTIONS.split(' ').any(|known| known == option),
             Self::OauthBearer => {
                 matches!(option, "clientId" | "clientSecret" | "scope")
                     || begins(&["extension_", "ssl.", "unsecuredLogin", "unsecuredValidator"])
@@ -246,7 +254,6 @@ mod tests {
         for class in [
             "com.sun.security.auth.module.JndiLoginModule",
             "com.sun.security.auth.module.LdapLoginModule",
-            "com.sun.security.auth.module.Krb5LoginModule",
             "org.example.PlainLoginModule",
             "PlainLoginModule",
         ] {

@@ -31,6 +31,14 @@ pub enum SaslError {
     /// The token is not good enough.
     #[error("{0}")]
     Token(#[from] TokenError),
+    /// The Kerberos login fails.
+    #[error("{reason}")]
+    Kerberos {
+        /// The cause.
+        reason: String,
+        /// Whether another attempt can succeed. Such a client gets no error code, because it would give up.
+        is_transient: bool,
+    },
     /// The authentication is already over.
     #[error("a message after the end of the authentication")]
     Over,
@@ -73,7 +81,7 @@ impl SaslError {
     /// The text for the client. It is the same for an unknown user, a wrong password and a bad token.
     pub fn for_client(&self, mechanism: Mechanism) -> String {
         match self {
-            Self::Credentials | Self::Token(_) | Self::DelegationToken(_) => {
+            Self::Credentials | Self::Token(_) | Self::DelegationToken(_) | Self::Kerberos { .. } => {
                 format!("authentication with {mechanism} failed: invalid credentials")
             }
             other => format!("authentication with {mechanism} failed: {other}"),

@@ -14,13 +14,14 @@ pub enum Mechanism {
     Scram(ScramMechanism),
     /// A token that somebody else has signed (RFC 7628).
     OauthBearer,
+    /// A Kerberos ticket (RFC 4752). It is Kafka's default.
+    Gssapi,
 }
 
-/// A mechanism that Kafka has, or nobody, but not this program.
+/// A mechanism that this program does not have.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the SASL mechanism {0}{default} is not supported: there are PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER",
-    default = if .0 == "GSSAPI" { " (Kafka's default, Kerberos)" } else { "" }
+    "the SASL mechanism {0} is not supported: there are PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and GSSAPI"
 )]
 pub struct UnsupportedMechanism(pub String);
 
@@ -31,6 +32,7 @@ impl Mechanism {
         Self::Scram(ScramMechanism::Sha256),
         Self::Scram(ScramMechanism::Sha512),
         Self::OauthBearer,
+        Self::Gssapi,
     ];
 
     /// Its name, as in `sasl.enabled.mechanisms` and in SaslHandshake.
@@ -39,6 +41,7 @@ impl Mechanism {
             Self::Plain => "PLAIN",
             Self::Scram(mechanism) => mechanism.name(),
             Self::OauthBearer => "OAUTHBEARER",
+            Self::Gssapi => "GSSAPI",
         }
     }
 }
@@ -67,7 +70,7 @@ mod tests {
         for mechanism in Mechanism::ALL {
             assert_eq!(mechanism.name().parse(), Ok(*mechanism));
         }
-        for name in ["GSSAPI", "plain", "SCRAM-SHA-1", ""] {
+        for name in ["GS2-KRB5", "plain", "SCRAM-SHA-1", ""] {
             assert_eq!(name.parse::<Mechanism>(), Err(UnsupportedMechanism(name.to_owned())));
         }
     }

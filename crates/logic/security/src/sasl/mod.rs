@@ -22,4 +22,4 @@ pub use plain::PlainUsers;
 pub use scram::{
     ITERATIONS, ITERATIONS_CREATED, ScramCredential, ScramCredentials, ScramMechanism, random_text,
 };
-pub use server::{Authenticated, Exchange, Step, session_lifetime_ms};
+pub use server::{Authenticated, Exchange, GssapiServer, Step, session_lifetime_ms};

@@ -40,6 +40,15 @@ impl PlainUsers {
     }
 }
 
+/// The name in a message. A malformed one has none, since its password may stand in that place.
+pub(super) fn claimed_user(message: &[u8]) -> Option<&str> {
+    let parts: Vec<&str> = std::str::from_utf8(message).ok()?.splitn(4, '\0').collect();
+    match parts[..] {
+        [_, name, password] if !name.is_empty() && !password.is_empty() => Some(name),
+        _ => None,
+    }
+}
+
 /// The message of a client.
 pub(super) fn message(name: &str, password: &Secret) -> Vec<u8> {
     format!("\0{name}\0{}", password.reveal()).into_bytes()

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::error::{DelegationTokenError, SaslError};
 use super::mechanism::Mechanism;
 use super::oauthbearer::{InitialResponse, TokenError, TokenValidator};
-use super::plain::PlainUsers;
+use super::plain::{self, PlainUsers};
 use super::scram::{ScramAnswer, ScramCredentials, ScramMechanism, ScramServer, random_text};
 use crate::{Groups, Identity, Principal, Proof};
 
@@ -15,12 +15,26 @@ pub struct Exchange {
     mechanism: Mechanism,
     message_bytes_max: usize,
     state: State,
+    claimed_user: Option<String>,
+}
+
+/// The server's side of one login with Kerberos.
+pub trait GssapiServer: std::fmt::Debug + Send + Sync {
+    /// Takes a message of the client.
+    ///
+    /// # Errors
+    /// If the login has failed.
+    fn step(&mut self, message: &[u8]) -> Result<Step, SaslError>;
+
+    /// The client's Kerberos name, once it is proved.
+    fn client(&self) -> Option<&str>;
 }
 
 #[derive(Debug)]
 enum State {
     Plain(Arc<PlainUsers>),
     Scram(ScramServer),
+    Gssapi(Box<dyn GssapiServer>),
     OauthBearer(Arc<dyn TokenValidator>),
     /// The token was refused; the client acknowledges it before the authentication fails.
     Refused(TokenError),
@@ -64,7 +78,7 @@ impl Authenticated {
 impl Exchange {
     /// With PLAIN. Messages may have `message_bytes_max` bytes (`sasl.server.max.receive.size`).
     pub fn plain(users: Arc<PlainUsers>, message_bytes_max: usize) -> Self {
-        Self { mechanism: Mechanism::Plain, message_bytes_max, state: State::Plain(users) }
+        Self::new(Mechanism::Plain, message_bytes_max, State::Plain(users))
     }
 
     /// With SCRAM. The random bytes have to be new for each authentication.
@@ -75,12 +89,30 @@ impl Exchange {
         message_bytes_max: usize,
     ) -> Self {
         let server = ScramServer::new(mechanism, credentials, random_text(random));
-        Self { mechanism: Mechanism::Scram(mechanism), message_bytes_max, state: State::Scram(server) }
+        Self::new(Mechanism::Scram(mechanism), message_bytes_max, State::Scram(server))
     }
 
     /// With OAUTHBEARER.
     pub fn oauth_bearer(validator: Arc<dyn TokenValidator>, message_bytes_max: usize) -> Self {
-        Self { mechanism: Mechanism::OauthBearer, message_bytes_max, state: State::OauthBearer(validator) }
+        Self::new(Mechanism::OauthBearer, message_bytes_max, State::OauthBearer(validator))
+    }
+
+    /// With GSSAPI.
+    pub fn gssapi(server: Box<dyn GssapiServer>, message_bytes_max: usize) -> Self {
+        Self::new(Mechanism::Gssapi, message_bytes_max, State::Gssapi(server))
+    }
+
+    fn new(mechanism: Mechanism, message_bytes_max: usize, state: State) -> Self {
+        Self { mechanism, message_bytes_max, state, claimed_user: None }
+    }
+
+    /// The first 256 characters of the name that the client has given, also after a failure.
+    pub fn claimed_user(&self) -> Option<&str> {
+        self.claimed_user.as_deref()
+    }
+
+    fn claim(&mut self, user: Option<&str>) {
+        self.claimed_user = user.map(|user| user.chars().take(256).collect());
     }
 
     /// How the client says who it is.
@@ -98,12 +130,22 @@ impl Exchange {
             return Err(SaslError::TooLong { bytes: message.len(), limit: self.message_bytes_max });
         }
         match state {
+            State::Gssapi(mut server) => {
+                let step = server.step(message);
+                self.claim(server.client());
+                if matches!(step, Ok(Step::Challenge(_))) {
+                    self.state = State::Gssapi(server);
+                }
+                step
+            }
             State::Plain(users) => {
+                self.claim(plain::claimed_user(message));
                 let principal = users.authenticate(message)?;
                 Ok(Step::Done(Vec::new(), Authenticated::new(principal, None)))
             }
             State::Scram(mut server) => match server.step(message)? {
                 ScramAnswer::Continue(answer) => {
+                    self.claim(server.claimed_user());
                     self.state = State::Scram(server);
                     Ok(Step::Challenge(answer))
                 }
@@ -185,6 +227,15 @@ mod tests {
         assert_eq!(server.step(&acknowledged, 10_000), Err(SaslError::Token(TokenError::Expired)));
         let other = format!("n,a=eve,\u{1}auth=Bearer {TOKEN}\u{1}\u{1}");
         assert_eq!(bearer().step(other.as_bytes(), 4000), Err(SaslError::AuthorizationId));
+    }
+
+    #[test]
+    fn only_a_well_formed_message_claims_a_user() {
+        for (message, user) in [("\0ann\0tiger", Some("ann")), ("ann\0tiger", None), ("ann\0tiger\0", None)] {
+            let mut server = Exchange::plain(Arc::default(), 100);
+            assert!(server.step(message.as_bytes(), 0).is_err());
+            assert_eq!(server.claimed_user(), user);
+        }
     }
 
     #[test]

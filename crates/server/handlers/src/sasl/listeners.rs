@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use io::{Clock, Entropy};
 use net::ConnectionContext;
+use net::gssapi::KerberosListener;
 use oauth::SigningKeys;
 use security::sasl::{Exchange, Mechanism, PlainUsers, ScramCredentials, ScramMechanism, UnsecuredTokens};
 use types::ColdCollect;
@@ -53,6 +54,8 @@ pub enum CheckedBy {
     SignedTokens(Arc<SigningKeys>),
     /// OAUTHBEARER for tests: tokens that everybody can write.
     UnsecuredTokens(Arc<UnsecuredTokens>),
+    /// GSSAPI: the listener's keytab.
+    Kerberos(Arc<KerberosListener>),
 }
 
 impl SaslListeners {
@@ -96,7 +99,12 @@ impl SaslListeners {
 
 impl Listeners {
     /// Begins an authentication. Keys for tokens may have to be fetched.
-    pub(crate) async fn begin(&self, listener: &SaslListener, mechanism: &EnabledMechanism) -> Exchange {
+    pub(crate) async fn begin(
+        &self,
+        listener: &SaslListener,
+        mechanism: &EnabledMechanism,
+        connection: &ConnectionContext,
+    ) -> Exchange {
         let bytes_max = listener.message_bytes_max;
         match &mechanism.checked_by {
             CheckedBy::Plain(users) => Exchange::plain(users.clone(), bytes_max),
@@ -112,6 +120,9 @@ impl Listeners {
                 Exchange::oauth_bearer(keys.clone(), bytes_max)
             }
             CheckedBy::UnsecuredTokens(rules) => Exchange::oauth_bearer(rules.clone(), bytes_max),
+            CheckedBy::Kerberos(keys) => {
+                Exchange::gssapi(keys.clone().begin(connection.peer_ip()).await, bytes_max)
+            }
         }
     }
 }
@@ -130,6 +141,7 @@ impl EnabledMechanism {
             CheckedBy::Plain(_) => Mechanism::Plain,
             CheckedBy::Scram(mechanism, _) => Mechanism::Scram(*mechanism),
             CheckedBy::SignedTokens(_) | CheckedBy::UnsecuredTokens(_) => Mechanism::OauthBearer,
+            CheckedBy::Kerberos(_) => Mechanism::Gssapi,
         }
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use config::NodeConfig;
 use net::client::{Connector, SaslLogin};
+use net::gssapi::KerberosSettings;
 use net::tls::ClientTls;
 use oauth::{ProxySettings, SettingError, Settings, Tokens};
 use security::jaas::JaasConfig;
@@ -56,6 +57,13 @@ fn login(
     })?;
     let key = sasl::jaas_key(listener, mechanism);
     let jaas = sasl::jaas(config, listener, mechanism)?;
+    if mechanism == Mechanism::Gssapi {
+        let jaas = jaas.ok_or_else(|| sasl::missing(&key, mechanism, mechanism_key))?;
+        let get = |key: &'static str| config.setting_of_listener(listener, key).map(str::to_owned);
+        let (clock, blocking) = (environment.clock.clone(), environment.blocking);
+        let settings = KerberosSettings { get: &get, jaas: &jaas, clock, blocking };
+        return settings.login(environment.connector.clone()).map_err(|reason| SecurityError { key, reason });
+    }
     let jaas = jaas.ok_or_else(|| SecurityError {
         key: key.clone(),
         reason: "this node needs a login module with which it reaches other nodes".to_owned(),
@@ -78,7 +86,7 @@ fn login(
         Mechanism::Scram(mechanism) => {
             SaslLogin::Scram { mechanism, user, password, entropy: environment.entropy.clone() }
         }
-        Mechanism::Plain | Mechanism::OauthBearer => SaslLogin::Plain { user, password },
+        Mechanism::Plain | Mechanism::OauthBearer | Mechanism::Gssapi => SaslLogin::Plain { user, password },
     })
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use config::{GROUPS_CLAIM, NodeConfig};
 use handlers::{CheckedBy, EnabledMechanism, SaslListener, SaslListeners};
 use net::NamedJaasFile;
+use net::gssapi::{KerberosSettings, ReplayCache};
 use oauth::{ProxySettings, Settings, SigningKeys};
 use security::jaas::{JaasConfig, JaasError, LoginModule};
 use security::sasl::{Mechanism, TokenRules, UnsupportedMechanism};
@@ -25,10 +26,13 @@ pub(super) fn listeners(
     environment: &Environment,
     scram_users: &Arc<ScramUsers>,
 ) -> Result<SaslListeners, SecurityError> {
+    let replays = Arc::new(ReplayCache::new(environment.clock.now_ms()));
     let mut listeners = Vec::new();
     for listener in config.listeners.iter().filter(|listener| config.protocol(&listener.name).uses_sasl()) {
-        listeners
-            .push((listener.name.clone(), of_listener(config, environment, &listener.name, scram_users)?));
+        listeners.push((
+            listener.name.clone(),
+            of_listener(config, environment, &listener.name, scram_users, &replays)?,
+        ));
     }
     Ok(SaslListeners::new(listeners, environment.clock.clone(), environment.entropy.clone()))
 }
@@ -38,6 +42,7 @@ fn of_listener(
     environment: &Environment,
     listener: &str,
     scram_users: &Arc<ScramUsers>,
+    replays: &Arc<ReplayCache>,
 ) -> Result<SaslListener, SecurityError> {
     let number = |key: &str, default: i64| -> Result<i64, SecurityError> {
         let Some(text) = config.setting_of_listener(listener, key) else { return Ok(default) };
@@ -51,7 +56,7 @@ fn of_listener(
         let reauth_key = format!("{}.connections.max.reauth.ms", mechanism.name().to_lowercase());
         let common = number("connections.max.reauth.ms", 0)?;
         mechanisms.push(EnabledMechanism {
-            checked_by: checked_by(config, environment, listener, mechanism, scram_users)?,
+            checked_by: checked_by(config, environment, listener, mechanism, scram_users, replays)?,
             reauth_ms_max: number(&reauth_key, common)?,
         });
     }
@@ -72,13 +77,14 @@ fn checked_by(
     listener: &str,
     mechanism: Mechanism,
     scram_users: &Arc<ScramUsers>,
+    replays: &Arc<ReplayCache>,
 ) -> Result<CheckedBy, SecurityError> {
     if let Mechanism::Scram(mechanism) = mechanism {
         return Ok(CheckedBy::Scram(mechanism, scram_users.clone()));
     }
     let key = jaas_key(listener, mechanism);
     let Some(jaas) = jaas(config, listener, mechanism)? else {
-        return Err(missing(&key, mechanism));
+        return Err(missing(&key, mechanism, ENABLED));
     };
     Ok(match mechanism {
         Mechanism::OauthBearer => match signed_tokens(config, environment, listener, &jaas)? {
@@ -91,6 +97,12 @@ fn checked_by(
                 CheckedBy::UnsecuredTokens(Arc::new(tokens))
             }
         },
+        Mechanism::Gssapi => {
+            let get = |key: &'static str| config.setting_of_listener(listener, key).map(str::to_owned);
+            let (clock, blocking) = (environment.clock.clone(), environment.blocking);
+            let keys = KerberosSettings { get: &get, jaas: &jaas, clock, blocking }.listener(replays.clone());
+            CheckedBy::Kerberos(Arc::new(keys.map_err(|reason| error(&key, reason))?))
+        }
         _ => CheckedBy::Plain(Arc::new(jaas.users())),
     })
 }
@@ -190,11 +202,15 @@ pub(super) fn jaas(
 }
 
 /// Why a listener without a login module cannot be used.
-fn missing(key: &str, mechanism: Mechanism) -> SecurityError {
+pub(super) fn missing(key: &str, mechanism: Mechanism, mechanism_key: &str) -> SecurityError {
     let place = match NamedJaasFile::of_process() {
         Ok(Some(file)) => format!(", or its login module in the section KafkaServer of {}", file.path),
         _ => String::new(),
     };
+    if mechanism == Mechanism::Gssapi {
+        let others = "the other mechanisms are PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER";
+        return error(mechanism_key, format!("GSSAPI (Kerberos, the default) needs {key}{place}; {others}"));
+    }
     error(key, format!("{mechanism} needs it{place}"))
 }
 

@@ -146,9 +146,8 @@ impl ApiConnection {
         address: &str,
         settings: &ApiConnectionSettings,
     ) -> Result<Self, CallError> {
-        let refused = |reason| CallError::NotAuthenticated { address: address.to_owned(), reason };
         let login = match &settings.login {
-            Some(login) => Some(login.begin().await.map_err(refused)?),
+            Some(login) => Some(login.begin(address, settings.connection.connect_timeout).await?),
             None => None,
         };
         let opened = settings.connector.connect(address, settings.connection).await;

@@ -144,6 +144,21 @@ impl Connector {
     }
 }
 
+impl kerberos_login::Transport for Connector {
+    fn connect<'a>(
+        &'a self,
+        host: &'a str,
+        port: u16,
+    ) -> ::io::BoxFuture<'a, io::Result<Box<dyn kerberos_login::Stream>>> {
+        Box::pin(async move {
+            let address =
+                if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
+            let stream = self.innermost().open(&address, &ConnectionSettings::default()).await?;
+            Ok(Box::new(stream) as Box<dyn kerberos_login::Stream>)
+        })
+    }
+}
+
 async fn knock_each(address: &str, time_limit: Duration) -> io::Result<()> {
     let addresses: Vec<_> = lookup_host(address).await?.collect();
     let Err(errors) = connect_to_any(&addresses, time_limit, None).await else { return Ok(()) };

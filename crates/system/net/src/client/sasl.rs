@@ -6,6 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use io::Entropy;
+use kerberos::Initiating;
+use kerberos_login::Initiator;
 use protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
 use protocol::messages::sasl_handshake_request::SaslHandshakeRequest;
 use security::Secret;
@@ -59,6 +61,8 @@ pub enum SaslLogin {
         /// What is sent with it.
         extensions: Extensions,
     },
+    /// GSSAPI, from [`crate::gssapi::KerberosSettings::login`].
+    Gssapi(Arc<Initiator>),
 }
 
 impl SaslLogin {
@@ -70,12 +74,28 @@ impl SaslLogin {
                 Mechanism::Scram(*mechanism)
             }
             Self::OauthBearer { .. } => Mechanism::OauthBearer,
+            Self::Gssapi(_) => Mechanism::Gssapi,
         }
     }
 
-    /// The beginning of an authentication. A token may have to be fetched, so this comes before the connection.
-    pub(super) async fn begin(&self) -> Result<BegunLogin, String> {
+    /// The beginning of an authentication. A token or a ticket may have to be fetched, so this comes before the connection.
+    pub(super) async fn begin(&self, address: &str, kdc_timeout: Duration) -> Result<BegunLogin, CallError> {
+        let refused = |reason| CallError::NotAuthenticated { address: address.to_owned(), reason };
         let (exchange, message) = match self {
+            Self::Gssapi(initiator) => {
+                let retriable = |reason| CallError::Unreachable { address: address.to_owned(), reason };
+                return match tokio::time::timeout(kdc_timeout, initiator.start(host(address))).await {
+                    Ok(Ok((login, message))) => {
+                        let exchange = Exchange::Kerberos(Box::new(login), initiator.clone());
+                        Ok(BegunLogin { mechanism: Mechanism::Gssapi, exchange, message })
+                    }
+                    Ok(Err(error)) if error.is_transient() => {
+                        Err(retriable(format!("no Kerberos ticket: {error}")))
+                    }
+                    Ok(Err(error)) => Err(refused(format!("no Kerberos ticket: {error}"))),
+                    Err(_) => Err(retriable("no Kerberos ticket: no KDC has answered yet".to_owned())),
+                };
+            }
             Self::Plain { user, password } => ClientExchange::plain(user, password),
             Self::Scram { mechanism, user, password, entropy } => {
                 ClientExchange::scram(*mechanism, user, password.clone(), random(entropy))
@@ -84,10 +104,10 @@ impl SaslLogin {
                 ClientExchange::delegation_token(*mechanism, id, hmac.clone(), random(entropy))
             }
             Self::OauthBearer { tokens, extensions } => {
-                ClientExchange::oauth_bearer(&tokens.token().await?, extensions)
+                ClientExchange::oauth_bearer(&tokens.token().await.map_err(refused)?, extensions)
             }
         };
-        Ok(BegunLogin { mechanism: self.mechanism(), exchange, message })
+        Ok(BegunLogin { mechanism: self.mechanism(), exchange: Exchange::Other(Box::new(exchange)), message })
     }
 }
 
@@ -99,10 +119,32 @@ fn random(entropy: &Entropy) -> [u8; 32] {
     random
 }
 
+/// The host of host:port, without brackets.
+fn host(address: &str) -> &str {
+    address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']'])
+}
+
+enum Exchange {
+    Kerberos(Box<Initiating>, Arc<Initiator>),
+    Other(Box<ClientExchange>),
+}
+
+impl Exchange {
+    fn step(&mut self, answer: &[u8]) -> Result<ClientStep, String> {
+        match self {
+            Self::Kerberos(login, _) if login.is_complete() => Ok(ClientStep::Done),
+            Self::Kerberos(login, _) => {
+                login.step(answer).map(ClientStep::Send).map_err(|error| error.to_string())
+            }
+            Self::Other(exchange) => exchange.step(answer).map_err(|error| error.to_string()),
+        }
+    }
+}
+
 /// An authentication whose first message is ready.
 pub(super) struct BegunLogin {
     mechanism: Mechanism,
-    exchange: ClientExchange,
+    exchange: Exchange,
     message: Vec<u8>,
 }
 
@@ -132,12 +174,15 @@ impl BegunLogin {
             let request = SaslAuthenticateRequest { auth_bytes: message.into(), ..Default::default() };
             let answer = connection.call(&request).await?;
             if answer.error_code != ErrorCode::None.code() {
+                if let Exchange::Kerberos(_, initiator) = &exchange {
+                    initiator.forget(host(connection.address()));
+                }
                 let reason = answer.error_message.filter(|reason| !reason.is_empty());
                 return Err(refused(
                     reason.unwrap_or_else(|| format!("it answers with error {}", answer.error_code)),
                 ));
             }
-            match exchange.step(&answer.auth_bytes).map_err(|error| refused(error.to_string()))? {
+            match exchange.step(&answer.auth_bytes).map_err(refused)? {
                 ClientStep::Send(next) => message = next,
                 ClientStep::Done => {
                     let lifetime_ms = u64::try_from(answer.session_lifetime_ms).ok().filter(|ms| *ms > 0);

@@ -90,6 +90,11 @@ impl ScramServer {
         }
     }
 
+    /// The user of the first message. The id of a delegation token is no user.
+    pub(in crate::sasl) fn claimed_user(&self) -> Option<&str> {
+        self.sent.as_ref().filter(|sent| !sent.is_token).map(|sent| sent.user.as_str())
+    }
+
     fn first(&mut self, message: &[u8]) -> Result<Vec<u8>, SaslError> {
         let first = ClientFirst::parse(message).map_err(SaslError::Malformed)?;
         if first.authorization_id.is_some_and(|id| id != first.user) {
