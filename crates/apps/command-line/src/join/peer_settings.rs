@@ -27,21 +27,23 @@ pub(super) fn of_client(properties: &Properties) -> BTreeMap<String, String> {
     if SecurityProtocol::find(&protocol).is_none_or(|it| it == SecurityProtocol::Plaintext) {
         return settings;
     }
-    let mechanism = properties.get("sasl.mechanism.inter.broker.protocol").map(str::trim).unwrap_or_default();
+    let mechanism = properties.get("sasl.mechanism.inter.broker.protocol").map(str::trim);
     let of_listener = format!("listener.name.{}.", listener.to_ascii_lowercase());
-    let of_mechanism = format!("{of_listener}{}.", mechanism.to_ascii_lowercase());
+    let of_mechanism = format!("{of_listener}{}.", mechanism.unwrap_or("GSSAPI").to_ascii_lowercase());
     // The more a key names, the more it counts.
     for prefix in ["", &of_listener, &of_mechanism] {
         for (key, value) in properties.iter() {
             let Some(key) = key.strip_prefix(prefix) else { continue };
             let is_of_client = || ConfigKey::by_name(ClientKind::Admin, key).is_some();
-            if key == "sasl.jaas.config" || key.starts_with("ssl.") && is_of_client() {
+            if key == "sasl.jaas.config"
+                || (key.starts_with("ssl.") || key.starts_with("sasl.kerberos.")) && is_of_client()
+            {
                 settings.insert(key.to_owned(), value.to_owned());
             }
         }
     }
     settings.insert("security.protocol".to_owned(), protocol);
-    if !mechanism.is_empty() {
+    if let Some(mechanism) = mechanism.filter(|name| !name.is_empty()) {
         settings.insert("sasl.mechanism".to_owned(), mechanism.to_owned());
     }
     settings

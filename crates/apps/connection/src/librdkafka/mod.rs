@@ -16,6 +16,7 @@ const FILES: [(&str, &str); 2] = [
 
 /// Names that tell a login; Kafka's clients have [`JAAS`] for it.
 const LOGIN: [&str; 3] = ["sasl.username", "sasl.password", "sasl.oauthbearer.method"];
+const KERBEROS: [&str; 2] = ["sasl.kerberos.keytab", "sasl.kerberos.principal"];
 const JAAS: &str = "sasl.jaas.config";
 
 /// With librdkafka's value `none`, the name of a broker is not compared with its certificate. Kafka's clients have an empty value for it.
@@ -51,11 +52,24 @@ pub fn renamed(settings: Vec<(String, String)>) -> Result<Vec<(String, String)>,
             found.push((form, "PEM".to_owned()));
         }
     }
-    found.extend(login(LOGIN.map(value)).map(|module| (JAAS, module)));
+    let ([keytab, principal], other) = (KERBEROS.map(value), login(LOGIN.map(value)));
+    let mechanism = value("sasl.mechanisms");
+    let is_gssapi = value("sasl.mechanism").or(mechanism).is_none_or(|name| name == "GSSAPI");
+    // Without a key that only librdkafka has, the login may be in a JAAS file.
+    let has_tickets = keytab.is_some() || other.is_none() && principal.or(mechanism).is_some();
+    if is_gssapi && has_tickets && value(JAAS).is_none() {
+        found.push(("sasl.kerberos.service.name", "kafka".to_owned()));
+        found.push((JAAS, kerberos_login(keytab, principal)));
+    } else {
+        found.extend(other.map(|module| (JAAS, module)));
+    }
     found.retain(|(key, _)| value(key).is_none());
     let found: Vec<_> = found.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
     let is_theirs = |key: &str| {
-        LOGIN.contains(&key) || renamed.contains_key(key) || FILES.iter().any(|(theirs, _)| *theirs == key)
+        LOGIN.contains(&key)
+            || KERBEROS.contains(&key)
+            || renamed.contains_key(key)
+            || FILES.iter().any(|(theirs, _)| *theirs == key)
     };
     let kept = settings.into_iter().filter(|(key, _)| !is_theirs(key)).map(|(key, value)| {
         let is_none = (key.as_str(), value.as_str()) == IDENTIFICATION;
@@ -77,10 +91,23 @@ fn blocks_for(name: &str, content: &str) -> String {
     lines.collect()
 }
 
+fn quoted(text: &str) -> String {
+    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
+}
+
+/// The login module for a keytab. Without one, the owner of the ticket cache logs in, as in librdkafka.
+fn kerberos_login(keytab: Option<&str>, principal: Option<&str>) -> String {
+    const MODULE: &str = "com.sun.security.auth.module.Krb5LoginModule required";
+    let principal = quoted(principal.unwrap_or("kafkaclient"));
+    match keytab.filter(|path| !path.is_empty()).map(quoted) {
+        Some(keytab) => format!("{MODULE} useKeyTab=true keyTab={keytab} principal={principal};"),
+        None => format!("{MODULE} useTicketCache=true;"),
+    }
+}
+
 /// The login module for these values.
 fn login([user, password, oauth]: [Option<&str>; 3]) -> Option<String> {
     const MODULES: &str = "org.apache.kafka.common.security";
-    let quoted = |text: &str| format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""));
     match (user, password, oauth) {
         (Some(user), Some(password), _) => {
             let (user, password) = (quoted(user), quoted(password));
@@ -127,6 +154,17 @@ mod tests {
     fn names_of_kafkas_clients_count_first() {
         let settings = [("sasl.mechanism", "PLAIN"), ("sasl.mechanisms", "GSSAPI"), ("linger.ms", "5")];
         assert_eq!(names(&settings), ["sasl.mechanism=PLAIN", "linger.ms=5"]);
+    }
+
+    #[test]
+    fn kerberos_takes_the_keytab_or_else_the_ticket_cache() {
+        let ann = ("sasl.kerberos.principal", "ann");
+        assert!(names(&[ann])[1].ends_with(" useTicketCache=true;"));
+        assert!(
+            names(&[ann, ("sasl.kerberos.keytab", "k")])[1].ends_with(" keyTab=\"k\" principal=\"ann\";")
+        );
+        assert_eq!(names(&[ann, ("sasl.mechanisms", "PLAIN")]), ["sasl.mechanism=PLAIN"]);
+        assert_eq!(names(&[("sasl.mechanism", "GSSAPI")]), ["sasl.mechanism=GSSAPI"]);
     }
 
     #[test]

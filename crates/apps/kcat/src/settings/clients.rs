@@ -178,6 +178,7 @@ impl Settings {
 
     fn check_login(&self) -> Result<(), String> {
         match self.text("sasl.mechanisms") {
+            "GSSAPI" => Ok(()),
             "OAUTHBEARER" if self.text("sasl.oauthbearer.method") == "oidc" => Ok(()),
             "OAUTHBEARER" => {
                 Err("Milena's kcat gets tokens only with sasl.oauthbearer.method=oidc".to_owned())

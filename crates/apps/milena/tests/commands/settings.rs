@@ -1,5 +1,11 @@
 //! `milena config` on brokers and their loggers.
 
+use std::io::{Read, Write};
+use std::net::{TcpListener, TcpStream};
+
+use kerberos::Enctype;
+use kerberos::testing::{kdc_reply, keytab};
+
 use crate::commands::node::{Node, milena, run};
 
 #[test]
@@ -87,4 +93,60 @@ fn nodes_and_commands_find_their_logins_in_a_jaas_file() {
     let mut list = node.command(&["topic", "list", "--command-config", client]);
     let told = run(list.env("KAFKA_OPTS", &options));
     assert_eq!(told.code, Some(0), "{told:?}");
+}
+
+fn answer_as_kdc(mut stream: TcpStream) -> std::io::Result<()> {
+    let mut length = [0; 4];
+    stream.read_exact(&mut length)?;
+    let mut request = vec![0; u32::from_be_bytes(length) as usize];
+    stream.read_exact(&mut request)?;
+    let reply = kdc_reply(&request, io::Clock::System.now_ms()).map_err(std::io::Error::other)?;
+    stream.write_all(&(reply.len() as u32).to_be_bytes())?;
+    stream.write_all(&reply)
+}
+
+#[test]
+fn a_kerberos_login_needs_a_rule_for_its_name_and_a_key_of_the_node() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let write = |name: &str, bytes: &[u8]| {
+        let path = directory.path().join(name);
+        std::fs::write(&path, bytes).expect("written");
+        path.display().to_string()
+    };
+    let module = |file: &str, name: &str, version: u32| {
+        const MODULE: &str = "com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true";
+        let path = write(file, &keytab(name, version, Enctype(18)));
+        format!("{MODULE} serviceName=kafka keyTab=\"{path}\" principal=\"{name}\";")
+    };
+    let kdc = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let address = kdc.local_addr().expect("bound");
+    let realm = format!("[libdefaults]\ndefault_realm = A\n[realms]\nA = {{\nkdc = {address}\n}}\n");
+    let options = format!("-Djava.security.krb5.conf={}", write("krb5.conf", realm.as_bytes()));
+    let jaas = module("node.keytab", "kafka/127.0.0.1", 1);
+    let mut command = milena();
+    command.args([
+        "--ephemeral",
+        "--override=listeners=SASL_PLAINTEXT://127.0.0.1:0",
+        "--override=inter.broker.listener.name=SASL_PLAINTEXT",
+        "--override=sasl.kerberos.principal.to.local.rules=RULE:[1:$1](ann),RULE:[2:$1](kafka)",
+    ]);
+    command.arg(format!("--override=listener.name.sasl_plaintext.gssapi.sasl.jaas.config={jaas}"));
+    // The node starts before the KDC answers.
+    let node = Node::start_by(command.env("KAFKA_OPTS", &options));
+    std::thread::spawn(move || kdc.incoming().for_each(|stream| drop(stream.and_then(answer_as_kdc))));
+    let list_as = |name: &str| {
+        let settings =
+            format!("security.protocol=SASL_PLAINTEXT\nsasl.jaas.config={}\n", module(name, name, 1));
+        let path = write("client.properties", settings.as_bytes());
+        run(node.command(&["topic", "list", "--command-config", &path]).env("KAFKA_OPTS", &options))
+    };
+    let told = list_as("ann");
+    assert_eq!(told.code, Some(0), "{told:?}");
+    let without_rule = list_as("eve");
+    module("next.keytab", "kafka/127.0.0.1", 2);
+    std::fs::rename(directory.path().join("next.keytab"), directory.path().join("node.keytab"))
+        .expect("renamed");
+    for told in [without_rule, list_as("ann")] {
+        assert!(told.err.contains("invalid credentials"), "{told:?}");
+    }
 }
