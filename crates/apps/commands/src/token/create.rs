@@ -37,7 +37,7 @@ pub struct CreateArguments {
     #[arg(long, value_name = "USER", value_parser = principal::parse, add = completion::scram_users())]
     pub owner: Option<String>,
 
-    /// Users who may renew and expire the token, besides its owner and you.
+    /// Users who may renew and expire the token, besides its owner.
     #[arg(long = "renewer", value_name = "USER", value_parser = principal::parse, add = completion::scram_users())]
     pub renewers: Vec<String>,
 
