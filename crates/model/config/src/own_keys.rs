@@ -10,6 +10,14 @@ const PRICE: Valid = BetweenDoubles(0.0, 1e9);
 /// Every key, by name.
 #[rustfmt::skip]
 pub(crate) const KEYS: &[NodeKey] = &[
+    implemented("milena.audit.file", Text, Some(""), Any)
+        .meaning("A file to which the node appends its audit trail as lines of JSON. It must not be in a data directory."),
+    implemented("milena.audit.interval.ms", Int, Some("60000"), Valid::Between(100, 3_600_000))
+        .meaning("How long the audit trail sums repeats of an event. An allowed access is noted once in this time."),
+    implemented("milena.audit.kinds", List, Some(""), Any)
+        .meaning("What the audit trail records: login, admin, describe, produce, consume, cluster, http, refused (the refusals of every kind) or all. If empty, the trail is off. Set it on all nodes, including controllers."),
+    implemented("milena.audit.topic", Text, Some("__milena_audit"), Any)
+        .meaning("The topic of the audit trail, which the brokers create. If empty, the node writes only milena.audit.file."),
     implemented("milena.backup.interval.ms", Long, Some("0"), AtLeast(0)).with(&[Dynamic])
         .meaning("How often a broker writes the catalog for milena restore into remote storage: topics, settings, ACLs, quotas and the offsets of groups. With 0, only milena backup writes it. Set it for all brokers."),
     implemented("milena.backup.tail.interval.ms", Long, Some("5000"), AtLeast(0)).with(&[Dynamic])

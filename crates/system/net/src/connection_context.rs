@@ -27,6 +27,9 @@ pub struct ConnectionContext {
     pub peer_address: Option<SocketAddr>,
     /// The maximum memory, in bytes, for the decoded body of a request.
     pub decoded_bytes_max: usize,
+    /// It was made for one request that arrived inside another node's. Its id and listener are those of that node's connection.
+    pub is_enveloped: bool,
+    mechanism: OnceLock<Box<str>>,
     client_id: OnceLock<Box<str>>,
     client_software: OnceLock<ClientSoftware>,
     /// The part of the identity that never changes, and so can be borrowed.
@@ -76,6 +79,8 @@ impl ConnectionContext {
             local_address,
             peer_address,
             decoded_bytes_max: DECODED_BYTES_MAX,
+            is_enveloped: false,
+            mechanism: OnceLock::new(),
             client_id: OnceLock::new(),
             client_software: OnceLock::new(),
             principal: OnceLock::new(),
@@ -119,7 +124,7 @@ impl ConnectionContext {
     pub fn without_waits(&self) -> Self {
         let copy = Self::new(self.id, self.listener.clone(), self.local_address, self.peer_address);
         copy.set_identity(Identity::clone(&self.identity()));
-        Self { decoded_bytes_max: self.decoded_bytes_max, ..copy }
+        Self { decoded_bytes_max: self.decoded_bytes_max, mechanism: self.mechanism.clone(), ..copy }
     }
 
     /// The client's authentication, on a listener with SASL; `None` on any other.
@@ -215,6 +220,16 @@ impl ConnectionContext {
     /// The principal of the client; [`Principal::ANONYMOUS`] until it has authenticated.
     pub fn principal(&self) -> &Principal {
         self.principal.get().unwrap_or(Principal::ANONYMOUS)
+    }
+
+    /// How the client has logged in, such as `PLAIN` or `SSL`. Only known if the node has an audit trail.
+    pub fn mechanism(&self) -> Option<&str> {
+        self.mechanism.get().map(|name| &**name)
+    }
+
+    /// Stores how the client has logged in. Later mechanisms are ignored.
+    pub fn set_mechanism(&self, name: &str) {
+        self.mechanism.get_or_init(|| name.into());
     }
 
     /// Who the client is at this moment.

@@ -12,6 +12,7 @@ use protocol::frame::RequestHeader;
 use smallvec::{SmallVec, smallvec};
 use tokio::time::Instant;
 
+use crate::tls::TlsHandshakeError;
 use crate::{CloseReason, ConnectionContext};
 
 /// What serves requests. One value serves all connections of a listener.
@@ -31,6 +32,9 @@ pub trait Service: Send + Sync + 'static {
     fn tells_state(&self, _api_key: i16) -> bool {
         false
     }
+
+    /// A handshake of TLS has succeeded, or has failed for a reason other than a timeout or a lost connection.
+    fn tls_ended(&self, _connection: &ConnectionContext, _outcome: Result<(), &TlsHandshakeError>) {}
 }
 
 /// One request of a connection.

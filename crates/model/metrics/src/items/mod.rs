@@ -21,6 +21,7 @@ macro_rules! items {
     };
 }
 
+pub mod audit;
 pub mod clients;
 pub mod controller;
 pub mod diskless;
@@ -56,6 +57,7 @@ pub const SOURCES: &[(&str, &[&Metric])] = &[
     ("Quotas", quotas::ALL),
     ("Clients that report their own metrics", clients::ALL),
     ("Controller and metadata quorum", controller::ALL),
+    ("Audit trail", audit::ALL),
     ("Process", process::ALL),
     ("Schema registry, at its own listener", registry::ALL),
 ];

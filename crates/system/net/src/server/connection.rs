@@ -125,6 +125,13 @@ impl<T: Transport> Connection<T> {
         if let Poll::Ready(result) = self.transport.poll_handshake(&self.context, context) {
             self.timer.finish_frame();
             self.record_activity();
+            match &result {
+                Ok(()) if self.context.tls_session().is_some() => {
+                    self.service.tls_ended(&self.context, Ok(()))
+                }
+                Err(CloseReason::TlsHandshake(error)) => self.service.tls_ended(&self.context, Err(error)),
+                _ => {}
+            }
             return Poll::Ready(result);
         }
         let limit = self.first_request.unwrap_or_default().timeout;
