@@ -71,7 +71,12 @@ fn every_handler_but_those_before_authentication_asks_the_authorizer() {
     let before = ["sasl_handshake", "api_versions", "sasl_authenticate"];
     let telemetry = ["get_telemetry_subscriptions", "push_telemetry"];
     let asks_itself = |source: &str| {
-        let questions = ["authorizer.allows(", "authorizer.would_allow(", "authorizer.allowed_operations("];
+        let questions = [
+            "authorizer.allows(",
+            "authorizer.allows_change(",
+            "authorizer.would_allow(",
+            "authorizer.allowed_operations(",
+        ];
         questions.iter().any(|question| source.contains(question))
     };
     let names: Vec<_> = apis().into_iter().map(|api| api.name).chain(private_apis()).collect();

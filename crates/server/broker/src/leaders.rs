@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use metadata::MetadataImage;
 use protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
@@ -84,6 +85,32 @@ pub(crate) fn checked(code: i16) -> Result<(), String> {
 /// The only partition of a response.
 pub(crate) fn only<T>(partitions: impl IntoIterator<Item = T>) -> Result<T, String> {
     partitions.into_iter().next().ok_or_else(|| "an answer without the partition".to_owned())
+}
+
+/// Sends a batch to the leader that `image` names, and waits until it is committed.
+pub(crate) async fn produce(
+    peers: &Peers,
+    image: &MetadataImage,
+    id: TopicIdPartition,
+    records: Bytes,
+) -> Result<(), WriteFailure> {
+    let known = image.topics.by_id(id.topic_id).ok_or("its topic is deleted")?;
+    let node = known.partition(id.partition).and_then(|it| it.leader).ok_or("it has no leader")?;
+    let (index, records) = (id.partition.0, Some(records));
+    let topic = TopicProduceData {
+        name: known.name.to_string(),
+        topic_id: id.topic_id,
+        partition_data: vec![PartitionProduceData { index, records, ..Default::default() }],
+        ..Default::default()
+    };
+    let timeout_ms = WRITE_TIMEOUT.as_millis() as i32;
+    let request = ProduceRequest { acks: -1, timeout_ms, topic_data: vec![topic], ..Default::default() };
+    let responses = peers.call_since(3, image, node, &request).await?.responses;
+    let code = only(responses.into_iter().flat_map(|topic| topic.partition_responses))?.error_code;
+    match ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError) {
+        ErrorCode::None => Ok(()),
+        code => Err(WriteFailure::of_code(code, code.to_string())),
+    }
 }
 
 impl Leaders {
@@ -206,24 +233,9 @@ impl Leaders {
     pub(crate) async fn try_append(&self, id: TopicIdPartition, records: Bytes) -> Result<(), WriteFailure> {
         let partition = match self.of(id)? {
             Leader::Here(partition) => partition,
-            Leader::Other(node) => {
-                let (index, records) = (id.partition.0, Some(records));
-                let topic = TopicProduceData {
-                    name: self.topic_of(id)?.to_string(),
-                    topic_id: id.topic_id,
-                    partition_data: vec![PartitionProduceData { index, records, ..Default::default() }],
-                    ..Default::default()
-                };
-                let timeout_ms = WRITE_TIMEOUT.as_millis() as i32;
-                let request =
-                    ProduceRequest { acks: -1, timeout_ms, topic_data: vec![topic], ..Default::default() };
-                let responses = self.call(node, 3, &request).await?.responses;
-                let code =
-                    only(responses.into_iter().flat_map(|topic| topic.partition_responses))?.error_code;
-                return match ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError) {
-                    ErrorCode::None => Ok(()),
-                    code => Err(WriteFailure::of_code(code, code.to_string())),
-                };
+            Leader::Other(_) => {
+                let image = self.partitions.metadata().image();
+                return produce(&self.peers, &image, id, records).await;
             }
         };
         let appends =

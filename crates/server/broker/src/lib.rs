@@ -34,6 +34,7 @@
 pub mod absent_logs;
 pub mod alter_partition_driver;
 mod applied_metadata;
+mod audit_topic;
 mod broker;
 mod client_quotas;
 mod client_telemetry;
@@ -81,6 +82,7 @@ pub mod txn_markers;
 
 pub use ::replication::ReplicaDurability;
 pub use applied_metadata::{AppliedMetadata, NodeEndpoint};
+pub use audit_topic::AuditTopic;
 pub use broker::{Broker, BrokerParts, BrokerSettings};
 pub use client_quotas::{ClientQuotas, FetchDecision};
 pub use client_telemetry::{ClientTelemetry, ReportError};

@@ -1,13 +1,21 @@
 //! Authorization. Every handler checks it before it does anything.
 
 mod acl_policy;
+pub(crate) mod audit_details;
+mod audit_events;
+mod audit_kinds;
+mod audited;
+#[cfg(test)]
+mod audited_test;
 
 use std::fmt::Debug;
 use std::sync::Arc;
 
-use net::ConnectionContext;
+use net::{ConnectionContext, Request};
 
 pub use self::acl_policy::AclPolicy;
+pub use self::audited::Audited;
+use self::audited::Question;
 
 /// What a client wants to do (KIP-11's operations).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -78,15 +86,61 @@ pub enum Authorizer {
     AllowAll,
     /// What the policy allows.
     Policy(Arc<dyn AccessPolicy>),
+    /// Either of them, with an audit trail.
+    Audited(Arc<Audited>),
 }
 
 impl Authorizer {
-    /// Whether the client of this connection may do it.
-    pub fn allows(&self, client: &ConnectionContext, operation: Operation, resource: Resource<'_>) -> bool {
+    /// Whether the client of this request may do it.
+    #[inline]
+    pub fn allows(&self, request: &Request, operation: Operation, resource: Resource<'_>) -> bool {
+        self.allows_change(request, operation, resource, &String::new)
+    }
+
+    /// As [`Authorizer::allows`], with words for the audit trail on what is changed.
+    pub(crate) fn allows_change(
+        &self,
+        request: &Request,
+        operation: Operation,
+        resource: Resource<'_>,
+        detail: &dyn Fn() -> String,
+    ) -> bool {
         match self {
             Self::AllowAll => true,
-            Self::Policy(policy) => policy.allows(client, operation, resource),
+            Self::Policy(policy) => policy.allows(&request.connection, operation, resource),
+            Self::Audited(audited) => audited.allows(Question { request, operation, resource }, detail),
         }
+    }
+
+    /// As [`Authorizer::allows`], for one of several rights that suffice: lacking it is no refusal.
+    pub(crate) fn suffices(&self, request: &Request, operation: Operation, resource: Resource<'_>) -> bool {
+        let is_allowed = self.would_allow(&request.connection, operation, resource);
+        if is_allowed && let Self::Audited(audited) = self {
+            audited.record(Question { request, operation, resource }, true, resource, &String::new);
+        }
+        is_allowed
+    }
+
+    /// Whether a right on the cluster allows this change of a topic. It never does for the topic of the audit trail.
+    pub(crate) fn cluster_suffices(
+        &self,
+        request: &Request,
+        operation: Operation,
+        topic: &str,
+        detail: &dyn Fn() -> String,
+    ) -> bool {
+        let is_allowed = !self.is_audit_topic(topic)
+            && self.would_allow(&request.connection, operation, Resource::Cluster);
+        if is_allowed && let Self::Audited(audited) = self {
+            let question = Question { request, operation, resource: Resource::Topic(topic) };
+            audited.record(question, true, Resource::Cluster, detail);
+        }
+        is_allowed
+    }
+
+    /// Whether the node writes its audit trail to this topic.
+    pub(crate) fn is_audit_topic(&self, name: &str) -> bool {
+        matches!(self, Self::Audited(audited) if audited.topic.as_deref() == Some(name))
     }
 
     /// As [`Authorizer::allows`], where nothing is refused without it: the client only sees less, or other rights suffice. It is not
@@ -100,6 +154,7 @@ impl Authorizer {
         match self {
             Self::AllowAll => true,
             Self::Policy(policy) => policy.would_allow(client, operation, resource),
+            Self::Audited(audited) => audited.would_allow(client, operation, resource),
         }
     }
 
@@ -108,6 +163,7 @@ impl Authorizer {
         match self {
             Self::AllowAll => false,
             Self::Policy(policy) => policy.keeps_acls(),
+            Self::Audited(audited) => audited.policy.is_some(),
         }
     }
 

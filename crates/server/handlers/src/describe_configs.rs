@@ -109,7 +109,7 @@ fn describe(
         GROUP => (Resource::Group(name), ErrorCode::GroupAuthorizationFailed),
         _ => (Resource::Cluster, ErrorCode::ClusterAuthorizationFailed),
     };
-    if !authorizer.allows(&request.connection, Operation::DescribeConfigs, allowed_on) {
+    if !authorizer.allows(request, Operation::DescribeConfigs, allowed_on) {
         return Err(Refusal { error: denied, message: Some(authorizer::DENIED.to_owned()) });
     }
     let invalid = |message: String| Refusal { error: ErrorCode::InvalidRequest, message: Some(message) };

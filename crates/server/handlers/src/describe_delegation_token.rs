@@ -33,7 +33,7 @@ pub(crate) fn handle(
     let body: DescribeDelegationTokenRequest = exchange::decode(request)?;
     let client = &request.connection;
     let secret = properties.token_secret().ok_or(ErrorCode::DelegationTokenAuthDisabled);
-    let secret = match token_requests::check(client, side).and(secret) {
+    let secret = match token_requests::check(authorizer, request, side).and(secret) {
         Ok(secret) => TokenSecret::new(secret),
         Err(error) => {
             let response = DescribeDelegationTokenResponse { error_code: error.code(), ..Default::default() };
@@ -43,6 +43,7 @@ pub(crate) fn handle(
     let asked: Option<BTreeSet<String>> = body.owners.map(|owners| {
         owners.iter().map(|it| format!("{}:{}", it.principal_type, it.principal_name)).cold_collect()
     });
+    authorizer.note_list(request);
     let principal = client.principal().to_string();
     let shown = image.delegation_tokens.iter().filter(|token| {
         let (id, owner) = (Resource::DelegationToken(&token.token_id), Resource::User(&token.owner));

@@ -29,7 +29,7 @@ pub(crate) fn handle(image: &MetadataImage, authorizer: &Authorizer, request: &R
         error_message: Some(String::new()),
         ..Default::default()
     };
-    if !authorizer.allows(&request.connection, Operation::Describe, Resource::Cluster) {
+    if !authorizer.allows(request, Operation::Describe, Resource::Cluster) {
         let error = ErrorCode::ClusterAuthorizationFailed;
         response.error_code = error.code();
         response.error_message = None;

@@ -21,6 +21,12 @@ pub fn decode<M: Message>(request: &Request) -> Result<M, CloseReason> {
         .map_err(|error| CloseReason::refused(format!("malformed {}: {error}", M::NAME)))
 }
 
+/// Who has asked what, for a question to the authorizer after the handler has returned.
+pub(crate) fn without_body(request: &Request) -> Request {
+    let (header, connection) = (request.header.clone(), request.connection.clone());
+    Request { header, body: Default::default(), connection, received_at: request.received_at }
+}
+
 /// Answers now with this message.
 ///
 /// # Errors

@@ -29,6 +29,6 @@ mod sasl_authenticate;
 mod sasl_handshake;
 
 pub use self::broker::Handlers;
-pub use authorizer::{AccessPolicy, AclPolicy, Authorizer, Operation, Resource};
+pub use authorizer::{AccessPolicy, AclPolicy, Audited, Authorizer, Operation, Resource};
 pub use controller::ControllerHandlers;
 pub use sasl::{CheckedBy, EnabledMechanism, SaslListener, SaslListeners};

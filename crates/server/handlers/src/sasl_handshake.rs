@@ -9,11 +9,12 @@ use protocol::messages::sasl_handshake_request::SaslHandshakeRequest;
 use protocol::messages::sasl_handshake_response::SaslHandshakeResponse;
 use types::ErrorCode;
 
+use crate::Authorizer;
 use crate::exchange::{self, Handled};
 use crate::sasl::{Progress, SaslListeners};
 
 /// Begins an authentication.
-pub(crate) async fn handle(sasl: &SaslListeners, request: &Request) -> Handled {
+pub(crate) async fn handle(sasl: &SaslListeners, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: SaslHandshakeRequest = exchange::decode(request)?;
     let mut response = SaslHandshakeResponse::default();
     let connection = &request.connection;
@@ -46,6 +47,7 @@ pub(crate) async fn handle(sasl: &SaslListeners, request: &Request) -> Handled {
     };
     if let Some((error, reason)) = refusal {
         response.error_code = error.code();
+        authorizer.record_login(connection, &body.mechanism, Err((None, reason.as_str())));
         authentication.failed(reason);
     }
     exchange::answer(&request.header, &response)

@@ -29,7 +29,7 @@ pub(crate) fn channel(
             sasl: security.sasl.clone(),
             loggers: None,
         };
-        let (own, clients) = (service(Authorizer::AllowAll), service(security.authorizer()));
+        let (own, clients) = (service(Authorizer::AllowAll), service(security.controller_authorizer.clone()));
         channel.connect_local(LocalController::new(own, clients, directories::controller_listener(config)));
     }
     channel

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use audit_trail::{Trail, TrailDriver};
 use broker::loggers::Loggers;
 use config::{HttpListener, NodeConfig};
 use handlers::{ControllerHandlers, Handlers};
@@ -15,11 +16,16 @@ use crate::assembly::Progress;
 use crate::listeners::{Bound, Side};
 use crate::lone_controller::{LoneController, NodeSettings};
 use crate::monitoring::{CollectorDriver, Monitoring, Shown, Stage};
-use crate::security::Security;
+use crate::security::{Security, StartingTrail};
 use crate::starting_node::StartingNode;
 use crate::{
     BoundListener, Descriptors, Environment, Node, NodeError, address_rates, directories, listeners,
 };
+
+/// How long a node that stops tries to write the end of its audit trail.
+const TRAIL_STOP: Duration = Duration::from_secs(3);
+/// The same after a failure.
+const TRAIL_HANG_UP: Duration = Duration::from_secs(1);
 
 /// A node with its listeners.
 pub struct ServedNode {
@@ -33,6 +39,7 @@ pub struct ServedNode {
     settings: NodeSettings,
     security: Security,
     monitoring: Monitoring,
+    trail: TrailDriver,
     /// Sends the metrics to a collector, if the settings name one.
     collector: Option<CollectorDriver>,
     is_cluster_new: bool,
@@ -46,6 +53,7 @@ struct Parts {
     bound: Bound,
     loggers: Option<Arc<dyn Loggers>>,
     monitoring: Monitoring,
+    trail: StartingTrail,
 }
 
 /// The node behind the sockets.
@@ -116,7 +124,7 @@ impl ServedNode {
         loggers: Option<Arc<dyn Loggers>>,
         service: NewService,
     ) -> Result<Self, NodeError> {
-        let security = Security::new(&config, &environment)?;
+        let mut security = Security::new(&config, &environment)?;
         // Where there are others, they know each other by their settings.
         let known_port = match config.roles.controller && !config.has_other_controllers() {
             true => directories::known_controller_port(&config, &environment.disk),
@@ -128,7 +136,9 @@ impl ServedNode {
         let monitoring = Monitoring::start(&config, first).await?;
         let collector = CollectorDriver::new(&config, monitoring.sources.clone(), environment.clock.clone());
         let is_cluster_new = directories::begins_cluster(&config, &environment.disk);
-        let parts = Parts { config, environment, security, bound, loggers, monitoring };
+        let trail = StartingTrail::new(&config, &environment, &mut security)?;
+        let _ = monitoring.sources.trail.set(trail.driver.trail().clone());
+        let parts = Parts { config, environment, security, bound, loggers, monitoring, trail };
         let mut served = match parts.config.roles.broker {
             true => Self::start_broker(parts, progress, service).await?,
             false => Self::start_controller(parts).await?,
@@ -143,7 +153,7 @@ impl ServedNode {
         progress: Box<dyn Progress>,
         service: NewService,
     ) -> Result<Self, NodeError> {
-        let Parts { config, environment, security, bound, loggers, monitoring } = parts;
+        let Parts { config, environment, security, bound, loggers, monitoring, trail } = parts;
         let told = listeners::advertised(&config, &bound.clients);
         let (blocking, descriptors) = (environment.blocking, environment.descriptors);
         let starting = StartingNode::secured(config.clone(), environment, security.clone()).await?;
@@ -157,7 +167,7 @@ impl ServedNode {
             // Other controllers need it to elect a leader, and other brokers while the logs of this one are opened.
             let service = ControllerHandlers {
                 controller,
-                authorizer: security.authorizer(),
+                authorizer: security.controller_authorizer.clone(),
                 sasl: security.sasl.clone(),
                 loggers: loggers.clone(),
             };
@@ -193,6 +203,7 @@ impl ServedNode {
         // broker, it would forget the known one, and some never reconnect.
         listeners::serve(&clients, bound.clients, service(node.handlers().clone()));
         monitoring.health.enter(Stage::Serving);
+        let trail = trail.connect_broker(node.broker());
         let part = Part::Broker(Box::new(node));
         Ok(Self {
             part,
@@ -203,13 +214,14 @@ impl ServedNode {
             settings,
             security,
             monitoring,
+            trail,
             collector: None,
             is_cluster_new: false,
         })
     }
 
     async fn start_controller(parts: Parts) -> Result<Self, NodeError> {
-        let Parts { config, environment, security, bound, loggers, monitoring } = parts;
+        let Parts { config, environment, security, bound, loggers, monitoring, trail } = parts;
         let told = listeners::advertised(&config, &bound.controllers);
         let (blocking, descriptors) = (environment.blocking, environment.descriptors);
         let node = LoneController::secured(&config, &environment, security.clone()).await?;
@@ -218,7 +230,7 @@ impl ServedNode {
         security.use_stored_settings(&node.settings()).await;
         let service = ControllerHandlers {
             controller: node.controller().clone(),
-            authorizer: security.authorizer(),
+            authorizer: security.controller_authorizer.clone(),
             sasl: security.sasl.clone(),
             loggers,
         };
@@ -227,6 +239,7 @@ impl ServedNode {
         let _ = monitoring.sources.quorum.set(node.controller().quorum_activity().clone());
         let _ = monitoring.sources.controller.set(node.controller().clone());
         monitoring.health.enter(Stage::Serving);
+        let trail = trail.connect_controller(node.controller().images());
         let (settings, part) = (node.settings(), Part::Controller(Box::new(node)));
         Ok(Self {
             part,
@@ -237,6 +250,7 @@ impl ServedNode {
             settings,
             security,
             monitoring,
+            trail,
             collector: None,
             is_cluster_new: false,
         })
@@ -248,6 +262,11 @@ impl ServedNode {
             Part::Broker(node) => Some(node),
             Part::Controller(_) => None,
         }
+    }
+
+    /// The audit trail, for the services in this process.
+    pub fn audit(&self) -> &Trail {
+        self.trail.trail()
     }
 
     /// The id of the cluster, as in `meta.properties`.
@@ -306,6 +325,7 @@ impl ServedNode {
             failure = self.part.failed() => failure,
             panic = self.clients.listener_failed() => NodeError::Panicked(panic),
             panic = self.controllers.listener_failed() => NodeError::Panicked(panic),
+            panic = self.trail.failed() => NodeError::Panicked(panic),
             never = clients => match never {},
             never = controllers => match never {},
             never = client_rates => match never {},
@@ -320,6 +340,7 @@ impl ServedNode {
     pub async fn hang_up(self) {
         self.clients.shutdown(Duration::ZERO).await;
         self.controllers.shutdown(Duration::ZERO).await;
+        self.trail.stop(TRAIL_HANG_UP).await;
     }
 
     /// See [`Node::keep_leaderships`].
@@ -341,6 +362,7 @@ impl ServedNode {
                 node.hand_over().await;
                 node.release_waits();
                 self.clients.shutdown(grace).await;
+                self.trail.stop(TRAIL_STOP).await;
                 let stopped = node.stop().await;
                 self.controllers.shutdown(Duration::ZERO).await;
                 stopped
@@ -349,6 +371,7 @@ impl ServedNode {
                 // Requests that wait for it are answered when it ends.
                 let stopped = node.stop().await;
                 self.controllers.shutdown(grace).await;
+                self.trail.stop(TRAIL_STOP).await;
                 stopped
             }
         }

@@ -152,7 +152,8 @@ impl StartingNode {
         tasks.spawn(lifecycle::renew(broker.clone(), new));
         // The first clients must not be judged by older rules.
         security.apply(&metadata.images().borrow());
-        let handlers = Handlers { broker, authorizer: security.authorizer(), sasl: security.sasl.clone() };
+        let handlers =
+            Handlers { broker, authorizer: security.broker_authorizer.clone(), sasl: security.sasl.clone() };
         Ok(Node::new(config, handlers, metadata, tasks))
     }
 }

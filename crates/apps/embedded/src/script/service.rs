@@ -27,6 +27,14 @@ impl ScriptedService {
 }
 
 impl Service for ScriptedService {
+    fn tls_ended(
+        &self,
+        connection: &net::ConnectionContext,
+        outcome: Result<(), &net::tls::TlsHandshakeError>,
+    ) {
+        self.handlers.tls_ended(connection, outcome);
+    }
+
     fn tells_state(&self, api_key: i16) -> bool {
         self.handlers.tells_state(api_key)
     }

@@ -8,12 +8,14 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use metadata::{AclsImage, ClusterImage, MetadataImage, USER_GROUPS};
 use net::ConnectionContext;
-use security::Principal;
-use security::acl::{AclOperation, CLUSTER_NAME, Client, IfNoAcl, ResourceType, StandardAuthorizer};
+use security::acl::{
+    AclOperation, CLUSTER_NAME, Client, Decision, IfNoAcl, PatternType, ResourceType, StandardAuthorizer,
+};
+use security::{Identity, Principal};
 use tokio::time::Instant;
 use types::Mutex;
 
-use crate::authorizer::{AccessPolicy, Operation, Resource};
+use crate::authorizer::{AccessPolicy, Operation, Resource, audit_details};
 
 /// The same refusal is logged no more often.
 const LOG_PAUSE: Duration = Duration::from_secs(1);
@@ -83,15 +85,55 @@ impl AclPolicy {
         *known = (image.cluster.clone(), ignoring);
     }
 
-    fn decide(&self, client: &ConnectionContext, operation: AclOperation, resource: Resource<'_>) -> bool {
-        let authorizer = self.current.load();
-        let identity = client.identity();
+    fn who<'a>(&self, client: &ConnectionContext, identity: &'a Identity) -> Client<'a> {
         let user = Client::new(&identity.principal, client.peer_ip());
-        let who = match &identity.groups {
+        match &identity.groups {
             _ if identity.is_by_token() && !self.uses_groups.load(Ordering::Relaxed) => user,
             Some(groups) => user.with_groups(groups.principals()),
             None => user.with_unknown_groups(),
+        }
+    }
+
+    /// Whether the client may do it, and what decides so.
+    pub(super) fn rule(
+        &self,
+        client: &ConnectionContext,
+        operation: Operation,
+        resource: Resource<'_>,
+    ) -> (bool, String) {
+        let operation = AclOperation::from_code(operation as i8);
+        let Some((kind, name)) = pattern(resource) else {
+            return (self.decide(client, operation, resource), "the right on some topic".to_owned());
         };
+        let (authorizer, identity) = (self.current.load(), client.identity());
+        let decision = authorizer.authorize(self.who(client, &identity), operation, kind, name);
+        let rule = match decision {
+            Decision::SuperUser => "super user".to_owned(),
+            Decision::AllowedBy(acl) | Decision::DeniedBy(acl) => audit_details::of_acl(acl),
+            Decision::NoAclApplies | Decision::NoAclFound(IfNoAcl::Deny) => "no ACL".to_owned(),
+            Decision::NoAclFound(IfNoAcl::Allow) => "no ACL (allow.everyone.if.no.acl.found)".to_owned(),
+        };
+        (decision.is_allowed(), rule)
+    }
+
+    /// Whether an ACL with the literal name of the resource allows it, and none denies it.
+    pub(super) fn allows_by_name(
+        &self,
+        client: &ConnectionContext,
+        operation: Operation,
+        resource: Resource<'_>,
+    ) -> bool {
+        let Some((kind, name)) = pattern(resource) else { return false };
+        let (authorizer, identity) = (self.current.load(), client.identity());
+        let operation = AclOperation::from_code(operation as i8);
+        let decision = authorizer.authorize(self.who(client, &identity), operation, kind, name);
+        matches!(decision, Decision::AllowedBy(acl) if acl.pattern_type == PatternType::Literal && acl.resource_name == name)
+    }
+
+    fn decide(&self, client: &ConnectionContext, operation: AclOperation, resource: Resource<'_>) -> bool {
+        let authorizer = self.current.load();
+        let identity = client.identity();
+        let who = self.who(client, &identity);
         match pattern(resource) {
             Some((kind, name)) => authorizer.authorize(who, operation, kind, name).is_allowed(),
             None => authorizer.authorize_by_resource_type(who, operation, ResourceType::Topic),
@@ -114,7 +156,7 @@ impl AclPolicy {
 }
 
 /// The type and the name of a resource; `None` for any topic.
-fn pattern(resource: Resource<'_>) -> Option<(ResourceType, &str)> {
+pub(super) fn pattern(resource: Resource<'_>) -> Option<(ResourceType, &str)> {
     Some(match resource {
         Resource::AnyTopic => return None,
         Resource::Cluster => (ResourceType::Cluster, CLUSTER_NAME),

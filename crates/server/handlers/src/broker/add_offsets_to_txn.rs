@@ -31,7 +31,7 @@ pub(crate) fn handle(
 ) -> Handled {
     let body: AddOffsetsToTxnRequest = exchange::decode(request)?;
     let version = request.header.api_version;
-    let may = |operation, resource| authorizer.allows(&request.connection, operation, resource);
+    let may = |operation, resource| authorizer.allows(request, operation, resource);
     if !may(Operation::Write, Resource::TransactionalId(&body.transactional_id)) {
         return exchange::answer(
             &request.header,

@@ -52,7 +52,7 @@ pub(crate) fn handle(
     let body: AddPartitionsToTxnRequest = exchange::decode(request)?;
     let version = request.header.api_version;
     let is_of_broker = version >= BROKERS_SINCE;
-    if is_of_broker && !authorizer.allows(&request.connection, Operation::ClusterAction, Resource::Cluster) {
+    if is_of_broker && !authorizer.allows(request, Operation::ClusterAction, Resource::Cluster) {
         let error_code = ErrorCode::ClusterAuthorizationFailed.code();
         let response = AddPartitionsToTxnResponse { error_code, ..Default::default() };
         return exchange::answer(&request.header, &response);
@@ -143,7 +143,7 @@ fn allowed(
     transaction: &AddPartitionsToTxnTransaction,
     partitions: &[TopicPartition],
 ) -> Result<(), Vec<ErrorCode>> {
-    let may = |operation, resource: Resource<'_>| authorizer.allows(&request.connection, operation, resource);
+    let may = |operation, resource: Resource<'_>| authorizer.allows(request, operation, resource);
     if !may(Operation::Write, Resource::TransactionalId(&transaction.transactional_id)) {
         return Err(vec![ErrorCode::TransactionalIdAuthorizationFailed; partitions.len()]);
     }

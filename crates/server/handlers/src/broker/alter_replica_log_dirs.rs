@@ -27,7 +27,7 @@ pub(crate) async fn handle(
     request: &Request,
 ) -> Handled {
     let body: AlterReplicaLogDirsRequest = exchange::decode(request)?;
-    let may_alter = authorizer.allows(&request.connection, Operation::Alter, Resource::Cluster);
+    let may_alter = authorizer.allows(request, Operation::Alter, Resource::Cluster);
     let own = moves.clone();
     let alter_all = move || {
         let result = |(topic, partitions): (TopicName, BTreeMap<i32, &str>)| {

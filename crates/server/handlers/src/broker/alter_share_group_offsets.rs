@@ -33,7 +33,7 @@ pub(crate) fn handle(
     request: &Request,
 ) -> Handled {
     let body: AlterShareGroupOffsetsRequest = exchange::decode(request)?;
-    let may_read = |resource| authorizer.allows(&request.connection, Operation::Read, resource);
+    let may_read = |resource| authorizer.allows(request, Operation::Read, resource);
     let refuse = |error| exchange::answer(&request.header, &refused(error));
     if !share_groups.is_enabled() {
         return refuse(ErrorCode::UnsupportedVersion);

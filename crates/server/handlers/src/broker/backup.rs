@@ -24,7 +24,7 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
     };
     let operation =
         if body.writes_catalog || !body.wanted.is_empty() { Operation::Alter } else { Operation::Describe };
-    let tier = match handlers.tier_if(authorizer.allows(client, operation, Resource::Cluster)) {
+    let tier = match handlers.tier_if(authorizer.allows(request, operation, Resource::Cluster)) {
         Ok(tier) => tier,
         Err((error, message)) => return exchange::answer(&request.header, &refused(error, message)),
     };

@@ -36,12 +36,12 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
         return exchange::answer(&request.header, &response);
     }
     let may_describe =
-        |group: &String| authorizer.allows(&request.connection, Operation::Describe, Resource::Group(group));
+        |group: &String| authorizer.allows(request, Operation::Describe, Resource::Group(group));
     let (allowed, denied): (Vec<_>, Vec<_>) = body.group_ids.into_iter().partition(may_describe);
     let (named, nameless): (Vec<_>, Vec<_>) = allowed.into_iter().partition(|group| !group.is_empty());
     let called: Vec<_> =
         (named.iter()).map(|group| groups.ask(group, DescribeConsumerGroup(group.clone()))).collect();
-    let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
+    let (authorizer, asker) = (authorizer.clone(), exchange::without_body(request));
     group_replies::answer_all(&request.header, called, move |replies| {
         let denied = denied.into_iter().map(|group| refused(group, ErrorCode::GroupAuthorizationFailed));
         let nameless = nameless.into_iter().map(|group| refused(group, ErrorCode::InvalidGroupId));
@@ -53,10 +53,10 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
                 Err(error) => refused(group_id, error),
             };
             let may_see =
-                |topic: &str| authorizer.allows(&connection, Operation::Describe, Resource::Topic(topic));
+                |topic: &str| authorizer.allows(&asker, Operation::Describe, Resource::Topic(topic));
             groups.push(if group.members.iter().flat_map(topics_of).all(may_see) {
                 with_operations(group, body.include_authorized_operations, |group| {
-                    authorizer.allowed_operations(&connection, Resource::Group(group))
+                    authorizer.allowed_operations(&asker.connection, Resource::Group(group))
                 })
             } else {
                 hidden(group.group_id)

@@ -41,12 +41,11 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
     if !groups.serves_consumer_groups() {
         return refuse(ErrorCode::UnsupportedVersion, None);
     }
-    if !authorizer.allows(&request.connection, Operation::Read, Resource::Group(&body.group_id)) {
+    if !authorizer.allows(request, Operation::Read, Resource::Group(&body.group_id)) {
         return refuse(ErrorCode::GroupAuthorizationFailed, None);
     }
     let mut named = body.subscribed_topic_names.iter().flatten();
-    if !named.all(|topic| authorizer.allows(&request.connection, Operation::Describe, Resource::Topic(topic)))
-    {
+    if !named.all(|topic| authorizer.allows(request, Operation::Describe, Resource::Topic(topic))) {
         return refuse(ErrorCode::TopicAuthorizationFailed, None);
     }
     if let Err((error, words)) = validate(groups, &body, request.header.api_version) {

@@ -24,8 +24,7 @@ pub(crate) fn handle(share_groups: &Arc<ShareGroups>, authorizer: &Authorizer, r
     let body: DeleteGroupsRequest = exchange::decode(request)?;
     let mut seen = BTreeSet::new();
     let named = body.groups_names.into_iter().filter(|group| seen.insert(group.clone()));
-    let may_delete =
-        |group: &String| authorizer.allows(&request.connection, Operation::Delete, Resource::Group(group));
+    let may_delete = |group: &String| authorizer.allows(request, Operation::Delete, Resource::Group(group));
     let (allowed, denied): (Vec<_>, Vec<_>) = named.partition(may_delete);
     let deleting: Vec<_> =
         allowed.into_iter().map(|group| (share_groups.delete_group(group.clone()), group)).collect();

@@ -138,7 +138,7 @@ async fn delete(
     topic: &str,
     asked: &DeleteRecordsPartition,
 ) -> Result<(Arc<Partition>, Offset), ErrorCode> {
-    if !authorizer.allows(&request.connection, Operation::Delete, Resource::Topic(topic)) {
+    if !authorizer.allows(request, Operation::Delete, Resource::Topic(topic)) {
         return Err(ErrorCode::TopicAuthorizationFailed);
     }
     let key = TopicKey::Name(topic.into());

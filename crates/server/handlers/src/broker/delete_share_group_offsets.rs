@@ -34,17 +34,16 @@ pub(crate) fn handle(
     if !share_groups.is_enabled() {
         return refuse(ErrorCode::UnsupportedVersion);
     }
-    if !authorizer.allows(&request.connection, Operation::Delete, Resource::Group(&body.group_id)) {
+    if !authorizer.allows(request, Operation::Delete, Resource::Group(&body.group_id)) {
         return refuse(ErrorCode::GroupAuthorizationFailed);
     }
     if body.group_id.is_empty() {
         return refuse(ErrorCode::InvalidGroupId);
     }
-    let find =
-        |name: &str| match authorizer.allows(&request.connection, Operation::Read, Resource::Topic(name)) {
-            true => image.topics.id_of(name).ok_or(ErrorCode::UnknownTopicOrPartition),
-            false => Err(ErrorCode::TopicAuthorizationFailed),
-        };
+    let find = |name: &str| match authorizer.allows(request, Operation::Read, Resource::Topic(name)) {
+        true => image.topics.id_of(name).ok_or(ErrorCode::UnknownTopicOrPartition),
+        false => Err(ErrorCode::TopicAuthorizationFailed),
+    };
     let asked: Vec<_> =
         body.topics.into_iter().map(|topic| (find(&topic.topic_name), topic.topic_name)).collect();
     let topics = Some(asked.iter().filter_map(|(id, _)| id.ok()).cold_collect());

@@ -21,7 +21,7 @@ use crate::exchange::{self, Handled};
 /// Answers from the broker's own image.
 pub(crate) fn handle(image: &MetadataImage, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: DescribeClientQuotasRequest = exchange::decode(request)?;
-    let may_describe = authorizer.allows(&request.connection, Operation::DescribeConfigs, Resource::Cluster);
+    let may_describe = authorizer.allows(request, Operation::DescribeConfigs, Resource::Cluster);
     let filter = match may_describe {
         true => filter(body.components),
         false => Err((ErrorCode::ClusterAuthorizationFailed, None)),

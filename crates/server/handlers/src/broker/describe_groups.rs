@@ -32,7 +32,7 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
     mentions::check(&body.groups)?;
     let version = request.header.api_version;
     let may_describe =
-        |group: &String| authorizer.allows(&request.connection, Operation::Describe, Resource::Group(group));
+        |group: &String| authorizer.allows(request, Operation::Describe, Resource::Group(group));
     let (allowed, denied): (Vec<_>, Vec<_>) = body.groups.into_iter().partition(may_describe);
     let operations = |group: &String| match version >= OPERATIONS_SINCE && body.include_authorized_operations
     {

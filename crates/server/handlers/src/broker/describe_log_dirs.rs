@@ -32,7 +32,7 @@ pub(crate) async fn handle(
     request: &Request,
 ) -> Handled {
     let body: DescribeLogDirsRequest = exchange::decode(request)?;
-    if !authorizer.allows(&request.connection, Operation::Describe, Resource::Cluster) {
+    if !authorizer.allows(request, Operation::Describe, Resource::Cluster) {
         let error_code = ErrorCode::ClusterAuthorizationFailed.code();
         let denied = DescribeLogDirsResponse { error_code, ..Default::default() };
         return exchange::answer(&request.header, &denied);

@@ -51,7 +51,7 @@ fn refusal(
     if let Err(error) = check_name(topic) {
         return Some((error.code(), error.to_string()));
     }
-    if !authorizer.allows(&request.connection, Operation::Read, Resource::Topic(topic)) {
+    if !authorizer.allows(request, Operation::Read, Resource::Topic(topic)) {
         return Some((ErrorCode::TopicAuthorizationFailed, "not allowed on this topic".to_owned()));
     }
     let is_known = partitions.metadata().image().topics.id_of(topic).is_some();

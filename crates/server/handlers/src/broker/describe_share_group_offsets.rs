@@ -14,7 +14,7 @@ use broker::coordinators::groups::GroupCoordinator;
 use broker::share_groups::{ShareGroups, ShareOffset};
 use group_coordinator::share::{InitializedPartitions, by_topic};
 use metadata::MetadataImage;
-use net::{ConnectionContext, Request};
+use net::Request;
 use protocol::messages::describe_share_group_offsets_request::{
     DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequestGroup as AskedGroup,
 };
@@ -47,7 +47,7 @@ pub(crate) fn handle(
         groups,
         share_groups,
         authorizer: authorizer.clone(),
-        connection: request.connection.clone(),
+        request: exchange::without_body(request),
     };
     shard_replies::answer_later(&request.header, async move {
         let mut groups = Vec::with_capacity(body.groups.len());
@@ -67,7 +67,7 @@ struct Call {
     groups: Arc<GroupCoordinator>,
     share_groups: Arc<ShareGroups>,
     authorizer: Authorizer,
-    connection: Arc<ConnectionContext>,
+    request: Request,
 }
 
 /// A topic of the answer. Its id is zero if it does not exist.
@@ -138,7 +138,7 @@ impl Call {
     }
 
     fn may_describe(&self, resource: Resource<'_>) -> bool {
-        self.authorizer.allows(&self.connection, Operation::Describe, resource)
+        self.authorizer.allows(&self.request, Operation::Describe, resource)
     }
 }
 

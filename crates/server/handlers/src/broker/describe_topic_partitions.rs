@@ -41,11 +41,14 @@ pub(crate) fn handle(
     if is_cursor_astray || first_partition < 0 {
         return exchange::answer(&request.header, &refuse_all(&body));
     }
+    if is_all {
+        authorizer.note_list(request);
+    }
     let may_see = |name: &&str| {
         let (connection, topic) = (&request.connection, Resource::Topic(name));
         match is_all {
             true => authorizer.would_allow(connection, Operation::Describe, topic),
-            false => authorizer.allows(connection, Operation::Describe, topic),
+            false => authorizer.allows(request, Operation::Describe, topic),
         }
     };
     let mut left = body.response_partition_limit.min(partitions_max).max(1) as usize;

@@ -29,7 +29,7 @@ pub(crate) fn handle(
     let mut called = Vec::new();
     let mut asked = Vec::new();
     for id in body.transactional_ids {
-        let may = authorizer.allows(&request.connection, Operation::Describe, Resource::TransactionalId(&id));
+        let may = authorizer.allows(request, Operation::Describe, Resource::TransactionalId(&id));
         if may {
             let describe = TransactionRequest::Describe { transactional_id: id.clone() };
             called.push(transactions.call(&id, describe));

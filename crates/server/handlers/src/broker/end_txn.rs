@@ -32,8 +32,7 @@ pub(crate) async fn handle(
     let body: EndTxnRequest = exchange::decode(request)?;
     let version = request.header.api_version;
     let id = &body.transactional_id;
-    let ended = match authorizer.allows(&request.connection, Operation::Write, Resource::TransactionalId(id))
-    {
+    let ended = match authorizer.allows(request, Operation::Write, Resource::TransactionalId(id)) {
         true => end(transactions, &body, version).await,
         false => Err(ErrorCode::TransactionalIdAuthorizationFailed),
     };

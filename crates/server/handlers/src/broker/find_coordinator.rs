@@ -65,7 +65,7 @@ struct Finder<'a> {
 impl Finder<'_> {
     async fn find(&self, key_type: i8, key: &str) -> Found {
         let Self { authorizer, request, .. } = self;
-        let may = |operation, resource| authorizer.allows(&request.connection, operation, resource);
+        let may = |operation, resource| authorizer.allows(request, operation, resource);
         match key_type {
             GROUP if !may(Operation::Describe, Resource::Group(key)) => {
                 return Err(ErrorCode::GroupAuthorizationFailed);

@@ -21,7 +21,7 @@ use crate::exchange::{self, Handled};
 /// Asks the group.
 pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: HeartbeatRequest = exchange::decode(request)?;
-    if !authorizer.allows(&request.connection, Operation::Read, Resource::Group(&body.group_id)) {
+    if !authorizer.allows(request, Operation::Read, Resource::Group(&body.group_id)) {
         return exchange::answer(&request.header, &to_response(Err(ErrorCode::GroupAuthorizationFailed)));
     }
     if body.group_id.is_empty() {

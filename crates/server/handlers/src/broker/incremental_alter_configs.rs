@@ -17,7 +17,7 @@ use super::common::forwarding;
 use crate::authorizer::{Authorizer, CLUSTER_DENIED, Operation, Resource};
 use crate::common::altered_resources::AlteredResources;
 use crate::common::cordoned;
-use crate::controller::incremental_alter_configs::{alter_loggers, changes, to_response};
+use crate::controller::incremental_alter_configs::{alter_loggers, audited, changes, to_response};
 use crate::exchange::{self, Handled};
 
 /// The operation that removes a setting, which needs no value.
@@ -48,8 +48,9 @@ pub(crate) async fn handle(
         };
         match altered.check_on_broker(place, config.node_id()).and_then(|kind| checked(kind).map(|()| kind)) {
             Ok(ConfigResourceType::BrokerLogger) => {
+                let detail = || altered.detail(place, audited(&resource.configs, validate_only));
                 let may_alter =
-                    authorizer.allows(&request.connection, Operation::AlterConfigs, Resource::Cluster);
+                    authorizer.allows_change(request, Operation::AlterConfigs, Resource::Cluster, &detail);
                 altered.set_outcome(
                     place,
                     match may_alter {

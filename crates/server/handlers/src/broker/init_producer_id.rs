@@ -51,7 +51,7 @@ async fn give(
     request: &Request,
     body: InitProducerIdRequest,
 ) -> Result<Producer, ErrorCode> {
-    let may = |operation, resource| authorizer.allows(&request.connection, operation, resource);
+    let may = |operation, resource| authorizer.allows(request, operation, resource);
     match &body.transactional_id {
         Some(id) => {
             let id = Resource::TransactionalId(id);
@@ -61,8 +61,7 @@ async fn give(
             }
         }
         None => {
-            let connection = &request.connection;
-            let is_allowed = authorizer.would_allow(connection, Operation::IdempotentWrite, Resource::Cluster)
+            let is_allowed = authorizer.suffices(request, Operation::IdempotentWrite, Resource::Cluster)
                     || may(Operation::Write, Resource::AnyTopic)
                     // Only now is it refused, which the log tells.
                     || may(Operation::IdempotentWrite, Resource::Cluster);

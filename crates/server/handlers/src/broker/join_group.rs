@@ -37,7 +37,7 @@ const SKIP_ASSIGNMENT_SINCE: i16 = 9;
 pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: JoinGroupRequest = exchange::decode(request)?;
     let version = request.header.api_version;
-    if !authorizer.allows(&request.connection, Operation::Read, Resource::Group(&body.group_id)) {
+    if !authorizer.allows(request, Operation::Read, Resource::Group(&body.group_id)) {
         let response = refused(ErrorCode::GroupAuthorizationFailed, String::new(), version);
         return exchange::answer(&request.header, &response);
     }

@@ -26,7 +26,7 @@ const MEMBERS_SINCE: i16 = 3;
 pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: LeaveGroupRequest = exchange::decode(request)?;
     let version = request.header.api_version;
-    if !authorizer.allows(&request.connection, Operation::Read, Resource::Group(&body.group_id)) {
+    if !authorizer.allows(request, Operation::Read, Resource::Group(&body.group_id)) {
         return exchange::answer(&request.header, &refused(ErrorCode::GroupAuthorizationFailed));
     }
     if body.group_id.is_empty() {

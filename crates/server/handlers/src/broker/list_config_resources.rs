@@ -23,7 +23,7 @@ pub(crate) fn handle(image: &MetadataImage, authorizer: &Authorizer, request: &R
     };
     let mut response = ListConfigResourcesResponse::default();
     let asked: Vec<_> = body.resource_types.into_iter().map(ConfigResourceType::from_id).collect();
-    if !authorizer.allows(&request.connection, Operation::DescribeConfigs, Resource::Cluster) {
+    if !authorizer.allows(request, Operation::DescribeConfigs, Resource::Cluster) {
         response.error_code = ErrorCode::ClusterAuthorizationFailed.code();
     } else if !asked.iter().all(|resource_type| listable.contains(resource_type)) {
         response.error_code = ErrorCode::UnsupportedVersion.code();

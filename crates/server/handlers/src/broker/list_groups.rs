@@ -23,6 +23,7 @@ pub(crate) fn handle(groups: &GroupCoordinator, authorizer: &Authorizer, request
     let sees_all = authorizer.would_allow(&request.connection, Operation::Describe, Resource::Cluster);
     let filter = GroupFilter::new(&body.states_filter, &body.types_filter);
     let called = groups.list(&filter);
+    authorizer.note_list(request);
     let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
     group_replies::answer_all(&request.header, called, move |replies| match collect(replies) {
         Ok(mut groups) => {

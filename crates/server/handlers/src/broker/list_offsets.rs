@@ -63,8 +63,7 @@ pub(crate) fn handle(
     });
     let mut call = Call { version, response: ListOffsetsResponse::default(), searches: Vec::new() };
     for topic in topics.iter().filter(|topic| !topic.partitions.is_empty()) {
-        let is_allowed =
-            authorizer.allows(&request.connection, Operation::Describe, Resource::Topic(&topic.name));
+        let is_allowed = authorizer.allows(request, Operation::Describe, Resource::Topic(&topic.name));
         let doubled = doubled_partitions(&topic.partitions);
         let name = topic.name.clone();
         call.response.topics.push(ListOffsetsTopicResponse { name, ..Default::default() });

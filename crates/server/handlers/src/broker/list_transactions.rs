@@ -38,6 +38,7 @@ pub(crate) fn handle(
         longer_than_ms: body.duration_filter,
     };
     let called = transactions.call_all(|| TransactionRequest::List(filters.clone()));
+    authorizer.note_list(request);
     let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
     transaction_replies::answer_all(&request.header, called, move |replies| {
         let mut response = collect(replies).unwrap_or_else(refused);

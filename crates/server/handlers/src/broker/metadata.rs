@@ -60,9 +60,8 @@ pub(crate) async fn handle(
         && creation.is_automatic()
     {
         let image = metadata.image();
-        let may_know = |name: &&String| {
-            authorizer.allows(&request.connection, Operation::Describe, Resource::Topic(name))
-        };
+        let may_know =
+            |name: &&String| authorizer.allows(request, Operation::Describe, Resource::Topic(name));
         let missing = names.iter().filter(|name| image.topics.by_name(name).is_none()).filter(may_know);
         let missing = missing.cloned().cold_collect();
         refused = auto_create_topics::create(creation, authorizer, request, missing).await;
@@ -70,6 +69,9 @@ pub(crate) async fn handle(
     lost_leaders.elections(metadata, |image, node| requested.has_leader(image, node)).await;
     let image = metadata.image();
     let names_topics = !matches!(requested, RequestedTopics::All);
+    if !names_topics {
+        authorizer.note_list(request);
+    }
     let is_listed =
         |broker: &BrokerRegistration| !broker.fenced || names_topics && metadata.is_fenced_lately(broker.id);
     let mut call = Call { image: &image, zone, authorizer, request, body: &body, topics: Vec::new() };
@@ -196,7 +198,7 @@ struct Call<'a> {
 
 impl Call<'_> {
     fn is_denied(&self, name: &str) -> bool {
-        !self.authorizer.allows(&self.request.connection, Operation::Describe, Resource::Topic(name))
+        !self.authorizer.allows(self.request, Operation::Describe, Resource::Topic(name))
     }
 
     /// Whether a client that has asked for all topics gets this one.

@@ -99,6 +99,14 @@ impl Service for Handlers {
         Box::pin(common::throttling::dispatch(self, request))
     }
 
+    fn tls_ended(
+        &self,
+        connection: &net::ConnectionContext,
+        outcome: Result<(), &net::tls::TlsHandshakeError>,
+    ) {
+        self.authorizer.record_handshake(connection, outcome);
+    }
+
     fn tells_state(&self, api_key: i16) -> bool {
         crate::routes::tells_state(api_key)
     }
@@ -106,7 +114,7 @@ impl Service for Handlers {
 
 impl Handlers {
     fn is_from_broker(&self, request: &Request) -> bool {
-        self.authorizer.allows(&request.connection, Operation::ClusterAction, Resource::Cluster)
+        self.authorizer.allows(request, Operation::ClusterAction, Resource::Cluster)
             && *request.connection.listener == *self.broker.peers().listener()
     }
 
@@ -198,8 +206,10 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
         api::SYNC_GROUP => sync_group::handle(groups, authorizer, request),
         api::DESCRIBE_GROUPS => describe_groups::handle(groups, authorizer, request),
         api::LIST_GROUPS => list_groups::handle(groups, authorizer, request),
-        api::SASL_HANDSHAKE => Box::pin(crate::sasl_handshake::handle(listeners, request)).await,
-        api::SASL_AUTHENTICATE => Box::pin(crate::sasl_authenticate::handle(listeners, request)).await,
+        api::SASL_HANDSHAKE => Box::pin(crate::sasl_handshake::handle(listeners, authorizer, request)).await,
+        api::SASL_AUTHENTICATE => {
+            Box::pin(crate::sasl_authenticate::handle(listeners, authorizer, request)).await
+        }
         api::API_VERSIONS => {
             let kraft_version = controller.kraft_version();
             let own = crate::api_versions::OfBroker {

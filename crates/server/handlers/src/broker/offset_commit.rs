@@ -41,7 +41,7 @@ pub(crate) fn handle(
     let body: OffsetCommitRequest = exchange::decode(request)?;
     let image = metadata.image();
     let version = request.header.api_version;
-    let may_read = |resource: Resource<'_>| authorizer.allows(&request.connection, Operation::Read, resource);
+    let may_read = |resource: Resource<'_>| authorizer.allows(request, Operation::Read, resource);
     let is_allowed = may_read(Resource::Group(&body.group_id));
     let (mut results, mut offsets) = (CommitResults::new(version >= TOPIC_IDS_SINCE), Vec::new());
     for topic in body.topics {

@@ -31,7 +31,7 @@ pub(crate) fn handle(
     request: &Request,
 ) -> Handled {
     let body: OffsetDeleteRequest = exchange::decode(request)?;
-    if !authorizer.allows(&request.connection, Operation::Delete, Resource::Group(&body.group_id)) {
+    if !authorizer.allows(request, Operation::Delete, Resource::Group(&body.group_id)) {
         return exchange::answer(&request.header, &refused(ErrorCode::GroupAuthorizationFailed));
     }
     let image = metadata.image();
@@ -39,7 +39,7 @@ pub(crate) fn handle(
     let mut partitions = Vec::new();
     for topic in body.topics {
         let found = image.topics.by_name(&topic.name);
-        let may_read = authorizer.allows(&request.connection, Operation::Read, Resource::Topic(&topic.name));
+        let may_read = authorizer.allows(request, Operation::Read, Resource::Topic(&topic.name));
         for partition in topic.partitions {
             let index = partition.partition_index;
             let is_there = found.is_some_and(|found| found.partition(PartitionIndex(index)).is_some());

@@ -111,8 +111,7 @@ fn ask(
     mut group: OffsetFetchRequestGroup,
     require_stable: bool,
 ) -> (RequestedGroup, Option<Asked<Result<FetchedOffsets, GroupError>>>) {
-    let connection = &request.connection;
-    if !authorizer.allows(connection, Operation::Describe, Resource::Group(&group.group_id)) {
+    if !authorizer.allows(request, Operation::Describe, Resource::Group(&group.group_id)) {
         return (RequestedGroup::Refused(group, ErrorCode::GroupAuthorizationFailed), None);
     }
     let image = metadata.image();
@@ -136,7 +135,7 @@ fn ask(
         }
         if version >= TOPIC_IDS_SINCE && topic.name.is_empty() {
             refused.push(refuse(topic, ErrorCode::UnknownTopicId));
-        } else if !authorizer.allows(connection, Operation::Describe, Resource::Topic(&topic.name)) {
+        } else if !authorizer.allows(request, Operation::Describe, Resource::Topic(&topic.name)) {
             refused.push(refuse(topic, ErrorCode::TopicAuthorizationFailed));
         } else {
             allowed.push(topic);

@@ -22,11 +22,11 @@ use crate::exchange::{self, Handled};
 /// Answers at once.
 pub(crate) fn handle(partitions: &Partitions, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: OffsetForLeaderEpochRequest = exchange::decode(request)?;
-    let may_all = authorizer.would_allow(&request.connection, Operation::ClusterAction, Resource::Cluster);
+    let may_all = authorizer.suffices(request, Operation::ClusterAction, Resource::Cluster);
     let mut response = OffsetForLeaderEpochResponse::default();
     for topic in body.topics {
-        let is_allowed = may_all
-            || authorizer.allows(&request.connection, Operation::Describe, Resource::Topic(&topic.topic));
+        let is_allowed =
+            may_all || authorizer.allows(request, Operation::Describe, Resource::Topic(&topic.topic));
         let key = TopicKey::Name(topic.topic.as_str().into());
         let answer_one = |asked: &OffsetForLeaderPartition| {
             let mut epoch_end = EpochEndOffset {

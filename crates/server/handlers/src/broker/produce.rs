@@ -154,7 +154,7 @@ fn transactional_id(
     let id = body
         .transactional_id
         .as_ref()
-        .filter(|id| authorizer.allows(&request.connection, Operation::Write, Resource::TransactionalId(id)));
+        .filter(|id| authorizer.allows(request, Operation::Write, Resource::TransactionalId(id)));
     id.cloned().map(Some).ok_or(ErrorCode::TransactionalIdAuthorizationFailed)
 }
 

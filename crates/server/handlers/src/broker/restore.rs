@@ -18,9 +18,8 @@ use crate::exchange::{self, Handled};
 pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
     let body: RestoreRequest = exchange::decode(request)?;
     let Handlers { authorizer, .. } = handlers;
-    let tier = handlers.tier_if(
-        !body.job_id.is_zero() || authorizer.allows(&request.connection, Operation::Alter, Resource::Cluster),
-    );
+    let tier = handlers
+        .tier_if(!body.job_id.is_zero() || authorizer.allows(request, Operation::Alter, Resource::Cluster));
     let keeps_acls = authorizer.keeps_acls();
     shard_replies::answer_later(&request.header, async move {
         let answer = async {

@@ -37,7 +37,7 @@ pub(crate) fn handle(
     for group_id in body.group_ids {
         if !share_groups.is_enabled() {
             answers.push(refused(group_id, ErrorCode::UnsupportedVersion, None));
-        } else if !authorizer.allows(&request.connection, Operation::Describe, Resource::Group(&group_id)) {
+        } else if !authorizer.allows(request, Operation::Describe, Resource::Group(&group_id)) {
             answers.push(refused(group_id, ErrorCode::GroupAuthorizationFailed, None));
         } else if group_id.is_empty() {
             answers.push(refused(group_id, ErrorCode::InvalidGroupId, None));
@@ -46,12 +46,12 @@ pub(crate) fn handle(
         }
     }
     let asked = named.iter().map(|group| groups.ask(group, DescribeShareGroup(group.clone()))).collect();
-    let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
+    let (authorizer, asker) = (authorizer.clone(), exchange::without_body(request));
     group_replies::answer_all(&request.header, asked, move |replies| {
         let is_hidden = |group: &ShareGroupDescription| {
             let mut topics = group.members.iter().flat_map(|member| &member.assignment);
             !topics.all(|topic| {
-                authorizer.allows(&connection, Operation::Describe, Resource::Topic(&topic.topic_name))
+                authorizer.allows(&asker, Operation::Describe, Resource::Topic(&topic.topic_name))
             })
         };
         answers.extend(named.into_iter().zip(replies).map(|(group_id, reply)| match group_reply(reply) {
@@ -60,7 +60,8 @@ pub(crate) fn handle(
                 refused(group_id, ErrorCode::TopicAuthorizationFailed, Some(words))
             }
             Ok(group) if body.include_authorized_operations => DescribedGroup {
-                authorized_operations: authorizer.allowed_operations(&connection, Resource::Group(&group_id)),
+                authorized_operations:
+                    authorizer.allowed_operations(&asker.connection, Resource::Group(&group_id)),
                 ..described(group_id, group)
             },
             Ok(group) => described(group_id, group),

@@ -28,7 +28,7 @@ use crate::exchange::{self, Handled};
 pub(crate) fn handle(share_groups: &Arc<ShareGroups>, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: ShareGroupHeartbeatRequest = exchange::decode(request)?;
     let refuse = |error, words| exchange::answer(&request.header, &refused(error, words));
-    let may = |operation, resource| authorizer.allows(&request.connection, operation, resource);
+    let may = |operation, resource| authorizer.allows(request, operation, resource);
     if !share_groups.is_enabled() {
         return refuse(ErrorCode::UnsupportedVersion, None);
     }

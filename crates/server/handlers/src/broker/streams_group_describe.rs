@@ -42,7 +42,7 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
     for group_id in body.group_ids {
         if !groups.serves_streams_groups() {
             answers.push(refused(group_id, ErrorCode::UnsupportedVersion));
-        } else if !authorizer.allows(&request.connection, Operation::Describe, Resource::Group(&group_id)) {
+        } else if !authorizer.allows(request, Operation::Describe, Resource::Group(&group_id)) {
             answers.push(refused(group_id, ErrorCode::GroupAuthorizationFailed));
         } else if group_id.is_empty() {
             answers.push(refused(group_id, ErrorCode::InvalidGroupId));
@@ -51,11 +51,11 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
         }
     }
     let asked = named.iter().map(|group| groups.ask(group, DescribeStreamsGroup(group.clone()))).collect();
-    let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
+    let (authorizer, asker) = (authorizer.clone(), exchange::without_body(request));
     let mut budget = Budget::of(request);
     group_replies::answer_all(&request.header, asked, move |replies| {
         let is_hidden =
-            |topic: &TopicName| !authorizer.allows(&connection, Operation::Describe, Resource::Topic(topic));
+            |topic: &TopicName| !authorizer.allows(&asker, Operation::Describe, Resource::Topic(topic));
         answers.extend(named.into_iter().zip(replies).map(|(group_id, reply)| match group_reply(reply) {
             Err(error) => refused(group_id, error),
             Ok(group) if group.topology.iter().flat_map(Topology::topics).any(is_hidden) => {
@@ -65,7 +65,7 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
                 let mut answer = described(group_id, group, body.include_topology_description);
                 if body.include_authorized_operations {
                     answer.authorized_operations =
-                        authorizer.allowed_operations(&connection, Resource::Group(&answer.group_id));
+                        authorizer.allowed_operations(&asker.connection, Resource::Group(&answer.group_id));
                 }
                 answer
             }),

@@ -40,7 +40,7 @@ pub(crate) fn handle(
 ) -> Handled {
     let body: StreamsGroupHeartbeatRequest = exchange::decode(request)?;
     let refuse = |error, words| exchange::answer(&request.header, &refused(error, words));
-    let may = |operation, resource| authorizer.allows(&request.connection, operation, resource);
+    let may = |operation, resource| authorizer.allows(request, operation, resource);
     if !groups.serves_streams_groups() {
         return refuse(ErrorCode::UnsupportedVersion, None);
     }

@@ -28,7 +28,7 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
     if !groups.serves_streams_groups() {
         return refuse(ErrorCode::UnsupportedVersion, None);
     }
-    if !authorizer.allows(&request.connection, Operation::Read, Resource::Group(&body.group_id)) {
+    if !authorizer.allows(request, Operation::Read, Resource::Group(&body.group_id)) {
         return refuse(ErrorCode::GroupAuthorizationFailed, None);
     }
     if is_blank(&body.group_id) || is_blank(&body.member_id) {

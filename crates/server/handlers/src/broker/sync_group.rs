@@ -32,7 +32,7 @@ pub(crate) fn handle(groups: &Arc<GroupCoordinator>, authorizer: &Authorizer, re
     if request.header.api_version >= PROTOCOL_SINCE && !names_protocol {
         return exchange::answer(&request.header, &to_response(Err(ErrorCode::InconsistentGroupProtocol)));
     }
-    if !authorizer.allows(&request.connection, Operation::Read, Resource::Group(&body.group_id)) {
+    if !authorizer.allows(request, Operation::Read, Resource::Group(&body.group_id)) {
         return exchange::answer(&request.header, &to_response(Err(ErrorCode::GroupAuthorizationFailed)));
     }
     if body.group_id.is_empty() {

@@ -50,7 +50,7 @@ pub(crate) async fn handle(
 ) -> Handled {
     let body: TxnOffsetCommitRequest = exchange::decode(request)?;
     let version = request.header.api_version;
-    let may = |operation, resource: Resource<'_>| authorizer.allows(&request.connection, operation, resource);
+    let may = |operation, resource: Resource<'_>| authorizer.allows(request, operation, resource);
     let denied = if !may(Operation::Write, Resource::TransactionalId(&body.transactional_id)) {
         Some(ErrorCode::TransactionalIdAuthorizationFailed)
     } else if !may(Operation::Read, Resource::Group(&body.group_id)) {

@@ -43,8 +43,7 @@ type ReportResult = Result<Report, (ErrorCode, String)>;
 /// Answers from memory. Nothing waits for a disk or another request.
 pub(crate) fn handle(broker: &Broker, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: WhyRequest = exchange::decode(request)?;
-    let may_describe =
-        |resource: Resource<'_>| authorizer.allows(&request.connection, Operation::Describe, resource);
+    let may_describe = |resource: Resource<'_>| authorizer.allows(request, Operation::Describe, resource);
     let may_see = |topic: &str| {
         authorizer.would_allow(&request.connection, Operation::Describe, Resource::Topic(topic))
     };

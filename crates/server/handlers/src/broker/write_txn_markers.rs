@@ -26,9 +26,10 @@ use crate::exchange::{self, Handled};
 /// Writes every marker in order, then waits until all are committed.
 pub(crate) fn handle(markers: &TransactionMarkers, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: WriteTxnMarkersRequest = exchange::decode(request)?;
-    let connection = &request.connection;
-    let may_write = authorizer.would_allow(connection, Operation::Alter, Resource::Cluster)
-        || authorizer.allows(connection, Operation::ClusterAction, Resource::Cluster);
+    // In this order, the markers of a node with both rights are not audited as changes.
+    let may_write = authorizer.suffices(request, Operation::ClusterAction, Resource::Cluster)
+        || authorizer.suffices(request, Operation::Alter, Resource::Cluster)
+        || authorizer.allows(request, Operation::ClusterAction, Resource::Cluster);
     if !may_write {
         let mut builder = ResponseBuilder::default();
         for marker in &body.markers {

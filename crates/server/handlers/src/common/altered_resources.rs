@@ -65,6 +65,7 @@ impl AlteredResources {
         place: usize,
         authorizer: &Authorizer,
         request: &Request,
+        changes: &dyn Fn() -> String,
     ) -> Result<ConfigResource, ResourceError> {
         let (type_id, name) = &self.named[place];
         let resource_type = ConfigResourceType::from_id(*type_id);
@@ -73,7 +74,8 @@ impl AlteredResources {
             ConfigResourceType::Group => (Resource::Group(name), ErrorCode::GroupAuthorizationFailed),
             _ => (Resource::Cluster, ErrorCode::ClusterAuthorizationFailed),
         };
-        if !authorizer.allows(&request.connection, Operation::AlterConfigs, on) {
+        if !authorizer.allows_change(request, Operation::AlterConfigs, on, &|| self.detail(place, changes()))
+        {
             return Err((denied, Some(authorizer::DENIED.to_owned())));
         }
         self.check_once(place)?;
@@ -103,14 +105,29 @@ impl AlteredResources {
         own: NodeId,
         authorizer: &Authorizer,
         request: &Request,
+        changes: &dyn Fn() -> String,
     ) -> Result<(), ResourceError> {
-        if !authorizer.allows(&request.connection, Operation::AlterConfigs, Resource::Cluster) {
+        if !authorizer.allows_change(request, Operation::AlterConfigs, Resource::Cluster, &|| {
+            self.detail(place, changes())
+        }) {
             return Err((ErrorCode::ClusterAuthorizationFailed, Some(authorizer::CLUSTER_DENIED.to_owned())));
         }
         self.check_once(place)?;
         match self.named[place].1.as_str() {
             name if name.parse() == Ok(own.0) => Ok(()),
             name => Err(invalid(format!("this is node {own}, not {name:?}"))),
+        }
+    }
+
+    /// The changes for the audit trail, with the name of a resource that is authorized as the cluster.
+    pub(crate) fn detail(&self, place: usize, changes: String) -> String {
+        let (type_id, name) = &self.named[place];
+        match ConfigResourceType::from_id(*type_id) {
+            ConfigResourceType::Broker if name.is_empty() => format!("all brokers: {changes}"),
+            ConfigResourceType::Broker => format!("broker {name}: {changes}"),
+            ConfigResourceType::BrokerLogger => format!("loggers of node {name}: {changes}"),
+            ConfigResourceType::Topic | ConfigResourceType::Group => changes,
+            _ => format!("{name}: {changes}"),
         }
     }
 

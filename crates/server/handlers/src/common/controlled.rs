@@ -20,7 +20,7 @@ pub(crate) fn check_cluster(
     request: &Request,
     operation: Operation,
 ) -> Result<(), Refusal> {
-    match authorizer.allows(&request.connection, operation, Resource::Cluster) {
+    match authorizer.allows(request, operation, Resource::Cluster) {
         true => Ok(()),
         false => Err((ErrorCode::ClusterAuthorizationFailed, authorizer::CLUSTER_DENIED.to_owned())),
     }

@@ -56,6 +56,7 @@ pub(crate) fn unpack(
         Some(SocketAddr::new(address, 0)),
     );
     connection.decoded_bytes_max = outside.decoded_bytes_max;
+    connection.is_enveloped = true;
     connection.set_forwarded();
     connection.set_identity(identity);
     Ok(Request {

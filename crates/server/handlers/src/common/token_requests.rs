@@ -1,22 +1,42 @@
 //! Who may send requests about delegation tokens (KIP-48).
 
-use net::ConnectionContext;
-use security::Principal;
+use controller_node::ControllerHandle;
+use net::Request;
+use security::{Principal, TokenSecret};
 use types::ErrorCode;
 
+use crate::Authorizer;
 use crate::routes::Side;
 
 /// The first version of CreateDelegationToken and DescribeDelegationToken with a token's requester (KIP-373).
 pub(crate) const REQUESTER_SINCE: i16 = 3;
 
 /// Refuses anonymous clients, and those that have logged in with a token: they could prolong their access for ever.
-pub(crate) fn check(client: &ConnectionContext, side: Side) -> Result<(), ErrorCode> {
+pub(crate) fn check(authorizer: &Authorizer, request: &Request, side: Side) -> Result<(), ErrorCode> {
+    let client = &request.connection;
     let has_logged_in = client.authentication().is_some() || client.principal() != Principal::ANONYMOUS;
     let is_checked_by_broker = side == Side::Controller && client.is_forwarded();
     match (has_logged_in || is_checked_by_broker) && !client.identity().is_by_token() {
         true => Ok(()),
-        false => Err(ErrorCode::DelegationTokenRequestNotAllowed),
+        false => {
+            let error = ErrorCode::DelegationTokenRequestNotAllowed;
+            authorizer.record_token(request, "", "", Some(error));
+            Err(error)
+        }
     }
+}
+
+/// The id and the owner of the token with this HMAC, for the audit trail; `None` also if there is no trail.
+pub(crate) fn audited(
+    controller: &ControllerHandle,
+    authorizer: &Authorizer,
+    hmac: &[u8],
+) -> Option<(String, String)> {
+    let Authorizer::Audited(_) = authorizer else { return None };
+    let secret = TokenSecret::new(controller.settings().properties.token_secret()?);
+    let image = controller.image();
+    let token = image.delegation_tokens.iter().find(|token| secret.is_hmac_of(&token.token_id, hmac))?;
+    Some((token.token_id.clone(), token.owner.clone()))
 }
 
 /// The times in a refusal. Kafka has -1 for a client that may not ask, and 0 where the controller has decided.

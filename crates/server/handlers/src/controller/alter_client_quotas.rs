@@ -24,7 +24,7 @@ pub(crate) async fn handle(
 ) -> Handled {
     let body: AlterClientQuotasRequest = exchange::decode(request)?;
     let mut response = AlterClientQuotasResponse::default();
-    if !authorizer.allows(&request.connection, Operation::AlterConfigs, Resource::Cluster) {
+    if !authorizer.allows(request, Operation::AlterConfigs, Resource::Cluster) {
         return exchange::answer(
             &request.header,
             &refused(body, ErrorCode::ClusterAuthorizationFailed, Some(CLUSTER_DENIED.to_owned())),

@@ -11,7 +11,7 @@ use protocol::messages::alter_configs_request::AlterConfigsRequest;
 use protocol::messages::alter_configs_response::{AlterConfigsResourceResponse, AlterConfigsResponse};
 use types::ErrorCode;
 
-use crate::authorizer::Authorizer;
+use crate::authorizer::{Authorizer, audit_details};
 use crate::common::altered_resources::AlteredResources;
 use crate::common::{controlled, cordoned};
 use crate::exchange::{self, Handled};
@@ -30,7 +30,11 @@ pub(crate) async fn handle(
         let settings = given.configs.iter().map(|config| (config.name.as_str(), config.value.as_deref()));
         let checked =
             |known| cordoned::check_on_controller(controller, (request, &known), settings).map(|()| known);
-        match altered.check(place, authorizer, request).and_then(checked) {
+        let detail = || {
+            let parts = given.configs.iter().map(|config| format!("set {}", config.name));
+            audit_details::joined(body.validate_only, parts.collect())
+        };
+        match altered.check(place, authorizer, request, &detail).and_then(checked) {
             Ok(resource) => {
                 let settings = given.configs.into_iter().map(|config| (config.name, config.value)).collect();
                 places.push(place);

@@ -27,10 +27,15 @@ pub(crate) async fn handle(
         return refuse(request, error);
     }
     let named = with_names(request, &new.owner);
+    let owner = new.owner.to_string();
     let token = match controller.create_token(new).await {
         Ok(token) => token,
-        Err(error) => return refuse(request, error.code()),
+        Err(error) => {
+            authorizer.record_token(request, "", &owner, Some(error.code()));
+            return refuse(request, error.code());
+        }
     };
+    authorizer.record_token(request, &token.token_id, &owner, None);
     let secret = controller.settings().properties.token_secret().expect("no token is created without it");
     let response = CreateDelegationTokenResponse {
         issue_timestamp_ms: token.issue_timestamp,
@@ -62,10 +67,10 @@ pub(crate) fn check(
     new: &NewToken,
     side: Side,
 ) -> Result<(), ErrorCode> {
-    let (client, owner) = (&request.connection, new.owner.to_string());
-    token_requests::check(client, side)?;
+    let owner = new.owner.to_string();
+    token_requests::check(authorizer, request, side)?;
     let is_own = new.owner == new.requester.principal;
-    if !is_own && !authorizer.allows(client, Operation::CreateTokens, Resource::User(&owner)) {
+    if !is_own && !authorizer.allows(request, Operation::CreateTokens, Resource::User(&owner)) {
         return Err(ErrorCode::DelegationTokenAuthorizationFailed);
     }
     // A controller first checks whether it has tokens at all.

@@ -12,7 +12,7 @@ use protocol::messages::create_partitions_response::{CreatePartitionsResponse, C
 use types::{ErrorCode, NodeId};
 
 use super::common::mutation_quota;
-use crate::authorizer::{Authorizer, Operation, Resource};
+use crate::authorizer::{Authorizer, Operation, Resource, audit_details};
 use crate::common::controlled::{self, Refusal};
 use crate::exchange::{self, Handled};
 
@@ -26,8 +26,10 @@ pub(crate) async fn handle(
     request: &Request,
 ) -> Handled {
     let body: CreatePartitionsRequest = exchange::decode(request)?;
+    let validate_only = body.validate_only;
+    let detail = || audit_details::joined(validate_only, Vec::new());
     let may_alter =
-        |name: &str| authorizer.allows(&request.connection, Operation::Alter, Resource::Topic(name));
+        |name: &str| authorizer.allows_change(request, Operation::Alter, Resource::Topic(name), &detail);
     let (allowed, denied): (Vec<_>, Vec<_>) =
         body.topics.into_iter().partition(|topic| may_alter(&topic.name));
     let names: Vec<String> = allowed.iter().map(|topic| topic.name.clone()).collect();

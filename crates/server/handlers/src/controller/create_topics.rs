@@ -18,7 +18,7 @@ use protocol::messages::create_topics_response::{
 use types::{ErrorCode, NodeId, PartitionIndex};
 
 use super::common::mutation_quota;
-use crate::authorizer::{Authorizer, Operation, Resource};
+use crate::authorizer::{Authorizer, Operation, Resource, audit_details};
 use crate::common::controlled::{self, Refusal};
 use crate::exchange::{self, Handled};
 
@@ -32,9 +32,11 @@ pub(crate) async fn handle(
     request: &Request,
 ) -> Handled {
     let body: CreateTopicsRequest = exchange::decode(request)?;
+    let validate_only = body.validate_only;
+    let detail = || audit_details::joined(validate_only, Vec::new());
     let may_create = |name: &str| {
-        authorizer.would_allow(&request.connection, Operation::Create, Resource::Cluster)
-            || authorizer.allows(&request.connection, Operation::Create, Resource::Topic(name))
+        authorizer.cluster_suffices(request, Operation::Create, name, &detail)
+            || authorizer.allows_change(request, Operation::Create, Resource::Topic(name), &detail)
     };
     let may_describe = |name: &str| {
         authorizer.would_allow(&request.connection, Operation::DescribeConfigs, Resource::Topic(name))

@@ -43,7 +43,7 @@ pub(crate) async fn handle(
     }
 }
 
-fn filter(filter: DeleteAclsFilter) -> AclFilter {
+pub(crate) fn filter(filter: DeleteAclsFilter) -> AclFilter {
     AclFilter {
         resource_type: ResourceType::from_code(filter.resource_type_filter),
         resource_name: filter.resource_name_filter,

@@ -7,7 +7,7 @@
 //! removed the partitions.
 
 use controller_node::{ControllerHandle, DeleteAccess, TopicToDelete};
-use net::{CloseReason, ConnectionContext, Request};
+use net::{CloseReason, Request};
 use protocol::messages::delete_topics_request::DeleteTopicsRequest;
 use protocol::messages::delete_topics_response::{DeletableTopicResult, DeleteTopicsResponse};
 use types::{ErrorCode, Uuid};
@@ -34,9 +34,8 @@ pub(crate) async fn handle(
     let version = request.header.api_version;
     let topics = topics(body, version);
     let access = {
-        let (authorizer, connection) = (authorizer.clone(), request.connection.clone());
-        let may_delete_all = authorizer.would_allow(&connection, Operation::Delete, Resource::Cluster);
-        move |name: &str| access(&authorizer, &connection, may_delete_all, name)
+        let (authorizer, asker) = (authorizer.clone(), exchange::without_body(request));
+        move |name: &str| access(&authorizer, &asker, name)
     };
     let controller = mutation_quota::paid_by_client(controller, request, QUOTA_STRICT_SINCE);
     let mut response = DeleteTopicsResponse::default();
@@ -72,18 +71,13 @@ fn topics(body: DeleteTopicsRequest, version: i16) -> Vec<TopicToDelete> {
     body.topics.into_iter().map(|topic| TopicToDelete { name: topic.name, id: topic.topic_id }).collect()
 }
 
-fn access(
-    authorizer: &Authorizer,
-    connection: &ConnectionContext,
-    may_delete_all: bool,
-    name: &str,
-) -> DeleteAccess {
-    if may_delete_all {
+fn access(authorizer: &Authorizer, request: &Request, name: &str) -> DeleteAccess {
+    if authorizer.cluster_suffices(request, Operation::Delete, name, &String::new) {
         return DeleteAccess::Delete;
     }
     let topic = Resource::Topic(name);
-    let may_describe = authorizer.would_allow(connection, Operation::Describe, topic);
-    let may_delete = authorizer.allows(connection, Operation::Delete, topic);
+    let may_describe = authorizer.would_allow(&request.connection, Operation::Describe, topic);
+    let may_delete = authorizer.allows(request, Operation::Delete, topic);
     match (may_describe, may_delete) {
         (false, _) => DeleteAccess::Nothing,
         (true, false) => DeleteAccess::Describe,

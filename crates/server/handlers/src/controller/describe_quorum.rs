@@ -22,9 +22,8 @@ use crate::exchange::{self, Handled};
 /// Answers with the last published state of the quorum's leader.
 pub(crate) fn handle(controller: &ControllerHandle, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: DescribeQuorumRequest = exchange::decode(request)?;
-    let client = &request.connection;
-    if !authorizer.would_allow(client, Operation::ClusterAction, Resource::Cluster)
-        && !authorizer.allows(client, Operation::Describe, Resource::Cluster)
+    if !authorizer.suffices(request, Operation::ClusterAction, Resource::Cluster)
+        && !authorizer.allows(request, Operation::Describe, Resource::Cluster)
     {
         let denied = DescribeQuorumResponse {
             error_code: ErrorCode::ClusterAuthorizationFailed.code(),

@@ -44,7 +44,7 @@ pub(crate) fn handle(controller: &ControllerHandle, authorizer: &Authorizer, req
     let refuse = |error: ErrorCode| {
         exchange::answer(&request.header, &FetchResponse { error_code: error.code(), ..Default::default() })
     };
-    if !authorizer.allows(&request.connection, Operation::ClusterAction, Resource::Cluster) {
+    if !authorizer.allows(request, Operation::ClusterAction, Resource::Cluster) {
         return exchange::answer(&request.header, &denied(&body, request.header.api_version));
     } else if body.cluster_id.as_deref().is_some_and(|id| id != followers.cluster_id()) {
         return refuse(ErrorCode::InconsistentClusterId);

@@ -38,7 +38,7 @@ pub(crate) async fn handle(
         let refused = FetchSnapshotResponse { error_code: error.code(), ..Default::default() };
         exchange::answer(&request.header, &refused)
     };
-    if !authorizer.allows(&request.connection, Operation::ClusterAction, Resource::Cluster) {
+    if !authorizer.allows(request, Operation::ClusterAction, Resource::Cluster) {
         return refuse(ErrorCode::ClusterAuthorizationFailed);
     } else if body.cluster_id.as_deref().is_some_and(|id| id != followers.cluster_id()) {
         return refuse(ErrorCode::InconsistentClusterId);

@@ -18,7 +18,7 @@ use protocol::messages::incremental_alter_configs_response::{
 };
 use types::ErrorCode;
 
-use crate::authorizer::Authorizer;
+use crate::authorizer::{Authorizer, audit_details};
 use crate::common::altered_resources::{AlteredResources, ResourceError};
 use crate::common::{controlled, cordoned};
 use crate::exchange::{self, Handled};
@@ -35,13 +35,15 @@ pub(crate) async fn handle(
     let mut altered = AlteredResources::new(named.collect());
     let mut asked = Vec::new();
     for (place, resource) in body.resources.into_iter().enumerate() {
+        let detail = || audited(&resource.configs, body.validate_only);
         if altered.is_log(place) {
-            let outcome = altered.check_log(place, controller.settings().node_id, authorizer, request);
+            let outcome =
+                altered.check_log(place, controller.settings().node_id, authorizer, request, &detail);
             let set = |()| alter_loggers(loggers, resource.configs, body.validate_only);
             altered.set_outcome(place, outcome.and_then(set));
             continue;
         }
-        let accepted = altered.check(place, authorizer, request);
+        let accepted = altered.check(place, authorizer, request, &detail);
         let accepted = accepted.and_then(|known| {
             let changes = changes(resource.configs)?;
             cordoned::check_on_controller(controller, (request, &known), cordoned::added(&changes))?;
@@ -74,6 +76,15 @@ pub(crate) fn changes(configs: Vec<AlterableConfig>) -> Result<Vec<ConfigChange>
         Ok(ConfigChange { name: config.name, operation, value: config.value })
     });
     changes.collect()
+}
+
+/// The changes of one resource for the audit trail, without their values.
+pub(crate) fn audited(configs: &[AlterableConfig], validate_only: bool) -> String {
+    let parts = configs.iter().map(|config| {
+        let verbs = ["set", "delete", "append to", "subtract from"];
+        format!("{} {}", verbs.get(config.config_operation as usize).unwrap_or(&"change"), config.name)
+    });
+    audit_details::joined(validate_only, parts.collect())
 }
 
 /// Sets levels of the program's log.

@@ -20,7 +20,7 @@ use crate::exchange::{self, Handled};
 /// Answers from what the controller has committed.
 pub(crate) fn handle(controller: &ControllerHandle, authorizer: &Authorizer, request: &Request) -> Handled {
     let body: ListPartitionReassignmentsRequest = exchange::decode(request)?;
-    if !authorizer.allows(&request.connection, Operation::Describe, Resource::Cluster) {
+    if !authorizer.allows(request, Operation::Describe, Resource::Cluster) {
         let denied = (ErrorCode::ClusterAuthorizationFailed, authorizer::CLUSTER_DENIED.to_owned());
         return exchange::answer(&request.header, &refused(body, denied));
     }

@@ -74,6 +74,14 @@ impl Service for ControllerHandlers {
         Box::pin(common::request_quota::dispatch(self, request))
     }
 
+    fn tls_ended(
+        &self,
+        connection: &net::ConnectionContext,
+        outcome: Result<(), &net::tls::TlsHandshakeError>,
+    ) {
+        self.authorizer.record_handshake(connection, outcome);
+    }
+
     fn tells_state(&self, api_key: i16) -> bool {
         crate::routes::tells_state(api_key)
     }
@@ -95,8 +103,10 @@ async fn route(handlers: &ControllerHandlers, request: &Request) -> Handled {
     let ControllerHandlers { controller, authorizer, sasl: listeners, loggers } = handlers;
     match request.header.api_key {
         api::FETCH => fetch::handle(controller, authorizer, request),
-        api::SASL_HANDSHAKE => Box::pin(crate::sasl_handshake::handle(listeners, request)).await,
-        api::SASL_AUTHENTICATE => Box::pin(crate::sasl_authenticate::handle(listeners, request)).await,
+        api::SASL_HANDSHAKE => Box::pin(crate::sasl_handshake::handle(listeners, authorizer, request)).await,
+        api::SASL_AUTHENTICATE => {
+            Box::pin(crate::sasl_authenticate::handle(listeners, authorizer, request)).await
+        }
         api::API_VERSIONS => {
             let kraft_version = controller.quorum().kraft_version;
             crate::api_versions::handle(None, &controller.image(), kraft_version, request)
@@ -120,8 +130,12 @@ async fn route(handlers: &ControllerHandlers, request: &Request) -> Handled {
         api::CREATE_DELEGATION_TOKEN => {
             Box::pin(create_delegation_token::handle(controller, authorizer, request)).await
         }
-        api::RENEW_DELEGATION_TOKEN => Box::pin(renew_delegation_token::handle(controller, request)).await,
-        api::EXPIRE_DELEGATION_TOKEN => Box::pin(expire_delegation_token::handle(controller, request)).await,
+        api::RENEW_DELEGATION_TOKEN => {
+            Box::pin(renew_delegation_token::handle(controller, authorizer, request)).await
+        }
+        api::EXPIRE_DELEGATION_TOKEN => {
+            Box::pin(expire_delegation_token::handle(controller, authorizer, request)).await
+        }
         api::DESCRIBE_DELEGATION_TOKEN => {
             let (image, properties) = (controller.image(), &controller.settings().properties);
             crate::describe_delegation_token::handle(

@@ -10,22 +10,30 @@ use protocol::messages::renew_delegation_token_request::RenewDelegationTokenRequ
 use protocol::messages::renew_delegation_token_response::RenewDelegationTokenResponse;
 use types::ErrorCode;
 
+use crate::Authorizer;
 use crate::common::token_requests;
 use crate::exchange::{self, Handled};
 use crate::routes::Side;
 
 /// Answers when the change is committed.
-pub(crate) async fn handle(controller: &ControllerHandle, request: &Request) -> Handled {
+pub(crate) async fn handle(
+    controller: &ControllerHandle,
+    authorizer: &Authorizer,
+    request: &Request,
+) -> Handled {
     let body: RenewDelegationTokenRequest = exchange::decode(request)?;
-    if let Err(error) = token_requests::check(&request.connection, Side::Controller) {
+    if let Err(error) = token_requests::check(authorizer, request, Side::Controller) {
         return refuse(request, error);
     }
-    match controller
+    let (id, owner) = token_requests::audited(controller, authorizer, &body.hmac).unwrap_or_default();
+    let decided = controller
         .renew_token(request.connection.principal().clone(), body.hmac, body.renew_period_ms)
         .await
-    {
+        .map_err(|error| error.code());
+    authorizer.record_token(request, &id, &owner, decided.err());
+    match decided {
         Ok(at_ms) => answer(request, ErrorCode::None, at_ms),
-        Err(error) => refuse(request, error.code()),
+        Err(error) => refuse(request, error),
     }
 }
 

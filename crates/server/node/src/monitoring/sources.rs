@@ -3,6 +3,8 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use audit::Destination;
+use audit_trail::Trail;
 use broker::{Broker, GroupPositions, PageContent, Peers};
 use bytes::Bytes;
 use config::{MetricNames, MonitoringConfig};
@@ -41,6 +43,8 @@ pub(crate) struct Sources {
     pub(crate) quorum: OnceLock<Arc<QuorumActivity>>,
     /// The controller of this process.
     pub(crate) controller: OnceLock<ControllerHandle>,
+    /// The audit trail.
+    pub(crate) trail: OnceLock<Trail>,
 }
 
 impl Sources {
@@ -61,6 +65,7 @@ impl Sources {
             broker: OnceLock::new(),
             quorum: OnceLock::new(),
             controller: OnceLock::new(),
+            trail: OnceLock::new(),
         }
     }
 
@@ -107,6 +112,13 @@ impl Sources {
     /// Lets each part write its numbers. A new source needs a line here.
     fn write(&self, positions: &GroupPositions) -> Page {
         let mut page = self.page_of_process(self.names);
+        for destination in Destination::ALL {
+            if let Some(counters) = self.trail.get().and_then(|trail| trail.counters(destination)) {
+                page.add(&items::audit::WRITTEN, &[destination.name()], counters.written);
+                page.add(&items::audit::MISSING, &[destination.name()], counters.missing);
+                page.add(&items::audit::WAITING, &[destination.name()], counters.waiting);
+            }
+        }
         if let Some(controller) = self.controller.get() {
             let is_active = controller.is_active();
             cluster::write_quorum(&controller.quorum(), &mut page);

@@ -6,8 +6,10 @@
 //! | `sasl` | what listeners accept |
 //! | `scram_users` | the users and delegation tokens in the metadata |
 //! | `peer_links` | how other nodes are reached |
+//! | `auditing` | the audit trail |
 //! | `renewal` | certificates that change while the node runs |
 
+mod auditing;
 mod peer_links;
 mod renewal;
 mod sasl;
@@ -29,6 +31,7 @@ use types::Offset;
 use self::scram_users::ScramUsers;
 use crate::Environment;
 
+pub(crate) use self::auditing::StartingTrail;
 pub(crate) use self::peer_links::PeerLink;
 
 /// A setting that protects something, and cannot be used.
@@ -50,6 +53,10 @@ pub(crate) struct Security {
     pub(crate) brokers: PeerLink,
     /// How controllers are reached.
     pub(crate) controllers: PeerLink,
+    /// Who may do what at the broker.
+    pub(crate) broker_authorizer: Authorizer,
+    /// The same at the controller.
+    pub(crate) controller_authorizer: Authorizer,
     blocking: Blocking,
     access: Option<Arc<AclPolicy>>,
     scram_users: Arc<ScramUsers>,
@@ -73,6 +80,11 @@ impl Security {
         let controllers = config.controller_listener_names.first();
         let controllers =
             controllers.map(|listener| (listener.as_str(), "sasl.mechanism.controller.protocol"));
+        let access = access(config)?;
+        let authorizer = match &access {
+            None => Authorizer::AllowAll,
+            Some(policy) => Authorizer::Policy(policy.clone()),
+        };
         Ok(Self {
             tls,
             sasl: sasl::listeners(config, environment, &scram_users)?,
@@ -83,7 +95,9 @@ impl Security {
             )?,
             controllers: PeerLink::new(config, environment, controllers)?,
             blocking: environment.blocking,
-            access: access(config)?,
+            broker_authorizer: authorizer.clone(),
+            controller_authorizer: authorizer,
+            access,
             scram_users,
             applied: watch::Sender::new(Offset(-1)),
         })
@@ -113,14 +127,6 @@ impl Security {
         } else {
             let (key, reason) = ("listener.security.protocol.map".to_owned(), format!("it lacks {listener}"));
             Err(SecurityError { key, reason })
-        }
-    }
-
-    /// Who may do what.
-    pub(crate) fn authorizer(&self) -> Authorizer {
-        match &self.access {
-            None => Authorizer::AllowAll,
-            Some(policy) => Authorizer::Policy(policy.clone()),
         }
     }
 

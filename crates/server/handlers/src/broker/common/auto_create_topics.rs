@@ -21,15 +21,15 @@ pub(crate) async fn create(
     let mut topics = Vec::new();
     for name in missing {
         let may_create = authorizer.would_allow(&request.connection, Operation::Create, Resource::Cluster)
-            || authorizer.allows(&request.connection, Operation::Create, Resource::Topic(&name));
+            || authorizer.allows(request, Operation::Create, Resource::Topic(&name));
         if !may_create {
             answers.insert(name, ErrorCode::TopicAuthorizationFailed);
         } else if !topic_names::is_legal(&name) {
             answers.insert(name, ErrorCode::InvalidTopicException);
         } else if let Some(topic) = CoordinatorTopic::named(&name) {
             topics.push(creation.configured(topic));
-        } else if internal_topics::is_internal(&name) {
-            // Their coordinators make them, with settings of their own.
+        } else if internal_topics::is_internal(&name) || authorizer.is_audit_topic(&name) {
+            // The brokers make them, with settings of their own.
             answers.insert(name, ErrorCode::UnknownTopicOrPartition);
         } else {
             topics.push(creation.automatic(name));

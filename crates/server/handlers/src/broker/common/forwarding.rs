@@ -44,7 +44,7 @@ pub(crate) async fn pass_on_for_token(
         let new = create_delegation_token::read(request)?;
         create_delegation_token::check(authorizer, request, &new, Side::Broker)
     } else {
-        token_requests::check(&request.connection, Side::Broker)
+        token_requests::check(authorizer, request, Side::Broker)
     };
     match checked {
         Ok(()) => pass_on(controller, metadata, request).await,

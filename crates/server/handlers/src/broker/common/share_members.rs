@@ -46,7 +46,7 @@ impl ShareCall<'_> {
             return Err((ErrorCode::UnsupportedVersion, None));
         }
         let group_id = group_id.ok_or_else(|| invalid("the group id is missing"))?;
-        if !self.authorizer.allows(&self.request.connection, Operation::Read, Resource::Group(&group_id)) {
+        if !self.authorizer.allows(self.request, Operation::Read, Resource::Group(&group_id)) {
             return Err((ErrorCode::GroupAuthorizationFailed, None));
         }
         let member_id = member_id.filter(|id| (1..=MEMBER_ID_MAX).contains(&id.chars().count()));
@@ -58,7 +58,7 @@ impl ShareCall<'_> {
     pub(crate) fn admit(self, id: TopicIdPartition) -> Result<(), Refusal> {
         let image = self.partitions.metadata().image();
         let topic = image.topics.by_id(id.topic_id).ok_or((ErrorCode::UnknownTopicId, None))?;
-        if !self.authorizer.allows(&self.request.connection, Operation::Read, Resource::Topic(&topic.name)) {
+        if !self.authorizer.allows(self.request, Operation::Read, Resource::Topic(&topic.name)) {
             return Err((ErrorCode::TopicAuthorizationFailed, None));
         }
         topic.partition(id.partition).map(drop).ok_or((ErrorCode::UnknownTopicOrPartition, None))

@@ -88,7 +88,7 @@ where
         .iter()
         .map(|(id, partitions)| (*id, partitions.iter().map(|(index, _)| (*index, ())).collect()))
         .collect();
-    if !authorizer.allows(&request.connection, Operation::ClusterAction, Resource::Cluster) {
+    if !authorizer.allows(request, Operation::ClusterAction, Resource::Cluster) {
         let denied = std::iter::repeat_with(|| {
             Err((ErrorCode::ClusterAuthorizationFailed, "only brokers may ask".to_owned()))
         });

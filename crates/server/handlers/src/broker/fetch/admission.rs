@@ -20,14 +20,14 @@ pub(super) fn admit(
     is_follower: bool,
 ) -> Result<FetchEntry, Refusal> {
     // Clients that may not read a topic do not learn whether it exists.
-    if is_follower && !authorizer.allows(&request.connection, Operation::ClusterAction, Resource::Cluster) {
+    if is_follower && !authorizer.allows(request, Operation::ClusterAction, Resource::Cluster) {
         return Err((ErrorCode::TopicAuthorizationFailed, None));
     }
     let name = match (&partition.topic, &partition.key.topic) {
         (Some(name), _) | (None, TopicKey::Name(name)) => name,
         (None, TopicKey::Id(_)) => return Err((ErrorCode::UnknownTopicId, None)),
     };
-    if !is_follower && !authorizer.allows(&request.connection, Operation::Read, Resource::Topic(name)) {
+    if !is_follower && !authorizer.allows(request, Operation::Read, Resource::Topic(name)) {
         return Err((ErrorCode::TopicAuthorizationFailed, None));
     }
     // By name first: an id without a topic whose name still exists belongs to a deleted topic with the same name.

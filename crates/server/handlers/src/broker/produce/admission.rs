@@ -43,7 +43,7 @@ impl Call<'_> {
             TopicKey::Name(name) => name.clone(),
             TopicKey::Id(_) => partitions.metadata().topic_name(topic).ok_or(errors::unknown_topic(topic))?,
         };
-        if !authorizer.allows(&request.connection, Operation::Write, Resource::Topic(&name)) {
+        if !authorizer.allows(request, Operation::Write, Resource::Topic(&name)) {
             return Err(ErrorCode::TopicAuthorizationFailed.into());
         }
         let is_allowed_client = request.header.client_id.as_deref() == Some(internal_topics::ADMIN_CLIENT_ID);

@@ -27,9 +27,7 @@ impl InternalTopics {
         authorizer: &Authorizer,
         request: &Request,
     ) -> Self {
-        let (header, connection) = (request.header.clone(), request.connection.clone());
-        let client =
-            Request { header, body: bytes::Bytes::new(), connection, received_at: request.received_at };
+        let client = crate::exchange::without_body(request);
         Self { groups: groups.clone(), creation: creation.clone(), authorizer: authorizer.clone(), client }
     }
 
@@ -53,7 +51,7 @@ impl InternalTopics {
         }
         let denied = topics
             .iter()
-            .filter(|it| !authorizer.allows(connection, Operation::Create, Resource::Topic(&it.name)));
+            .filter(|it| !authorizer.allows(&self.client, Operation::Create, Resource::Topic(&it.name)));
         denied
             .map(|it| (it.name.clone(), "the application is not allowed to CREATE it".to_owned()))
             .cold_collect()

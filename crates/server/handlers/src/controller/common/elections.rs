@@ -33,7 +33,7 @@ pub(crate) async fn serve<Q: ElectionRequest>(
     request: &Request,
 ) -> Handled {
     let body: Q = exchange::decode(request)?;
-    if !authorizer.allows(&request.connection, Operation::ClusterAction, Resource::Cluster) {
+    if !authorizer.allows(request, Operation::ClusterAction, Resource::Cluster) {
         return exchange::answer(&request.header, &Q::refuse(ErrorCode::ClusterAuthorizationFailed));
     }
     let decided = controller.followers().elect(&request.connection.listener, body.into_request()).await;

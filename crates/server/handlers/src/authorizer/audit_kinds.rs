@@ -1,0 +1,51 @@
+//! The kind of event that a question to the authorizer is, and which node records it.
+
+use audit::Kind;
+use net::Request;
+use protocol::api;
+
+use super::Operation;
+use crate::routes::Side;
+
+/// The operation decides, except in the APIs that are named.
+pub(super) fn of(api_key: i16, operation: Operation) -> Kind {
+    match operation {
+        Operation::Write | Operation::IdempotentWrite | Operation::TwoPhaseCommit => Kind::Produce,
+        Operation::Create
+        | Operation::Delete
+        | Operation::Alter
+        | Operation::AlterConfigs
+        | Operation::CreateTokens => Kind::Admin,
+        Operation::ClusterAction if api_key == api::private::RESTORE_METADATA => Kind::Admin,
+        Operation::ClusterAction => Kind::Cluster,
+        Operation::Read => match api_key {
+            api::ALTER_SHARE_GROUP_OFFSETS | api::DELETE_SHARE_GROUP_OFFSETS | api::OFFSET_DELETE => {
+                Kind::Admin
+            }
+            api::ADD_OFFSETS_TO_TXN | api::TXN_OFFSET_COMMIT => Kind::Produce,
+            api::DESCRIBE_PRODUCERS => Kind::Describe,
+            _ => Kind::Consume,
+        },
+        Operation::Describe | Operation::DescribeConfigs | Operation::DescribeTokens => match api_key {
+            api::LIST_OFFSETS
+            | api::OFFSET_FOR_LEADER_EPOCH
+            | api::OFFSET_FETCH
+            | api::CONSUMER_GROUP_HEARTBEAT
+            | api::SHARE_GROUP_HEARTBEAT
+            | api::STREAMS_GROUP_HEARTBEAT => Kind::Consume,
+            _ => Kind::Describe,
+        },
+    }
+}
+
+/// Whether another event stands for this allowed access. A refusal ends a request, and so is recorded where it occurs.
+pub(super) fn is_recorded_elsewhere(side: Side, request: &Request, operation: Operation) -> bool {
+    match (request.header.api_key, operation) {
+        // The request inside has the event; a token's follows when its id is known.
+        (api::ENVELOPE | api::private::RELAY, _) | (_, Operation::CreateTokens) => true,
+        // The controller asks again.
+        (api::CREATE_ACLS, _) | (_, Operation::Create) => side == Side::Broker,
+        // The broker that relays it has asked before.
+        _ => side == Side::Broker && request.connection.is_enveloped,
+    }
+}

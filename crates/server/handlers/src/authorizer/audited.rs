@@ -1,0 +1,192 @@
+//! An authorizer that records its decisions in the audit trail, and guards the trail's topic.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use audit::{Event, Kind};
+use audit_trail::Trail;
+use net::{ConnectionContext, Request};
+use security::acl::AclOperation;
+use types::Mutex;
+
+use super::acl_policy::pattern;
+use super::{AccessPolicy, AclPolicy, Operation, Resource, audit_details, audit_kinds};
+use crate::routes::Side;
+
+/// Beyond this number, the oldest readers of the trail are noted in each interval, like those of other topics.
+const READERS_MAX: usize = 1024;
+
+/// The rules of a node with an audit trail, for its broker or its controller.
+#[derive(Debug)]
+pub struct Audited {
+    pub(super) policy: Option<Arc<AclPolicy>>,
+    pub(super) trail: Trail,
+    pub(super) topic: Option<String>,
+    pub(super) side: Side,
+    brokers_listener: Option<String>,
+    /// The connections and APIs that have read the topic. Each is noted once, or a follower of the trail would never see it end.
+    readers: Mutex<BTreeSet<(u64, i16)>>,
+}
+
+/// What a handler asks.
+#[derive(Clone, Copy)]
+pub(super) struct Question<'a> {
+    pub(super) request: &'a Request,
+    pub(super) operation: Operation,
+    pub(super) resource: Resource<'a>,
+}
+
+impl Audited {
+    /// `brokers_listener` is a broker's `inter.broker.listener.name`, and `None` for a controller.
+    pub fn new(
+        policy: Option<Arc<AclPolicy>>,
+        trail: Trail,
+        topic: Option<String>,
+        brokers_listener: Option<String>,
+    ) -> Self {
+        let side = if brokers_listener.is_some() { Side::Broker } else { Side::Controller };
+        Self { policy, trail, topic, side, brokers_listener, readers: Mutex::default() }
+    }
+
+    /// Decides and records.
+    pub(super) fn allows(&self, question: Question<'_>, detail: &dyn Fn() -> String) -> bool {
+        let Question { request, operation, resource } = question;
+        let client = &request.connection;
+        let is_allowed = if self.is_own_topic(resource) {
+            let is_allowed = self.would_allow(client, operation, resource);
+            if is_allowed && self.would_feed_itself(request, operation) {
+                return true;
+            }
+            is_allowed
+        } else {
+            self.policy.as_ref().is_none_or(|policy| policy.allows(client, operation, resource))
+        };
+        self.record(question, is_allowed, resource, detail);
+        is_allowed
+    }
+
+    pub(super) fn would_allow(
+        &self,
+        client: &ConnectionContext,
+        operation: Operation,
+        resource: Resource<'_>,
+    ) -> bool {
+        let Some(policy) = &self.policy else { return true };
+        let is_allowed = policy.would_allow(client, operation, resource);
+        if !self.is_own_topic(resource) || only_reads(operation) {
+            is_allowed
+        } else if self.is_node(client) {
+            is_allowed || matches!(operation, Operation::Write | Operation::Create)
+        } else {
+            policy.allows_by_name(client, operation, resource)
+        }
+    }
+
+    fn is_own_topic(&self, resource: Resource<'_>) -> bool {
+        matches!(resource, Resource::Topic(name) if self.topic.as_deref() == Some(name))
+    }
+
+    fn is_node(&self, client: &ConnectionContext) -> bool {
+        self.would_allow(client, Operation::ClusterAction, Resource::Cluster)
+    }
+
+    /// Whether an allowed access to the trail's topic is a node's writing, or a reader's repeat.
+    #[cold]
+    fn would_feed_itself(&self, request: &Request, operation: Operation) -> bool {
+        let client = &request.connection;
+        match operation {
+            Operation::Write => {
+                self.brokers_listener.as_deref() == Some(&*client.listener) && self.is_node(client)
+            }
+            Operation::Create => !client.is_forwarded() && self.is_node(client),
+            Operation::Read | Operation::Describe
+                if audit_kinds::of(request.header.api_key, operation) != Kind::Admin =>
+            {
+                let mut readers = self.readers.lock();
+                if readers.len() > READERS_MAX {
+                    readers.pop_first();
+                }
+                !readers.insert((client.id, request.header.api_key))
+            }
+            _ => false,
+        }
+    }
+
+    /// Records a decision that the rules for `ruled_by` have made.
+    pub(super) fn record(
+        &self,
+        question: Question<'_>,
+        is_allowed: bool,
+        ruled_by: Resource<'_>,
+        detail: &dyn Fn() -> String,
+    ) {
+        let Question { request, operation, resource } = question;
+        let (client, api_key) = (&request.connection, request.header.api_key);
+        let kind = audit_kinds::of(api_key, operation);
+        if !self.trail.wants(kind, is_allowed)
+            || (is_allowed && audit_kinds::is_recorded_elsewhere(self.side, request, operation))
+        {
+            return;
+        }
+        let event = || {
+            let (resource_type, name) =
+                pattern(resource).map_or(("TOPIC", ""), |(of, name)| (of.name(), name));
+            Event {
+                operation: AclOperation::from_code(operation as i8).to_string(),
+                resource_type: resource_type.to_owned(),
+                resource: name.to_owned(),
+                rule: self.rule(client, operation, ruled_by, is_allowed),
+                ..self.of_request(request, kind, is_allowed)
+            }
+        };
+        if !is_allowed {
+            // After any topic, the cluster is asked for.
+            if resource != Resource::AnyTopic {
+                self.trail.record(event());
+            }
+        } else if kind == Kind::Admin {
+            self.record_changes(request, &event(), detail);
+        } else if client.is_enveloped {
+            // The id of its connection does not tell clients apart.
+            self.trail.record(Event { noted: true, ..event() });
+        } else {
+            // The listeners for clients and those for controllers number their connections separately.
+            let is_of_broker = self.side == Side::Broker || client.is_forwarded();
+            self.trail.note(kind, (client.id, is_of_broker, api_key, operation, resource), &event);
+        }
+    }
+
+    #[cold]
+    fn record_changes(&self, request: &Request, event: &Event, detail: &dyn Fn() -> String) {
+        // The handler refuses a malformed request.
+        let mut details = audit_details::of_request(request).unwrap_or_default();
+        if details.is_empty() {
+            details.push(detail());
+        }
+        for detail in details {
+            self.trail.record(Event { detail, ..event.clone() });
+        }
+    }
+
+    /// What has decided; empty if the ACLs have changed since.
+    #[cold]
+    pub(super) fn rule(
+        &self,
+        client: &ConnectionContext,
+        operation: Operation,
+        resource: Resource<'_>,
+        is_allowed: bool,
+    ) -> String {
+        let Some(policy) = &self.policy else { return "no authorizer".to_owned() };
+        match policy.rule(client, operation, resource) {
+            (allows, rule) if allows == is_allowed => rule,
+            _ if !self.is_own_topic(resource) || only_reads(operation) => String::new(),
+            (true, _) => "the audit topic needs an ACL with its name".to_owned(),
+            (false, _) => self.rule(client, Operation::ClusterAction, Resource::Cluster, true),
+        }
+    }
+}
+
+fn only_reads(operation: Operation) -> bool {
+    matches!(operation, Operation::Read | Operation::Describe | Operation::DescribeConfigs)
+}

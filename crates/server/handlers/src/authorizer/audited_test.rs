@@ -1,0 +1,94 @@
+//! Which questions to an audited authorizer become events.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use audit::{DEFAULT_TOPIC, Destination, Settings};
+use audit_trail::{Setup, TrailDriver};
+use io::{Blocking, Clock, Entropy};
+use net::{ConnectionContext, Request, RequestHeader};
+use protocol::api;
+use security::acl::IfNoAcl;
+
+use super::{AclPolicy, Audited, Authorizer, Operation, Resource};
+
+/// A node with both roles. Its topic is never connected, so all events wait.
+struct Node {
+    driver: TrailDriver,
+    broker: Authorizer,
+    controller: Authorizer,
+}
+
+impl Node {
+    fn new(policy: Option<Arc<AclPolicy>>) -> Self {
+        let settings = Settings::read(&|key| key.ends_with("kinds").then(|| "all".to_owned())).unwrap();
+        let entropy = Entropy::from_seed(1);
+        let setup = Setup {
+            node: Some(1),
+            data_directories: &[],
+            clock: Clock::simulated(0),
+            entropy: &entropy,
+            blocking: Blocking::Inline,
+        };
+        let driver = TrailDriver::start(&settings, setup).unwrap();
+        let [broker, controller] = [Some("BROKERS".to_owned()), None].map(|listener| {
+            Authorizer::Audited(Arc::new(Audited::new(
+                policy.clone(),
+                driver.trail().clone(),
+                settings.topic.clone(),
+                listener,
+            )))
+        });
+        Self { driver, broker, controller }
+    }
+
+    /// Whether it is allowed, and the number of events that the question adds.
+    fn ask(
+        &self,
+        authorizer: &Authorizer,
+        request: &Request,
+        operation: Operation,
+        topic: &str,
+    ) -> (bool, u64) {
+        let waiting = || self.driver.trail().counters(Destination::Topic).unwrap().waiting;
+        let before = waiting();
+        (authorizer.allows(request, operation, Resource::Topic(topic)), waiting() - before)
+    }
+}
+
+fn request(api_key: i16, listener: &str) -> Request {
+    Request {
+        header: RequestHeader { api_key, api_version: 7, correlation_id: 0, client_id: None },
+        body: Default::default(),
+        connection: Arc::new(ConnectionContext::new(0, listener.into(), None, None)),
+        received_at: tokio::time::Instant::now(),
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_reader_is_noted_in_each_interval_but_a_reader_of_the_trail_once() {
+    let (node, fetch) = (Node::new(None), request(api::FETCH, "CLIENTS"));
+    let read = || ["t", DEFAULT_TOPIC].map(|topic| node.ask(&node.broker, &fetch, Operation::Read, topic).1);
+    assert_eq!(read(), [1, 1]);
+    assert_eq!(read(), [0, 0]);
+    tokio::time::sleep(Duration::from_secs(61)).await;
+    assert_eq!(read(), [1, 0]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn writes_to_the_trail_are_noted_unless_a_node_makes_them() {
+    let node = Node::new(None);
+    let write =
+        |listener| node.ask(&node.broker, &request(api::PRODUCE, listener), Operation::Write, DEFAULT_TOPIC);
+    assert_eq!(["BROKERS", "CLIENTS"].map(write), [(true, 0), (true, 1)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_automatic_creation_is_recorded_by_the_controller_unless_the_broker_refuses_it() {
+    let [metadata, create] = [api::METADATA, api::CREATE_TOPICS].map(|key| request(key, "CLIENTS"));
+    let open = Node::new(None);
+    assert_eq!(open.ask(&open.broker, &metadata, Operation::Create, "t"), (true, 0));
+    assert_eq!(open.ask(&open.controller, &create, Operation::Create, "t"), (true, 1));
+    let closed = Node::new(Some(Arc::new(AclPolicy::new(Vec::new(), IfNoAcl::Deny))));
+    assert_eq!(closed.ask(&closed.broker, &metadata, Operation::Create, "t"), (false, 1));
+}
