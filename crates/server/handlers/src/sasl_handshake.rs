@@ -37,7 +37,7 @@ pub(crate) async fn handle(sasl: &SaslListeners, authorizer: &Authorizer, reques
             Some((ErrorCode::IllegalSaslState, "it wants to authenticate again in another way".to_owned()))
         }
         Some(wanted) => {
-            let exchange = listeners.begin(listener, wanted).await;
+            let exchange = listeners.begin(listener, wanted, connection).await;
             authentication.keep_exchange(Box::new(Progress::UnderWay(Box::new(exchange))));
             if request.header.api_version == 0 {
                 authentication.expect_bare_messages();
