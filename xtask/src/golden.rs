@@ -196,6 +196,7 @@ fn security() -> anyhow::Result<()> {
     let programs = [
         ("AclDecisions.java", "acl-decisions"),
         ("AddressRanges.java", "address-ranges"),
+        ("KerberosNames.java", "kerberos-names"),
         ("Names.java distinguished", "distinguished-names"),
         ("Names.java mapped", "mapped-names"),
         ("Names.java jaas", "jaas"),

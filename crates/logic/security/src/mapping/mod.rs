@@ -1,12 +1,15 @@
 //! Which principal the owner of a certificate is: the certificate's subject, changed by `ssl.principal.mapping.rules`.
+//! And the same for Kerberos names.
 
 mod group_field;
 mod java_regex;
+mod kerberos;
 mod replacement;
 mod rules;
 mod subject;
 
 pub use group_field::GroupField;
 pub use java_regex::JavaRegex;
+pub use kerberos::{KerberosMapping, KerberosMappingError};
 pub use rules::{MappingError, NoMatchingRule, PrincipalMapping};
 pub use subject::{InvalidDer, distinguished_name, subject_of_certificate};

@@ -17,6 +17,15 @@ enum Part {
 impl Replacement {
     /// Reads it as Java does; `None` if Java refuses it when the rule is applied.
     pub(super) fn parse(text: &str, pattern: &JavaRegex) -> Option<Self> {
+        Self::read(text, pattern, false)
+    }
+
+    /// The same, but a group that the pattern lacks is never taken as text.
+    pub(super) fn parse_strictly(text: &str, pattern: &JavaRegex) -> Option<Self> {
+        Self::read(text, pattern, true)
+    }
+
+    fn read(text: &str, pattern: &JavaRegex, is_strict: bool) -> Option<Self> {
         let mut parts = vec![Part::Text(String::new())];
         let mut push = |part: Part| match (parts.last_mut(), part) {
             (Some(Part::Text(last)), Part::Text(text)) => last.push_str(&text),
@@ -36,6 +45,9 @@ impl Replacement {
                 rest = after;
             } else {
                 let (part, after) = numbered(special, pattern.groups())?;
+                if is_strict && matches!(part, Part::Text(_)) {
+                    return None;
+                }
                 push(part);
                 rest = after;
             }
