@@ -34,6 +34,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("event-rules", 2, &["types", "cel-filter"]),
     ("schemas", 2, &["types"]),
     ("registry", 2, &["types", "config", "schemas"]),
+    ("kerberos", 2, &["types", "security"]),
     ("telemetry", 2, &["types", "config", "security"]),
     ("tiering", 2, &["types", "protocol", "config", "replication"]),
     ("diskless", 2, &["types", "config", "metadata", "security"]),
@@ -45,6 +46,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("net", 3, &["types", "protocol", "metrics", "security", "quota", "io"]),
     ("web", 3, &["types", "io", "security", "net"]),
     ("web-api", 3, &["types", "io", "net", "web"]),
+    ("kerberos-login", 3, &["security", "kerberos", "io"]),
     ("oauth", 3, &["types", "security", "io", "net", "web"]),
     (
         "remote-storage",

@@ -1,0 +1,213 @@
+//! Logins and requests to KDCs, and each reason to refuse them.
+
+use crate::asn1::{Field, bit, flags, list, message, number, text, time, typed};
+use crate::key::usage;
+use crate::testing::Stage::*;
+use crate::testing::*;
+use crate::token::{self, Context, Sender};
+use crate::*;
+
+const AES: Enctype = Enctype(18);
+
+fn with(bytes: &[u8], number: usize, value: &[u8]) -> Vec<u8> {
+    let mut fields: [Field<'_>; 13] = Field(bytes).application(bytes[0]).unwrap().fields().unwrap();
+    fields[number] = Field(value);
+    message(bytes[0], &(0..).zip(fields.map(|field| field.0)).collect::<Vec<_>>())
+}
+
+#[track_caller]
+fn tells<T>(result: Result<T>, words: &str) {
+    let told = result.map_or_else(|error| error.to_string(), |_| "OK".to_owned());
+    assert!(told.contains(words), "{told:?} lacks {words:?}");
+}
+
+fn ticket(server: &str) -> Ticket {
+    issued(name("ann"), name(server), AES, NOW_MS, &|part| part)
+}
+
+#[test]
+fn each_field_is_checked() {
+    for (stage, field, value, words) in [
+        (TicketPart, 0, flags(bit(7)), "marked as invalid"),
+        (TicketPart, 0, flags(bit(16)), "anonymous"),
+        (TicketPart, 1, typed(23, &[0; 16]), "RC4"),
+        (TicketPart, 1, typed(18, &[0; 16]), "wrong length"),
+        (TicketPart, 1, typed(18, &[0; 32]), "bad checksum"),
+        (TicketPart, 3, name("WELLKNOWN/ANONYMOUS").as_client(), "anonymous"),
+        (TicketPart, 4, typed(1, b"B"), "transited"),
+        (TicketPart, 6, time(NOW_MS + 300_000), "OK"),
+        (TicketPart, 6, time(NOW_MS + 301_000), "not yet valid"),
+        (TicketPart, 7, time(NOW_MS - 300_000), "OK"),
+        (TicketPart, 7, time(NOW_MS - 301_000), "expired"),
+        (TicketPart, 9, list(&typed(2, &[127, 0, 0, 1])), "OK"),
+        (TicketPart, 9, list(&typed(2, &[127, 0, 0, 2])), "other addresses"),
+        (TicketPart, 9, list(&typed(20, b"PC")), "OK"),
+        (TicketPart, 10, list(&typed(1, &[7; 70_000])), "OK"),
+        (TicketPart, 10, list(&typed(1, &vec![7; MESSAGE_BYTES_MAX])), "too large"),
+        (TicketPart, 10, list(&typed(8, &[])), "authorization data"),
+        (Authenticator, 0, number(4), "wrong version"),
+        (Authenticator, 1, text("B\n"), r"is of ann@B\n"),
+        (Authenticator, 2, name("Ann").as_client(), "mismatch"),
+        (Authenticator, 3, vec![], "not made for GSSAPI"),
+        (Authenticator, 3, typed(0x8003, &[16, 0, 0, 0]), "not made for GSSAPI"),
+        (Authenticator, 3, typed(0x8003, &[0; 24]), "not made for GSSAPI"),
+        (Authenticator, 5, time(NOW_MS + 301_000), "clock skew"),
+        (Authenticator, 5, time(NOW_MS - 301_000), "clock skew"),
+        (Authenticator, 6, typed(3, &[0; 8]), "DES"),
+        (Authenticator, 6, vec![], "OK"),
+        (Authenticator, 7, number(1), "sequence number"),
+        (Authenticator, 8, list(&typed(8, &[])), "authorization data"),
+        (Request, 0, number(4), "version 5"),
+        (Request, 1, number(15), "version 5"),
+        (Request, 2, flags(bit(1)), "user-to-user"),
+        (Request, 3, ticket("kafka/other").encoded, "unknown principal"),
+        (ReplyPart, 1, number(999_999), "another login"),
+        (ReplyPart, 2, vec![], "wrong subkey"),
+    ] {
+        tells(login(&Server::new(1, AES), AES, stage, &|bytes| with(&bytes, field, &value)), words);
+    }
+    tells(login(&Server::new(1, AES), AES, Empty, &|_| vec![0]), "not empty");
+    let checked = |part: Vec<u8>| with(&with(&part, 4, &typed(1, b"B")), 0, &flags(bit(12)));
+    tells(login(&Server::new(1, AES), AES, TicketPart, &checked), "OK");
+}
+
+#[test]
+fn the_key_has_to_fit() {
+    let run = |server| login(&server, AES, Empty, &|bytes| bytes);
+    tells(run(Server::new(300, AES)), "the ticket has key version 1 of kafka/h@A, the keytab has [300]");
+    tells(run(Server::new(1, Enctype(17))), "no aes256-cts-hmac-sha1-96 key");
+    tells(run(Server::new(1, Enctype(23))), "RC4");
+    let config = config("[libdefaults]\npermitted_enctypes = aes256-sha2").unwrap();
+    tells(run(Server { config, ..Server::new(1, AES) }), "does not permit");
+    for (service, words) in [("kafka", "OK"), ("http", "unknown principal")] {
+        tells(run(Server { name: ServiceName::AnyHost(service.into()), ..Server::new(1, AES) }), words);
+    }
+}
+
+#[test]
+fn a_replay_is_seen_whatever_its_clear_text_says() {
+    let server = Server::new(1, AES);
+    tells(login(&server, AES, Request, &|bytes| bytes), "OK");
+    let renamed = with(&ticket("kafka/h").encoded, 2, &name("KAFKA/h").as_server());
+    tells(login(&server, AES, Request, &|bytes| with(&with(&bytes, 2, &flags(0)), 3, &renamed)), "replay");
+    // Another authenticator of the same microsecond.
+    tells(login(&server, AES, Authenticator, &|bytes| with(&bytes, 6, &[])), "OK");
+}
+
+#[test]
+fn a_recorded_login_fails_after_a_restart() {
+    let (_, first) = Initiating::start(&ticket("kafka/h"), &fresh(1));
+    let replayed = |choice: Vec<u8>| {
+        let (server, mut login) = (Server::new(1, AES), Accepting::new(None));
+        tells(server.step(&mut login, &first, 9).and(server.step(&mut login, &[], 9)), "OK");
+        tells(server.step(&mut login, &choice, 9), "bad checksum");
+        tells(server.step(&mut login, &first, 9), "has ended");
+        choice
+    };
+    tells(login(&Server::new(1, AES), AES, Choice, &replayed), "OK");
+}
+
+#[test]
+fn the_cache_is_shared_fairly_and_forgets_only_what_is_too_old() {
+    let cache = ReplayCache::with_capacity(0, 8);
+    let admitted = |user, from: u8, time| {
+        (from..from + 9).filter(|it| cache.admit(&name(user), &[*it], time, time - 5).is_ok()).count()
+    };
+    assert_eq!([admitted("ann", 0, 10), admitted("bob", 10, 15)], [4, 2]);
+    tells(cache.admit(&name("ann"), &[0], 10, 10), "was used before");
+    assert_eq!(admitted("ann", 20, 21), 4);
+    tells(cache.admit(&name("eve"), &[0], 10, 5), "set back");
+}
+
+#[test]
+fn a_login_without_mutual_authentication_checks_its_wrap_token() {
+    let (ticket, sequence) = (ticket("kafka/h"), fresh(1).number());
+    let authenticator = ticket.authenticator(&token::context_checksum(0), &[], &fresh(1));
+    let first =
+        token::framed(token::REQUEST, &ticket.request(0, usage::AUTHENTICATOR, &authenticator, &fresh(1)));
+    let context = Context {
+        key: ticket.key,
+        has_acceptor_subkey: false,
+        initiator_sequence: sequence,
+        acceptor_sequence: sequence,
+    };
+    let (choice, offer) = (
+        |data| context.wrapped(Sender::Initiator, data),
+        context.wrapped(Sender::Acceptor, &token::NO_LAYER),
+    );
+    let mut rotated = choice(b"\x01\0\0\0");
+    rotated[16..].rotate_right(12);
+    rotated[7] = 12 + 16;
+    let mut sealed = [&[5, 4, 2, 255, 0, 3, 0, 0], &rotated[8..16]].concat();
+    sealed.extend(context.key.encrypt(
+        usage::INITIATOR_WRAP,
+        &[&b"\x01\0\0\0\xff\xff\xff"[..], &sealed].concat(),
+        &fresh(5),
+    ));
+    let mut unsigned = choice(b"\x01\0\0\0")[..20].to_vec();
+    unsigned[5] = 0;
+    for (last, words) in [
+        (choice(b"\x01\x01\0\0admin"), "OK"),
+        (rotated, "OK"),
+        (sealed, "OK"),
+        (unsigned, "bad checksum"),
+        (offer.clone(), "reflected"),
+        (choice(b"\x02\0\0\0"), "layer"),
+        (choice(b"\x07\0\0\0"), "layer"),
+        (choice(b"\x01"), "layer"),
+        (choice(b"\x01\0\0\0\xff"), "UTF-8"),
+    ] {
+        let (server, mut login) = (Server::new(1, AES), Accepting::new(None));
+        assert_eq!(server.step(&mut login, &first, 2), Ok(Accepted::Challenge(offer.clone())));
+        tells(
+            server.step(&mut login, &last, 3).map(|end| assert_eq!(end, Accepted::Client(name("ann")))),
+            words,
+        );
+    }
+    let restarted = Server { replays: ReplayCache::new(NOW_MS + 1), ..Server::new(1, AES) };
+    tells(restarted.step(&mut Accepting::new(None), &first, 2), "older than the start");
+}
+
+#[test]
+fn the_client_takes_only_the_layer_none() {
+    let key = ticket("kafka/h").key.subkey(&fresh(2));
+    let context = Context {
+        key,
+        has_acceptor_subkey: true,
+        initiator_sequence: 0,
+        acceptor_sequence: fresh(2).number(),
+    };
+    for (offer, words) in [(&[7, 1, 0, 0][..], "OK"), (&[6, 1, 0, 0], "demands"), (&[1], "4 bytes")] {
+        tells(login(&Server::new(1, AES), AES, Offer, &|_| context.wrapped(Sender::Acceptor, offer)), words);
+    }
+}
+
+#[test]
+fn replies_of_the_kdc_are_checked() {
+    let (config, keytab) = (config("").unwrap(), Keytab::parse(&keytab("ann", 1, AES)).unwrap());
+    let mut exchange = KdcExchange::login(&config, &name("ann"), &keytab);
+    for (enctype, words) in [(23, "none of the keytab's"), (18, "OK"), (18, "error 25")] {
+        tells(exchange.reply(&demand_for_timestamp(enctype), NOW_MS), words);
+    }
+    let request = exchange.request(&fresh(1)).unwrap();
+    for (field, value, words) in [
+        (2, number(1), "nonce"),
+        (6, time(NOW_MS + HOUR_MS), "clock skew"),
+        (9, text("B"), "another realm"),
+        (10, name("krbtgt/B").as_server(), "is for krbtgt/B"),
+    ] {
+        tells(
+            exchange
+                .reply(&changed_reply(&request, NOW_MS, &|part| with(&part, field, &value)).unwrap(), NOW_MS),
+            words,
+        );
+    }
+    let mut exchange = KdcExchange::service(&config, ticket("krbtgt/A"), "kafka", "h");
+    let referred = (0..11).try_for_each(|_| {
+        let reply = changed_reply(&exchange.request(&fresh(1))?, NOW_MS, &|part| {
+            with(&part, 10, &name("krbtgt/B").as_server())
+        })?;
+        exchange.reply(&reply, NOW_MS).map(|_| assert_eq!(exchange.realm(), "B"))
+    });
+    tells(referred, "too many realms");
+}
