@@ -122,6 +122,7 @@ SUITES = [
     "diskless_clients",
     "restore",
     "cluster_secured",
+    "audit",
     "cluster_switched",
     "cluster_migrated",
     "cluster_upgraded",
