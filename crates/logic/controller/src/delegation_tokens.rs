@@ -11,7 +11,9 @@ use crate::{Controller, ControllerError, Decision};
 
 /// The number of tokens that one decision removes.
 const SWEPT_MAX: usize = 1000;
-/// The longest text that a record can have.
+/// The stored tokens of one requester, who needs no right to create them.
+pub(crate) const REQUESTED_MAX: usize = 10_000;
+/// For all principals of a token together. No text of a record can be longer.
 const PRINCIPAL_BYTES_MAX: usize = i16::MAX as usize;
 
 /// The request for a token.
@@ -38,7 +40,7 @@ impl Controller {
     /// Creates a token with the random `id`.
     ///
     /// # Errors
-    /// If the cluster has no tokens, a renewer is no user, or a name is too long.
+    /// If the cluster has no tokens, a renewer is no user, the names are too long, or the requester has too many tokens.
     pub fn decide_create_token(
         &self,
         new: &NewToken,
@@ -61,13 +63,13 @@ impl Controller {
             token_id: id.to_string(),
             unknown_tagged_fields: group_tags::field(self.groups_of_owner(new).map(Groups::encode)),
         };
-        if token
-            .renewers
-            .iter()
-            .chain([&token.owner, &token.requester])
-            .any(|it| it.len() > PRINCIPAL_BYTES_MAX)
-        {
-            return Err(ControllerError::InvalidRequest { reason: "a principal is too long".to_owned() });
+        let principals = token.renewers.iter().chain([&token.owner, &token.requester]);
+        if principals.map(String::len).sum::<usize>() > PRINCIPAL_BYTES_MAX {
+            return Err(ControllerError::InvalidRequest { reason: "the principals are too long".to_owned() });
+        }
+        let earlier = self.image().delegation_tokens.iter().filter(|it| it.requester == token.requester);
+        if earlier.count() >= REQUESTED_MAX {
+            return Err(ControllerError::TooManyTokens);
         }
         Ok(Decision::atomic(vec![token.clone().into()], token))
     }

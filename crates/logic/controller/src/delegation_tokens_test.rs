@@ -4,7 +4,7 @@ use security::{Groups, Identity, Principal, TokenSecret};
 use types::{NodeId, Uuid};
 
 use crate::ControllerError::*;
-use crate::delegation_tokens::NewToken;
+use crate::delegation_tokens::{NewToken, REQUESTED_MAX};
 use crate::fixture::Cluster;
 
 const ID: Uuid = Uuid::from_halves(7, 7);
@@ -30,6 +30,23 @@ fn issue(new: &NewToken, uses_groups: bool) -> (Cluster, Vec<u8>) {
     let decision = cluster.controller.decide_create_token(new, ID, 0).expect("created");
     cluster.append(&decision.records);
     (cluster, TokenSecret::new("k").hmac(&ID.to_string()))
+}
+
+#[test]
+fn the_tokens_of_a_requester_are_limited_in_size_and_number() {
+    let new = new_token("joe", &[]);
+    let (mut cluster, _) = issue(&new, false);
+    let crowded = NewToken { renewers: vec![Principal::user("bob"); 5000], ..new.clone() };
+    assert!(matches!(cluster.controller.decide_create_token(&crowded, ID, 0), Err(InvalidRequest { .. })));
+    let mut token = cluster.controller.decide_create_token(&new, ID, 0).expect("created").response;
+    let more = (1..REQUESTED_MAX).map(|number| {
+        token.token_id = number.to_string();
+        metadata::MetadataRecord::from(token.clone())
+    });
+    cluster.append(&more.collect::<Vec<_>>());
+    assert_eq!(cluster.controller.decide_create_token(&new, ID, 0), Err(TooManyTokens));
+    let of_joe = NewToken { requester: Identity::from(Principal::user("joe")), ..new };
+    assert!(cluster.controller.decide_create_token(&of_joe, ID, 0).is_ok());
 }
 
 #[test]

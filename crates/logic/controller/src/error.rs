@@ -145,6 +145,8 @@ pub enum ControllerError {
     TokenOfOthers,
     #[error("the renewers of a delegation token have to be users")]
     RenewerType,
+    #[error("this user has requested too many delegation tokens")]
+    TooManyTokens,
 
     // Brokers.
     #[error("this is cluster {expected}, not {found}")]
@@ -237,6 +239,7 @@ impl ControllerError {
             Self::TooManyPartitions { .. }
             | Self::NoRoomForPartitions { .. }
             | Self::TooManyRecords { .. }
+            | Self::TooManyTokens
             | Self::LedgerInUse { .. } | Self::BeingRestored
             | Self::CoordinatorPartitionCount { .. } => ErrorCode::PolicyViolation,
             Self::QuotaExceeded { .. } => ErrorCode::ThrottlingQuotaExceeded,
