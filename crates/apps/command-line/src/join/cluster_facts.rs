@@ -6,11 +6,11 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use client::admin::{
-    Admin, ConfigResource, ControllerDescription, FencedBrokers, NodeDescription, ResourceType,
-    TopicDescription,
+    Admin, ConfigEntry, ConfigResource, ConfigSource, ControllerDescription, FencedBrokers, NodeDescription,
+    ResourceType, TopicDescription,
 };
 use client::{ClientConfig, NetworkClient};
-use config::Properties;
+use config::{GROUPS_CERTIFICATE_FIELD, GROUPS_CLAIM, Properties};
 use connection::{broker_address, connect_tcp};
 use terminal::failure::Failure;
 use types::{ColdCollect, NodeId, Uuid};
@@ -56,7 +56,13 @@ pub(super) async fn ask(
     config.request_timeout = config.request_timeout.min(REQUEST_TIMEOUT);
     let admin = Admin::new(NetworkClient::new(config));
     let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
-    expect_same_listener(&admin, &cluster.nodes, own).await?;
+    if let Some(broker) = cluster.nodes.iter().find(|broker| !broker.is_fenced) {
+        let resource = ConfigResource::new(ResourceType::Broker, broker.id.to_string());
+        let described = admin.describe_configs(&[resource]).await?;
+        let entries: Vec<_> = described.into_values().filter_map(Result::ok).flatten().collect();
+        expect_same_listener(&entries, own)?;
+        warn_of_missing_logins(&entries, own);
+    }
     let topics = topics(&admin).await?;
     if let Some(id) = replace {
         replacement::check(NodeId(id), &cluster.nodes, &topics)?;
@@ -91,15 +97,7 @@ async fn topics(admin: &Admin) -> Result<Vec<TopicDescription>, Failure> {
 }
 
 /// Brokers reach each other by a listener that has the same name on all of them.
-async fn expect_same_listener(
-    admin: &Admin,
-    brokers: &[NodeDescription],
-    own: &Properties,
-) -> Result<(), Failure> {
-    let Some(broker) = brokers.iter().find(|broker| !broker.is_fenced) else { return Ok(()) };
-    let resource = ConfigResource::new(ResourceType::Broker, broker.id.to_string());
-    let described = admin.describe_configs(&[resource]).await?;
-    let entries: Vec<_> = described.into_values().filter_map(Result::ok).flatten().collect();
+fn expect_same_listener(entries: &[ConfigEntry], own: &Properties) -> Result<(), Failure> {
     let of_cluster = |key: &str| entries.iter().find(|entry| entry.name == key)?.value.as_deref();
     let (theirs, ours) = (peer_settings::listener(of_cluster), peer_settings::listener(|key| own.get(key)));
     if theirs == ours {
@@ -110,6 +108,24 @@ async fn expect_same_listener(
          has {ours}"
     );
     Err(refused("join-settings", message, "set it in a file, with the settings that it needs: --config FILE"))
+}
+
+/// A join copies no settings for logins. It goes on without them, because the environment may still have them.
+fn warn_of_missing_logins(entries: &[ConfigEntry], own: &Properties) {
+    let is_set =
+        |it: &&ConfigEntry| it.source == ConfigSource::StaticBroker && it.value.as_deref() != Some("");
+    for ConfigEntry { name, .. } in entries.iter().filter(is_set).filter(|it| own.get(&it.name).is_none()) {
+        let effect = if name == "delegation.token.secret.key" {
+            "refuses delegation tokens"
+        } else if name.ends_with(GROUPS_CLAIM) || name.ends_with(GROUPS_CERTIFICATE_FIELD) {
+            "misses groups of users, and the ACLs that deny them access"
+        } else {
+            continue;
+        };
+        tracing::warn!(
+            "the cluster has {name}, which --join does not copy. Without it, this broker {effect}: set it in --config FILE"
+        );
+    }
 }
 
 /// A connection to one controller is enough: it knows the others.
