@@ -159,7 +159,7 @@ pub(super) fn remedy(code: ErrorCode) -> &'static str {
             "get a new one with milena token create, and run milena token renew ID before it expires"
         }
         E::DelegationTokenOwnerMismatch => {
-            "log in as the owner, the requester or a renewer of the token; milena token list shows them"
+            "log in as the owner or a renewer of the token; milena token list shows them"
         }
         E::DelegationTokenAuthorizationFailed => "milena acl allow USER create-tokens --user OWNER",
         E::DelegationTokenRequestNotAllowed => {

@@ -112,7 +112,7 @@ pub fn meaning(code: ErrorCode) -> &'static str {
         }
         ErrorCode::DelegationTokenNotFound => "the delegation token does not exist",
         ErrorCode::DelegationTokenOwnerMismatch => {
-            "only its owner, requester and renewers may renew or expire the delegation token"
+            "only its owner and renewers may renew or expire the delegation token"
         }
         ErrorCode::DelegationTokenRequestNotAllowed => {
             "requests about delegation tokens need a login or a client certificate, and a login with a token does not count"

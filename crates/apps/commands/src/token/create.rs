@@ -11,6 +11,7 @@ use config::Properties;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column};
 use tokio::time::Instant;
+use types::ErrorCode;
 
 use super::list::item;
 use crate::acl::principal;
@@ -59,6 +60,10 @@ pub(crate) fn create(arguments: &CreateArguments, caller: &Caller<'_>) -> Result
         Some(path) => Some((path, client_config::of_listener(&change.ask.cluster)?)),
         None => None,
     };
+    if let Some((path, listener)) = file.as_ref().filter(|_| !change.dry_run) {
+        // Tried first, because a requester may have no right to remove the token again.
+        drop(client_config::write(path, "", listener)?);
+    }
     let new = NewDelegationToken {
         owner: arguments.owner.clone(),
         renewers: arguments.renewers.clone(),
@@ -75,14 +80,22 @@ pub(crate) fn create(arguments: &CreateArguments, caller: &Caller<'_>) -> Result
             ]);
             return Ok(Report::one(item, View::Sentences("a token {outcome}")));
         }
-        let token = admin.create_delegation_token(&new).await?;
+        let token = admin.create_delegation_token(&new).await.map_err(|error| match error.code() {
+            Some(ErrorCode::PolicyViolation) => Failure::from(error)
+                .with("you have requested too many tokens: end some with milena token expire"),
+            _ => Failure::from(error),
+        })?;
         await_brokers(&with_short_timeouts(admin), &token).await;
         if let Some((path, listener)) = &file
             && let Err(failure) = write(&change.ask.cluster, path, listener, &token).await
         {
             return Err(match admin.expire_delegation_token(&token.hmac, None).await {
                 Ok(_) => failure,
-                Err(_) => failure.with(format!("the token still exists: milena token expire {}", token.id)),
+                Err(_) => failure.with(format!(
+                    "the token still exists; as {}, run: milena token expire {}",
+                    token.owner.escape_debug(),
+                    token.id
+                )),
             });
         }
         let facts = if file.is_none() { FACTS } else { &FACTS[..FACTS.len() - 1] };

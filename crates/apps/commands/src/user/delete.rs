@@ -1,7 +1,7 @@
 //! `milena user delete`.
 
 use clap::Args;
-use client::admin::ScramAlteration;
+use client::admin::{Admin, ScramAlteration};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::ColdCollect;
@@ -28,6 +28,9 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
         if change.dry_run && !found.is_empty() {
             rights::on_cluster(admin, rights::ALTER).await?;
         }
+        for (user, _) in &found {
+            warn_of_tokens(admin, user, caller).await;
+        }
         if change.dry_run || found.is_empty() {
             return Ok((found.into_iter().map(|(user, _)| user).collect(), failures));
         }
@@ -47,4 +50,17 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
         Report::many(deleted.iter().map(item).collect(), View::Sentences("user {name} {outcome}")),
     )?;
     Failure::of_all(failures)
+}
+
+/// Says nothing in a cluster without tokens, or about those that the caller may not see.
+async fn warn_of_tokens(admin: &Admin, user: &str, caller: &Caller<'_>) {
+    let owners = [format!("User:{user}")];
+    let tokens = admin.describe_delegation_tokens(Some(&owners)).await.unwrap_or_default();
+    if tokens.iter().any(|token| token.owner == owners[0]) {
+        let user = user.escape_debug();
+        caller.warn(format!(
+            "the delegation tokens of {user} stay valid until they expire (milena token list --owner {user}); \
+             to end their access now, delete or deny the user's rights with milena acl"
+        ));
+    }
 }

@@ -35,7 +35,7 @@ fn a_job_logs_in_with_a_token_until_it_is_expired() {
     done("admin", &format!("user set bob --mechanism SCRAM-SHA-256 --client-config {}", path("bob")));
     wait_until("bob can log in", &|| ask("bob", "token list").code == Some(0));
     let create = format!(
-        "token create --owner ann --renewer cy --lifetime 2h -o json --client-config {}",
+        "token create --owner ann --renewer cy --renewer bob --lifetime 2h -o json --client-config {}",
         path("job")
     );
     refused("bob", &create, "CREATE_TOKENS");
@@ -50,10 +50,16 @@ fn a_job_logs_in_with_a_token_until_it_is_expired() {
     assert_eq!(std::fs::metadata(path("job")).expect("written").permissions().mode() & 0o077, 0);
     done("job", "topic list");
     refused("job", "token create", "DELEGATION_TOKEN_REQUEST_NOT_ALLOWED");
-    refused("bob", &create, "cannot write");
+    refused("bob", &create.replace(" --renewer bob", ""), "cannot write");
     assert_eq!(done("bob", "token create --dry-run"), "a token would be created");
     wait_until("no second token is left", &|| done("admin", "token list -o name") == id);
     assert_eq!(done("admin", "token list --owner cy -o name"), "");
+
+    done("admin", &format!("user set ann --client-config {}", path("ann")));
+    wait_until("ann exists", &|| done("admin", "user list").contains("ann"));
+    let deleted = ask("admin", "user delete ann");
+    assert!(deleted.code == Some(0) && deleted.err.contains("tokens of ann stay valid"), "{deleted:?}");
+    done("job", "topic list");
 
     let hmac = done("bob", "token list --show-hmac -o template={hmac}");
     assert!(!done("bob", "token list -o json").contains(&hmac));

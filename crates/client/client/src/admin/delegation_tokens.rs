@@ -25,7 +25,7 @@ use crate::error::ClientError;
 pub struct NewDelegationToken {
     /// As whom the token logs in; `None` is the user of this client.
     pub owner: Option<String>,
-    /// Who may renew and expire it, besides owner and requester.
+    /// Who may renew and expire it, besides its owner.
     pub renewers: Vec<String>,
     /// How long it can be renewed. The cluster's `delegation.token.max.lifetime.ms` is the limit, and applies for `None` and zero.
     pub lifetime: Option<Duration>,
@@ -73,7 +73,7 @@ impl Admin {
     ///
     /// # Errors
     /// Those of [`Admin::describe_delegation_tokens`]; DELEGATION_TOKEN_AUTHORIZATION_FAILED without the right CREATE_TOKENS on
-    /// another owner; INVALID_PRINCIPAL_TYPE for a renewer that is no user.
+    /// another owner; INVALID_PRINCIPAL_TYPE for a renewer that is no user; POLICY_VIOLATION if this user has requested too many.
     #[io::boxed]
     pub async fn create_delegation_token(
         &self,
