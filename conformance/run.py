@@ -75,6 +75,7 @@ SUITES = [
     "delegation_tokens",
     "delegation_tokens_cluster",
     "user_groups",
+    "security_page",
     "kerberos",
     "kerberos_cluster",
     "kerberos_outage",

@@ -6,8 +6,9 @@ from harness import results
 from harness.faults.zoned_load import RACK_AWARE
 from harness.nodes.diskless import USERS, DisklessCluster
 from harness.nodes.tiers import Bucket
+from harness.scenes import play
 from harness.services.seaweed import Seaweed
-from suites.diskless.parts import absences, first_steps, load, pending, play, play_in, protected, semantics, zones
+from suites.diskless.parts import absences, first_steps, load, pending, play_in, protected, semantics, zones
 
 MILENA_ONLY = "Kafka has no diskless topics"
 

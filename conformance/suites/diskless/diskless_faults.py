@@ -11,8 +11,9 @@ from harness.faults.store_proxy import StoreProxy
 from harness.faults.zoned_load import RACK_AWARE
 from harness.nodes.diskless import USERS, DisklessCluster
 from harness.nodes.tiers import Bucket
+from harness.scenes import play
 from harness.services.seaweed import Seaweed
-from suites.diskless.parts import limits, load, losses, outages, play, play_in
+from suites.diskless.parts import limits, load, losses, outages, play_in
 
 MILENA_ONLY = "Kafka has no diskless topics"
 

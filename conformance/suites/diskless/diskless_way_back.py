@@ -10,7 +10,7 @@ from harness.nodes import brokers, kafka, moves
 from harness.nodes.clusters import Member
 from harness.nodes.diskless import FEATURES, DisklessCluster, pointers
 from harness.nodes.tiers import SECONDS, await_value, committed
-from suites.diskless.parts import play
+from harness.scenes import play
 
 MILENA_ONLY = "Kafka has no diskless topics; it takes over in the same run"
 LEDGER = "__remote_log_metadata"

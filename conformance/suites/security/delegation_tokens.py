@@ -9,7 +9,7 @@ from harness.clients import wire
 from harness.clients.raw_client import API_VERSIONS
 from harness.nodes import kafka, later_release
 from harness.nodes.token_clusters import SECRET_KEY, TokenCluster, wait
-from suites.diskless.parts import chosen, play
+from harness.scenes import chosen, play
 from suites.security.parts import token_logins, token_requests
 from suites.security.parts.token_requests import HOUR, UNKNOWN_HMAC, VERBS
 

@@ -6,8 +6,8 @@ from typing import Any
 from harness import results
 from harness.checks import equal
 from harness.nodes.token_clusters import SECRET_KEY, SHORT_LOG, TokenCluster, wait
+from harness.scenes import play
 from harness.security.users import Token
-from suites.diskless.parts import play
 from suites.security.parts.token_requests import HOUR, hmac_of
 
 INCLUDES_KAFKA = "Milena and Kafka share directories and clusters"

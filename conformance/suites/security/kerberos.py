@@ -9,7 +9,7 @@ from harness import results
 from harness.checks import case, titled
 from harness.nodes import brokers
 from harness.rules.scenes import is_named
-from suites.diskless.parts import title
+from harness.scenes import title
 from suites.security.gssapi import causes, logins, refusals
 from suites.security.gssapi.page import page
 from suites.security.gssapi.programs import JAVA, KCAT, MILENA, MILENA_KCAT

@@ -8,8 +8,8 @@ from harness import processes, results
 from harness.checks import equal
 from harness.clients import kcat
 from harness.faults import replicas
+from harness.scenes import play
 from harness.security.kdc import Kdc
-from suites.diskless.parts import play
 from suites.security.gssapi.cluster import SESSION_SECONDS, SKEW_SECONDS, KerberosCluster
 from suites.security.gssapi.programs import KCAT, TOPIC, Login
 

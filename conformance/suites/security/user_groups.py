@@ -8,9 +8,9 @@ from harness.checks import equal, search, true
 from harness.nodes import brokers, kafka
 from harness.nodes.group_clusters import GroupCluster
 from harness.nodes.token_clusters import SHORT_LOG, wait
+from harness.scenes import chosen, play
 from harness.security import protection
 from harness.security.users import SECONDS
-from suites.diskless.parts import chosen, play
 from suites.security.parts import group_rights
 from suites.security.parts.group_rights import check_access
 from suites.security.parts.token_requests import HOUR

@@ -24,9 +24,9 @@ from harness.nodes.clusters import random_id
 from harness.nodes.diskless import USERS, DisklessCluster, pointers
 from harness.nodes.registries import Registry
 from harness.nodes.tiers import SECONDS, TIERED, Bucket, TieredCluster, await_value, records
+from harness.scenes import play
 from harness.security import protection
 from harness.services.seaweed import BUCKET, Seaweed
-from suites.diskless.parts import play
 from suites.diskless.parts.first_steps import block
 from suites.diskless.parts.protected import PASSWORD, SecuredDisklessCluster
 from suites.tiered_storage.cluster_tiered_mixed import encryption

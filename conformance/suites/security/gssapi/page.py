@@ -1,23 +1,15 @@
 """The section on Kerberos in docs/security.md. Its first four blocks run, with this machine's names, ports and paths."""
 
 import contextlib
-import re
 import shlex
 from collections.abc import Sequence
 
 from harness import processes
-from harness.checks import equal, search
+from harness.checks import equal
 from harness.nodes import brokers
 from harness.security.kdc import REALM, SERVICE, Kdc
 from suites.security.gssapi.programs import MILENA, Driver
-
-PAGE = brokers.ROOT / "docs/security.md"
-
-
-def blocks(local: dict[str, object]) -> list[str]:
-    section = search(r"(?s)\n## Kerberos\n(.*?)(\n## |$)", PAGE.read_text())[1]
-    section = re.sub("|".join(map(re.escape, local)), lambda found: str(local[found[0]]), section)
-    return re.findall(r"(?ms)^```[^\n]+\n(.*?)^```$", section)[:4]
+from suites.security.parts.sections import blocks
 
 
 def settings(block: str) -> dict[str, str]:
@@ -33,7 +25,7 @@ def page(kind: type[brokers.Node], programs: Sequence[str]) -> None:
         names = {"kafka-1.example.org": "localhost", "EXAMPLE.ORG": REALM, "9092": node.port, "9093": node.controller_port}
         client = kdc.new_file("properties")
         paths = {"/etc/milena": kdc.scratch, "/home/ann": kdc.scratch, "ann.properties": client}
-        principals, of_node, of_client, commands = blocks({**names, **paths})
+        principals, of_node, of_client, commands = blocks("Kerberos", {**names, **paths})[:4]
         kdc.admin("delprinc", SERVICE)
         shell(principals)
         client.write_text(of_client)
