@@ -24,11 +24,22 @@ impl NamedJaasFile {
         let Some(path) = system_property(&options, OPTION).map(without_scheme) else { return Ok(None) };
         let text = std::fs::read(path).map_err(|error| error.to_string());
         let modules = text.and_then(|text| parse(&text).map_err(|error| error.to_string()));
-        match modules {
+        match modules.map(|modules| modules.expanded(&|name| property(&options, name))) {
             Ok(modules) => Ok(Some(Self { path: path.to_owned(), modules })),
             Err(reason) => Err(format!("the file {path} of {OPTION}: {reason}")),
         }
     }
+}
+
+/// A system property of Java: from its options, or one that it sets itself.
+fn property(options: &str, name: &str) -> Option<String> {
+    system_property(options, name).map(str::to_owned).or_else(|| match name {
+        "/" | "file.separator" => Some("/".to_owned()),
+        "user.home" => Some(std::env::home_dir()?.display().to_string()),
+        "user.dir" => Some(std::env::current_dir().ok()?.display().to_string()),
+        "user.name" => std::env::var("USER").ok(),
+        _ => None,
+    })
 }
 
 /// The path of a file that Java also takes as a URL, and with a second `=`, which says that no other file is read.

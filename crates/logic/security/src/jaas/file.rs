@@ -29,6 +29,23 @@ impl JaasFile {
         self.find("KafkaClient", module)
     }
 
+    /// Replaces `${NAME}` in the options of Kerberos. An unknown name stays, and shows in the error about its file or principal.
+    pub fn expanded(mut self, property: &dyn Fn(&str) -> Option<String>) -> Self {
+        let modules = self.0.values_mut().flatten().filter(|config| config.module == LoginModule::Kerberos);
+        for value in modules.flat_map(|config| config.options.values_mut()) {
+            let mut text = String::new();
+            for part in value.reveal().split_inclusive('}') {
+                let named = part.strip_suffix('}').and_then(|part| part.split_once("${"));
+                match named.and_then(|(before, name)| Some((before, property(name)?))) {
+                    Some((before, found)) => text.extend([before, found.as_str()]),
+                    None => text.push_str(part),
+                }
+            }
+            *value = text.into();
+        }
+        self
+    }
+
     fn find(&self, section: &str, module: LoginModule) -> Option<&JaasConfig> {
         self.0.get(section)?.iter().find(|config| config.module == module)
     }
@@ -98,6 +115,14 @@ mod tests {
         assert_eq!(kerberos.option("useKeyTab"), Some(&"true".into()));
         assert_eq!(kerberos.unknown_options().count(), 0);
         assert_eq!(file.of_client(LoginModule::Plain), None);
+    }
+
+    #[test]
+    fn properties_are_expanded() {
+        let file: JaasFile = FILE.replace("/x", "${a}/${b}/${a}${a").parse().expect("well formed");
+        let file = file.expanded(&|name| (name == "a").then(|| "1".to_owned()));
+        let kerberos = file.of_listener("OUTSIDE", LoginModule::Kerberos).expect("the third module");
+        assert_eq!(kerberos.option("keyTab"), Some(&"1/${b}/1${a".into()));
     }
 
     #[test]
