@@ -46,12 +46,13 @@ impl Accepting {
                     return Ok(self.reply(admitted, fresh));
                 }
                 // Without a reply, both directions count from the client's number.
-                let Admitted { client, key, sequence, .. } = admitted;
+                let Admitted { client, key, sequence, is_sequenced, .. } = admitted;
                 Ok(self.offer(
                     client,
                     Context {
                         key,
                         has_acceptor_subkey: false,
+                        is_sequenced,
                         initiator_sequence: sequence,
                         acceptor_sequence: sequence,
                     },
@@ -92,6 +93,7 @@ impl Accepting {
         let context = Context {
             key,
             has_acceptor_subkey: true,
+            is_sequenced: admitted.is_sequenced,
             initiator_sequence: admitted.sequence,
             acceptor_sequence,
         };

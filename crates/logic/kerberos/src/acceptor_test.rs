@@ -109,7 +109,7 @@ fn a_recorded_login_fails_after_a_restart() {
 
 #[test]
 fn the_cache_is_shared_fairly_and_forgets_only_what_is_too_old() {
-    let cache = ReplayCache::with_capacity(0, 8);
+    let cache = ReplayCache::with_capacity(8);
     let admitted = |user, from: u8, time| {
         (from..from + 9).filter(|it| cache.admit(&name(user), &[*it], time, time - 5).is_ok()).count()
     };
@@ -128,6 +128,7 @@ fn a_login_without_mutual_authentication_checks_its_wrap_token() {
     let context = Context {
         key: ticket.key,
         has_acceptor_subkey: false,
+        is_sequenced: true,
         initiator_sequence: sequence,
         acceptor_sequence: sequence,
     };
@@ -164,8 +165,6 @@ fn a_login_without_mutual_authentication_checks_its_wrap_token() {
             words,
         );
     }
-    let restarted = Server { replays: ReplayCache::new(NOW_MS + 1), ..Server::new(1, AES) };
-    tells(restarted.step(&mut Accepting::new(None), &first, 2), "older than the start");
 }
 
 #[test]
@@ -174,6 +173,7 @@ fn the_client_takes_only_the_layer_none() {
     let context = Context {
         key,
         has_acceptor_subkey: true,
+        is_sequenced: true,
         initiator_sequence: 0,
         acceptor_sequence: fresh(2).number(),
     };
@@ -210,4 +210,48 @@ fn replies_of_the_kdc_are_checked() {
         exchange.reply(&reply, NOW_MS).map(|_| assert_eq!(exchange.realm(), "B"))
     });
     tells(referred, "too many realms");
+}
+
+#[test]
+fn clients_of_gokrb5_do_not_count_their_tokens() {
+    let (ticket, mut checksum) = (ticket("kafka/h"), [0; 24]);
+    (checksum[0], checksum[20]) = (16, 48);
+    let authenticator = ticket.authenticator(&typed(token::CHECKSUM_TYPE, &checksum), &[], &fresh(1));
+    let request = ticket.request(0, usage::AUTHENTICATOR, &authenticator, &fresh(1));
+    let context = Context {
+        key: ticket.key,
+        has_acceptor_subkey: false,
+        is_sequenced: false,
+        initiator_sequence: 0,
+        acceptor_sequence: 0,
+    };
+    let (server, mut login) = (Server::new(1, AES), Accepting::new(None));
+    tells(server.step(&mut login, &token::framed(token::REQUEST, &request), 2), "OK");
+    let choice = context.wrapped(Sender::Initiator, &token::NO_LAYER);
+    assert_eq!(server.step(&mut login, &choice, 3), Ok(Accepted::Client(name("ann"))));
+}
+
+#[test]
+fn keytabs_of_active_directory_have_rc4_and_invented_versions() {
+    for version in [0, 3, 0x8123_0001_u32] {
+        let mut file = [&keytab("kafka/h", 1, Enctype(23))[..], &keytab("kafka/h", 1, AES)[2..]].concat();
+        let end = file.len();
+        // The short version is before the key, the long one after it.
+        file[end - 41] = version as u8;
+        file[end - 4..].copy_from_slice(&version.to_be_bytes());
+        let server = Server {
+            keytab: Keytab::parse(&file).unwrap(),
+            name: ServiceName::Exact(name("KAFKA/H")),
+            ..Server::new(1, AES)
+        };
+        tells(login(&server, AES, Empty, &|bytes| bytes), "OK");
+    }
+}
+
+#[test]
+fn ciphertext_of_any_length_is_refused_without_a_panic() {
+    for enctype in Enctype::ALL {
+        let key = issued(name("ann"), name("kafka/h"), enctype, NOW_MS, &|part| part).key;
+        assert!((0..100).all(|length| key.decrypt(usage::TICKET, &vec![7; length]).is_err()));
+    }
 }

@@ -45,6 +45,7 @@ pub(crate) struct Admitted {
     pub time_ms: i64,
     pub microseconds: u32,
     pub is_mutual: bool,
+    pub is_sequenced: bool,
 }
 
 impl Service<'_> {
@@ -137,15 +138,11 @@ impl Service<'_> {
             _ => return Err(Cause::Checksum.error("the authenticator is not made for GSSAPI")),
         };
         let is_mutual = flags & token::MUTUAL != 0 || options & MUTUAL_REQUIRED != 0;
-        // With a reply, a new subkey makes recorded messages useless. Without, only the cache does.
-        Cause::Replay.unless(
-            is_mutual || time_ms >= self.replays.started_ms,
-            "the authenticator is older than the start of this node, or there is clock skew",
-        )?;
+        let is_sequenced = flags & token::REPLAY_OR_SEQUENCE != 0;
         let key = subkey.present().map_or_else(|| Ok(session_key.clone()), |subkey| self.key(subkey))?;
         let ([_, _, cipher], sequence) = (sealed.fields()?, sequence.number_or_zero()?);
         self.replays.admit(&client, cipher.octets()?, time_ms, now_ms - skew_ms)?;
-        Ok(Admitted { client, session_key, key, sequence, time_ms, microseconds, is_mutual })
+        Ok(Admitted { client, session_key, key, sequence, time_ms, microseconds, is_mutual, is_sequenced })
     }
 }
 

@@ -131,7 +131,7 @@ impl Config {
         }
     }
 
-    /// The hosts and ports of a realm's KDCs; at least one.
+    /// The hosts and ports of a realm's KDCs. Without any, DNS is to be asked.
     pub fn kdcs(&self, realm: &str) -> Result<Vec<(&str, u16)>> {
         let mut kdcs = Vec::new();
         for kdc in
@@ -147,10 +147,11 @@ impl Config {
                 port.parse().map_err(|_| wrong(kdc, "is not HOST:PORT"))?,
             ));
         }
-        if kdcs.is_empty() {
+        let lookup = self.setting("dns_lookup_kdc").or(self.setting("dns_fallback")).unwrap_or_default();
+        if kdcs.is_empty() && words("false no n off nil 0").any(|word| word.eq_ignore_ascii_case(lookup)) {
             return Err(wrong(
                 realm,
-                "needs kdc = HOST under [realms]; DNS SRV records and HTTPS proxies are not used",
+                "needs kdc = HOST under [realms], or dns_lookup_kdc = true; HTTPS proxies are not used",
             ));
         }
         Ok(kdcs)

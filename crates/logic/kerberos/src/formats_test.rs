@@ -99,7 +99,7 @@ fn a_configuration_is_read_as_people_write_it() {
         ("include /self", "includes itself"),
         ("[libdefaults]\nclockskew = soon", "no duration"),
         ("[libdefaults]\npermitted_enctypes = rc4-hmac", "RC4"),
-        ("", "DNS SRV"),
+        ("[libdefaults]\ndns_lookup_kdc = False", "needs kdc = HOST"),
     ] {
         assert!(
             config(text).and_then(|it| it.kdcs("A").map(drop)).unwrap_err().to_string().contains(words),

@@ -55,6 +55,7 @@ impl Initiating {
                 self.0 = State::Established(Context {
                     key: their_key.present().map_or(Ok(subkey), Key::read)?,
                     has_acceptor_subkey: their_key.present().is_some(),
+                    is_sequenced: true,
                     initiator_sequence: sequence,
                     acceptor_sequence: their_sequence.number_or_zero()?,
                 });

@@ -10,6 +10,7 @@ mod admission;
 mod asn1;
 mod binary;
 mod config;
+pub mod dns;
 mod error;
 #[cfg(test)]
 mod formats_test;

@@ -13,7 +13,6 @@ type Hash = [u8; 16];
 
 /// One for all listeners of a node. It refuses logins rather than forget early.
 pub struct ReplayCache {
-    pub(crate) started_ms: i64,
     capacity: usize,
     seen: Mutex<Seen>,
 }
@@ -27,14 +26,15 @@ struct Seen {
     forgotten_ms: Option<i64>,
 }
 
-impl ReplayCache {
-    /// An empty cache, which knows nothing of the time before `started_ms`.
-    pub fn new(started_ms: i64) -> Self {
-        Self::with_capacity(started_ms, 500_000)
+impl Default for ReplayCache {
+    fn default() -> Self {
+        Self::with_capacity(500_000)
     }
+}
 
-    pub(crate) fn with_capacity(started_ms: i64, capacity: usize) -> Self {
-        Self { started_ms, capacity, seen: Mutex::default() }
+impl ReplayCache {
+    pub(crate) fn with_capacity(capacity: usize) -> Self {
+        Self { capacity, seen: Mutex::default() }
     }
 
     pub(crate) fn admit(&self, client: &Name, cipher: &[u8], time_ms: i64, oldest_ms: i64) -> Result<()> {

@@ -166,7 +166,7 @@ impl Server {
             name: ServiceName::Exact(name("kafka/h")),
             keytab,
             config: config("").expect("the defaults"),
-            replays: ReplayCache::new(0),
+            replays: ReplayCache::default(),
         }
     }
 
@@ -244,6 +244,9 @@ pub fn read_changed(choice: u8, change: &dyn Fn(Vec<u8>) -> Vec<u8>) -> Result<(
             exchange.reply(&reply, NOW_MS).map(drop)
         }
         11 => Keytab::parse(&change(keytab("ann", 1, enctype)))?.check(&name("ann")),
+        14 => crate::dns::kdcs(&change(dns_answer(&[(0, b"\x01x\xc0\x1b")])))
+            .map(drop)
+            .ok_or_else(|| crate::Cause::Malformed.error("no answer")),
         12 => TicketCache::parse(&change(ticket_cache()))?.granting_ticket(NOW_MS).map(drop),
         _ => {
             let text =
@@ -260,4 +263,15 @@ pub(crate) fn demand_for_timestamp(enctype: u32) -> Vec<u8> {
     let types = asn1::list(&asn1::fields(&[(0, &number(enctype))]));
     let methods = asn1::list(&asn1::fields(&[(1, &number(19)), (2, &octets(&types))]));
     message(kind::ERROR, &[(6, &number(25)), (12, &octets(&methods))])
+}
+
+/// SRV records of the realm `A`, from priorities and encoded hosts.
+pub fn dns_answer(records: &[(u8, &[u8])]) -> Vec<u8> {
+    let mut bytes = crate::dns::question("A").expect("a name");
+    (bytes[2], bytes[7]) = (0x81, records.len() as u8);
+    for (priority, host) in records {
+        bytes.extend([0xc0, 12, 0, 33, 0, 1, 0, 0, 0, 0]);
+        bytes.extend(counted(2, &[&[0, *priority, 0, 0, 0, 88], *host].concat()));
+    }
+    bytes
 }

@@ -16,6 +16,7 @@ pub(crate) const REPLY: u8 = 2;
 pub(crate) const ERROR: u8 = 3;
 pub(crate) const CHECKSUM_TYPE: u32 = 0x8003;
 pub(crate) const MUTUAL: u8 = 2;
+pub(crate) const REPLAY_OR_SEQUENCE: u8 = 4 | 8;
 /// RFC 4752: no security layer, and so no size of a buffer.
 pub(crate) const NO_LAYER: [u8; 4] = [1, 0, 0, 0];
 const FROM_ACCEPTOR: u8 = 1;
@@ -52,6 +53,8 @@ pub(crate) enum Sender {
 pub(crate) struct Context {
     pub key: Key,
     pub has_acceptor_subkey: bool,
+    /// Whether the client has asked for checks of sequence numbers. sarama and franz-go do not, and always send 0.
+    pub is_sequenced: bool,
     pub initiator_sequence: u32,
     pub acceptor_sequence: u32,
 }
@@ -82,7 +85,10 @@ impl Context {
         let other_flags = header[2] ^ expected[2];
         Cause::Mismatch.unless(other_flags & FROM_ACCEPTOR == 0, "a token was reflected to its sender")?;
         Cause::Mismatch.unless(other_flags & ACCEPTOR_SUBKEY == 0, "a token names the wrong subkey")?;
-        Cause::Mismatch.unless(header[8..] == expected[8..], "a token has the wrong sequence number")?;
+        Cause::Mismatch.unless(
+            !self.is_sequenced || header[8..] == expected[8..],
+            "a token has the wrong sequence number",
+        )?;
         let count = |at: usize| usize::from(u16::from_be_bytes([token[at], token[at + 1]]));
         let (extra, rotation) = (count(4), count(6) % body.len());
         body.rotate_left(rotation);

@@ -18,6 +18,8 @@ pub struct Environment {
     pub ticket_cache: Option<String>,
     /// `KRB5_KTNAME`.
     pub keytab: Option<String>,
+    /// The text of `/etc/resolv.conf`.
+    pub resolver: String,
 }
 
 impl Environment {
@@ -30,7 +32,17 @@ impl Environment {
             config: variable("KRB5_CONFIG").or_else(|| Path::new(SYSTEM).exists().then(|| SYSTEM.to_owned())),
             ticket_cache: variable("KRB5CCNAME"),
             keytab: variable("KRB5_KTNAME"),
+            resolver: files::text("/etc/resolv.conf").unwrap_or_default(),
         }
+    }
+
+    /// The first three, as in the C library.
+    pub(crate) fn name_servers(&self) -> Vec<String> {
+        let servers = self
+            .resolver
+            .lines()
+            .filter_map(|line| line.strip_prefix("nameserver")?.split_whitespace().next());
+        servers.take(3).map(str::to_owned).collect()
     }
 
     pub(crate) fn read_config(&self) -> Result<Config> {

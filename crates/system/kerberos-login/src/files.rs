@@ -53,7 +53,7 @@ pub(crate) fn ticket_cache(name: &str) -> Result<TicketCache> {
         }
         _ => name.to_owned(),
     };
-    TicketCache::parse(&bytes(&path).map_err(|error| error.about("run kinit"))?)
+    TicketCache::parse(&bytes(&path).map_err(|error| error.about(&format!("run kinit -c FILE:{path}")))?)
         .map_err(|error| error.about(&path))
 }
 

@@ -46,7 +46,8 @@ impl Initiator {
         if let (None, Some(path), Some(name)) = (&options.ticket_cache, &options.keytab, &options.principal) {
             files::keytab(path)?.check(name).map_err(|error| error.about(path))?;
         }
-        let (service, kdcs) = (options.service()?, Kdcs::new(transport, clock.clone()));
+        let (service, kdcs) =
+            (options.service()?, Kdcs::new(transport, options.name_servers.clone(), clock.clone()));
         let source = Source { options, service, renewal, kdcs, clock, blocking, granting: None.into() };
         Ok(Self { source: Arc::new(source), hosts: Mutex::default() })
     }

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::time::Duration;
 
 use io::{Blocking, BoxFuture, Clock};
-use kerberos::testing::{HOUR_MS, NOW_MS, kdc_reply, keytab, ticket_cache};
+use kerberos::testing::{HOUR_MS, NOW_MS, dns_answer, kdc_reply, keytab, ticket_cache};
 use kerberos::{Accepting, Cause, Enctype, Renewal, ReplayCache, Result};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -22,13 +22,21 @@ struct Realm {
 }
 
 impl Transport for Realm {
-    fn connect<'a>(&'a self, host: &'a str, _: u16) -> BoxFuture<'a, std::io::Result<Box<dyn Stream>>> {
+    fn connect<'a>(&'a self, host: &'a str, port: u16) -> BoxFuture<'a, std::io::Result<Box<dyn Stream>>> {
         self.requests.fetch_add(1, SeqCst);
         if host == "silent" || self.is_away.load(SeqCst) {
             return Box::pin(std::future::pending());
         }
         let ((ours, mut theirs), now_ms) = (tokio::io::duplex(4096), self.clock.now_ms());
+        let answer = dns_answer(if host == "empty" { &[] } else { &[(0, b"\x06silent\0"), (1, b"\x01x\0")] });
         tokio::spawn(async move {
+            if port == 53 {
+                let mut question = vec![0; theirs.read_u16().await?.into()];
+                theirs.read_exact(&mut question).await?;
+                assert!(question.ends_with(b"\x09_kerberos\x04_tcp\x01A\0\0\x21\0\x01"));
+                theirs.write_u16(answer.len() as u16).await?;
+                return theirs.write_all(&answer).await;
+            }
             let mut request = vec![0; theirs.read_u32().await? as usize];
             theirs.read_exact(&mut request).await?;
             let reply = kdc_reply(&request, now_ms).unwrap();
@@ -111,7 +119,7 @@ async fn a_new_keytab_is_used_and_a_broken_one_is_not() {
     realm.write("kafka", &old);
     let options = realm.options("useKeyTab=true keyTab=$/kafka principal=*").unwrap();
     let acceptor =
-        Acceptor::new(options, Arc::new(ReplayCache::new(0)), realm.clock.clone(), Blocking::Threads)
+        Acceptor::new(options, Arc::new(ReplayCache::default()), realm.clock.clone(), Blocking::Threads)
             .unwrap();
     for (file, cause) in
         [(old, Some(Cause::KeyVersion)), (keytab("kafka/h", 1, Enctype(18)), None), (vec![5], None)]
@@ -136,5 +144,25 @@ async fn mistakes_are_named_and_final() {
     ] {
         let error = async { Realm::new().client(options)?.start("h").await }.await.unwrap_err();
         assert!(error.to_string().contains(words) && !error.is_transient(), "{error}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn kdcs_are_found_in_dns() {
+    for (resolver, cause) in [
+        ("#nameserver empty\nnameserver silent\nnameserver\tsecond # ours", None),
+        ("nameserver silent", Some(Cause::Unavailable)),
+        ("nameserver empty", Some(Cause::Configuration)),
+    ] {
+        let (realm, environment) =
+            (Realm::new(), Environment { resolver: resolver.into(), ..Environment::default() });
+        let options = Options {
+            config: environment.read_config().unwrap(),
+            name_servers: environment.name_servers(),
+            ..realm.options(ANN).unwrap()
+        };
+        let clock = realm.clock.clone();
+        let client = Initiator::new(options, Renewal::default(), realm, clock, Blocking::Threads).unwrap();
+        assert_eq!(client.start("h").await.err().map(|error| error.cause()), cause, "{resolver}");
     }
 }

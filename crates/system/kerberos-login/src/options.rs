@@ -9,6 +9,7 @@ use crate::environment::Environment;
 #[derive(Clone, Debug)]
 pub struct Options {
     pub(crate) config: Config,
+    pub(crate) name_servers: Vec<String>,
     pub(crate) service: Option<String>,
     pub(crate) principal: Option<Name>,
     pub(crate) is_any_principal: bool,
@@ -47,7 +48,11 @@ impl Options {
         let config = environment.read_config()?;
         let user = rustix::process::getuid().as_raw().to_string();
         let path = |name, variable: &Option<String>, setting, default| {
-            let path = option(name).or(variable.as_deref()).or(config.setting(setting)).unwrap_or(default);
+            // Java passes over these defaults of RHEL, so its users keep their tickets in the usual file.
+            let configured = config
+                .setting(setting)
+                .filter(|name| !name.starts_with("KEYRING:") && !name.starts_with("KCM:"));
+            let path = option(name).or(variable.as_deref()).or(configured).unwrap_or(default);
             let path =
                 ["FILE:", "WRFILE:", "file:"].iter().find_map(|kind| path.strip_prefix(kind)).unwrap_or(path);
             path.replace("%{uid}", &user).replace("%{euid}", &user).replace("%{TEMP}", "/tmp")
@@ -66,6 +71,7 @@ impl Options {
             }),
             renews_cached: is_set("renewTGT"),
             is_initiator: option("isInitiator").is_none() || is_set("isInitiator"),
+            name_servers: environment.name_servers(),
             config,
         })
     }

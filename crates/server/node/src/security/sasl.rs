@@ -26,7 +26,7 @@ pub(super) fn listeners(
     environment: &Environment,
     scram_users: &Arc<ScramUsers>,
 ) -> Result<SaslListeners, SecurityError> {
-    let replays = Arc::new(ReplayCache::new(environment.clock.now_ms()));
+    let replays = Arc::new(ReplayCache::default());
     let mut listeners = Vec::new();
     for listener in config.listeners.iter().filter(|listener| config.protocol(&listener.name).uses_sasl()) {
         listeners.push((
