@@ -7,6 +7,7 @@ use client::producer::TransactionError;
 use client::settings::{ClientKind, ConfigKey, SettingError};
 use client::{ClientError, ErrorCode};
 use connect_model::settings::{Config, Problems, below};
+use security::jaas::{JaasConfig, LoginModule};
 use types::spelling::or_nearest;
 
 use crate::fault::Fault;
@@ -31,15 +32,27 @@ pub fn problem(prefix: &str, error: SettingError) -> Problems {
     problems.prefixed(prefix)
 }
 
-/// Checks the settings of a client whose login or servers a connector chooses.
+/// The keytab that a value of `sasl.jaas.config` names, if it is a Kerberos login without a ticket cache.
+pub fn sole_keytab(jaas: &str) -> Option<String> {
+    let jaas: JaasConfig =
+        jaas.trim_matches(|it: char| it.is_whitespace() || it.is_control()).parse().ok()?;
+    let has_cache =
+        jaas.option("useTicketCache").is_some_and(|it| !it.reveal().eq_ignore_ascii_case("false"));
+    let keytab = jaas.option("keyTab").filter(|_| jaas.module() == LoginModule::Kerberos && !has_cache)?;
+    Some(keytab.reveal().to_owned())
+}
+
+/// Checks the settings of a client whose login or servers a connector chooses. `own` is the connector's part of `keys`.
 ///
 /// # Errors
-/// If they select Kerberos, which would use the keytabs and tickets of the worker's process.
-pub fn refuse_kerberos(keys: &Config, prefix: &str) -> Result<(), Problems> {
+/// If they select Kerberos with the keytabs or tickets of the worker's process.
+pub fn check_kerberos(keys: &Config, own: &Config, prefix: &str) -> Result<(), Problems> {
     let get = |key: &str| keys.get(key).map(|value| value.trim().to_ascii_uppercase()).unwrap_or_default();
-    if get("security.protocol").starts_with("SASL") && matches!(get("sasl.mechanism").as_str(), "" | "GSSAPI")
+    if get("security.protocol").starts_with("SASL")
+        && matches!(get("sasl.mechanism").as_str(), "" | "GSSAPI")
+        && own.get("sasl.jaas.config").and_then(|jaas| sole_keytab(jaas)).is_none()
     {
-        let reason = "GSSAPI (Kerberos, the default) can be set up only in the settings of the worker";
+        let reason = "GSSAPI (Kerberos, the default) needs the connector's own sasl.jaas.config, with keyTab and without useTicketCache";
         return Err(Problems::of("sasl.mechanism", reason).prefixed(prefix));
     }
     Ok(())

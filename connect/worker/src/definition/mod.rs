@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use connect_model::settings::{Config, Form, Key, Plugin, Problems, Settings, names_class};
 use connect_model::transforms::Chain;
+use connector::clients::sole_keytab;
 use connector::{Catalog, Class, Connector, Context, Directories, Kind};
 
 use crate::conversion::Conversion;
@@ -203,6 +204,15 @@ fn confine_files(config: &mut Config, directories: &Directories) -> Result<(), P
         if key.ends_with(".url") && value.to_ascii_lowercase().contains("file:") {
             return Err(Problems::of(key, "may name a file only in the settings of the worker"));
         }
+        if key.contains("sasl.jaas.config")
+            && let Some(keytab) = sole_keytab(value)
+        {
+            // A client would take another path for `FILE:name` or `%{uid}`.
+            if !keytab.starts_with('/') || keytab.contains('%') {
+                return Err(Problems::of(key, "keyTab must be an absolute path without %"));
+            }
+            directories.resolve(&keytab).map_err(|reason| Problems::of(key, format!("keyTab {reason}")))?;
+        }
         if (key.ends_with(".location") || key.ends_with(".file")) && !value.trim().is_empty() {
             *value = directories
                 .resolve(value.trim())
@@ -212,4 +222,23 @@ fn confine_files(config: &mut Config, directories: &Directories) -> Result<(), P
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_keytab_is_confined_like_a_key_store() {
+        let root = std::env::temp_dir().canonicalize().unwrap();
+        let directories = Directories { roots: vec![root.clone()], withheld: Vec::new() };
+        let allows = |path: &str| {
+            let path = path.replace('$', root.to_str().unwrap());
+            let jaas = format!("com.sun.security.auth.module.Krb5LoginModule required keyTab={path:?};");
+            let mut config = Config::from([("source.cluster.sasl.jaas.config".into(), jaas)]);
+            confine_files(&mut config, &directories).is_ok()
+        };
+        assert!(allows("$/ann.keytab"));
+        assert_eq!(["$/../ann.keytab", "FILE:ann.keytab", "$/%{uid}"].map(allows), [false; 3]);
+    }
 }

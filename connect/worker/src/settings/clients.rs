@@ -8,7 +8,7 @@ use client::group::MemberConfig;
 use client::producer::ProducerConfig;
 use client::settings::{ClientKind, ConfigKey};
 use connect_model::settings::{Config, Problems, Settings, below};
-use connector::clients::{pairs, problem, refuse_kerberos};
+use connector::clients::{check_kerberos, pairs, problem};
 
 const SERVERS: &str = "bootstrap.servers";
 /// The keys that say which servers get a login.
@@ -115,7 +115,7 @@ impl ClientSettings {
         let chooses_login = overrides
             .keys()
             .any(|key| ["bootstrap.", "security.", "sasl."].iter().any(|it| key.starts_with(it)));
-        upper.extend(overrides);
+        upper.extend(overrides.clone());
         if let Some((key, _)) =
             MANAGED.iter().find(|(key, value)| upper.get(*key).is_some_and(|given| given != value))
         {
@@ -130,7 +130,7 @@ impl ClientSettings {
         keys.insert("client.id".into(), format!("connector-{word}-{name}"));
         keys.extend(defaults.iter().map(|&(key, value)| (key.into(), value.into())).chain(upper));
         if chooses_login {
-            refuse_kerberos(&keys, &prefix)?;
+            check_kerberos(&keys, &overrides, &prefix)?;
         }
         Ok((prefix, keys))
     }
@@ -154,6 +154,29 @@ mod tests {
             ["security.protocol", "sasl.jaas.config", "sasl.kerberos.service.name"].map(allows),
             [false; 3]
         );
+    }
+
+    #[test]
+    fn a_connector_can_bring_its_own_keytab() {
+        let module = |options: &str| {
+            format!("com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true {options};")
+        };
+        let mut clients = WorkerSettings::read(&Config::new(), &[]).unwrap().clients;
+        clients.own.insert("security.protocol".into(), "SASL_SSL".into());
+        clients.own.insert("sasl.jaas.config".into(), module("keyTab=worker"));
+        for (key, value, is_allowed) in [
+            ("jaas.config", module("keyTab=own"), true),
+            ("jaas.config", module("keyTab=own useTicketCache=TRUE"), false),
+            ("jaas.config", module(""), false),
+            ("kerberos.service.name", "other".to_owned(), false),
+        ] {
+            let config = Config::from([(format!("producer.override.sasl.{key}"), value)]);
+            assert_eq!(
+                clients.layered(ClientKind::Producer, "a", &config, &[]).is_ok(),
+                is_allowed,
+                "{config:?}"
+            );
+        }
     }
 
     #[test]

@@ -11,7 +11,7 @@ use client::ClientConfig;
 use client::consumer::{ConsumerConfig, IsolationLevel};
 use client::settings::{ClientKind, ConfigKey};
 use connect_model::settings::{Config, Plugin, Problems, Settings};
-use connector::clients::{pairs, problem, refuse_kerberos};
+use connector::clients::{check_kerberos, pairs, problem};
 use connector::{Class, Connector, Context, Fault, Kind, Offsets, Plan, Step, Task, TaskContext};
 
 use naming::{Naming, Patterns};
@@ -53,7 +53,7 @@ impl Mirror {
             keys
         };
         let admin = |prefix, keys: &Config| {
-            refuse_kerberos(keys, prefix)?;
+            check_kerberos(keys, keys, prefix)?;
             ClientConfig::from_settings(pairs(keys)).map_err(|error| problem(prefix, error))
         };
         let (mut source, target) = (family("source.cluster."), family("target.cluster."));
@@ -71,7 +71,7 @@ impl Mirror {
             .chain([("enable.auto.commit", "false")]);
         let mut all = Config::new();
         all.extend(keys.map(|(key, value)| (key.to_owned(), value.to_owned())));
-        refuse_kerberos(&all, "source.cluster.")?;
+        check_kerberos(&all, &all, "source.cluster.")?;
         let consumer =
             ConsumerConfig::from_settings(pairs(&all)).map_err(|error| problem("source.cluster.", error))?;
         source.retain(|key, _| ConfigKey::by_name(ClientKind::Admin, key).is_some());
