@@ -42,10 +42,19 @@ impl Audited {
         });
     }
 
-    /// The request has a login at the cluster. The user of a token is not known.
+    /// The request has a login at the cluster. For a token, see [`Self::bearer`].
     pub fn user(&mut self, user: Option<&str>) {
-        self.edit(&|event| event.principal = principal(user));
+        self.edit(&|event| event.principal = principal(user, event));
         self.rule(&"the brokers' ACLs");
+    }
+
+    /// Names the user whom a bearer token claims. The brokers check the token.
+    pub fn bearer(&mut self, token: &str) {
+        self.edit(&|event| {
+            if let Some(claims) = token.split('.').nth(1).and_then(types::base64::decode_url) {
+                event.name_subject(&claims);
+            }
+        });
     }
 
     /// What decides on the request.
@@ -64,7 +73,7 @@ impl Audited {
         trail.record(Event {
             source: event.source.clone(),
             address: event.address.clone(),
-            principal: principal(user),
+            principal: principal(user, event),
             mechanism: if user.is_some() { "password" } else { "token" }.to_owned(),
             detail: refusal.unwrap_or_default().to_owned(),
             ..Event::new(Kind::Login, refusal.is_none())
@@ -109,6 +118,6 @@ impl Drop for Audited {
     }
 }
 
-fn principal(user: Option<&str>) -> String {
-    user.map(|name| format!("User:{name}")).unwrap_or_default()
+fn principal(user: Option<&str>, event: &Event) -> String {
+    user.map_or_else(|| event.principal.clone(), |name| format!("User:{name}"))
 }

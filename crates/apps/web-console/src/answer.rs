@@ -30,18 +30,21 @@ impl Pages for Console {
         if ![Method::GET, Method::HEAD, Method::POST].contains(request.method()) {
             return Some(wrong_method(self.address.inner(request.uri().path())));
         }
-        let (status, reason) = admit(self, request).err()?;
-        let mut audited = Audited::new(&self.trail, "console", None);
-        audited.route(request.method().as_str(), "*");
-        audited.rule(&"a foreign Host or Origin");
-        audited.end(status.as_u16());
+        // An event needs the client's address, so with a trail the refusal is left to `answer`.
+        let (status, reason) = admit(self, request).err().filter(|_| !self.trail.is_on())?;
         Some(response::whole(status, TEXT, reason))
     }
 
     fn answer(self: Arc<Self>, request: &Request, peer: IpAddr) -> Response {
         let peer = client_address(request, peer, &self.trusted_proxies);
         let mut audited = Audited::new(&self.trail, "console", Some(peer));
-        let response = answer(&self, request, peer, &mut audited);
+        let response = if let Err((status, reason)) = admit(&self, request) {
+            audited.route(request.method().as_str(), "*");
+            audited.rule(&"a foreign Host or Origin");
+            response::whole(status, TEXT, reason)
+        } else {
+            answer(&self, request, peer, &mut audited)
+        };
         audited.end(response.status().as_u16());
         response
     }

@@ -114,6 +114,14 @@ impl Event {
         self.outcome == Outcome::Allowed
     }
 
+    /// Takes the principal from `sub`, if the JSON of a bearer token's claims has it.
+    pub fn name_subject(&mut self, claims: &[u8]) {
+        let claims: serde_json::Value = serde_json::from_slice(claims).unwrap_or_default();
+        if let Some(subject) = claims["sub"].as_str() {
+            self.principal = format!("User:{subject}");
+        }
+    }
+
     pub(crate) fn lane(&self) -> Lane {
         match (self.kind, self.outcome) {
             (Kind::Login, Outcome::Refused) => Lane::FailedLogin,

@@ -40,7 +40,6 @@ pub struct Journal {
     /// By the JSON of their event.
     sums: BTreeMap<Box<str>, Repeats>,
     sums_bytes: [usize; Lane::COUNT],
-    is_stopped: bool,
 }
 
 impl Journal {
@@ -62,7 +61,7 @@ impl Journal {
             return false;
         }
         // This also limits how fast a flood fills a disk.
-        if self.is_stopped || self.sums_bytes[lane as usize] >= lane.bytes_max() {
+        if self.sums_bytes[lane as usize] >= lane.bytes_max() {
             self.outboxes().for_each(|outbox| outbox.miss(1));
             return true;
         }
@@ -89,23 +88,29 @@ impl Journal {
         }
     }
 
-    /// Ends the trail with the sums, what is missing, and the line `stopped`. Later events count as missing.
-    pub fn stop(&mut self, now_ms: i64) {
+    /// Ends a destination with the sums, what is missing, and the line `stopped`. Later events count as missing there.
+    pub fn stop(&mut self, destination: Destination, now_ms: i64) {
         self.end_interval();
-        self.is_stopped = true;
-        for outbox in self.outboxes() {
+        if let Some(outbox) = self.outboxes[destination as usize].as_mut().filter(|it| !it.is_stopped) {
             outbox.tell_missing(now_ms);
             outbox.push_own("stopped", 1, now_ms);
+            outbox.is_stopped = true;
         }
+    }
+
+    /// The JSON of an allowed change that comes too late for a destination.
+    pub fn late_change(&self, event: &Event) -> Option<String> {
+        let is_late = event.lane() == Lane::Change && self.outboxes.iter().flatten().any(|it| it.is_stopped);
+        is_late.then(|| line::body(&event.clone().bounded()))
     }
 
     /// The oldest lines; `None` if there will be no more. The caller retries them until it can call [`Self::written`].
     pub fn batch(&mut self, destination: Destination, now_ms: i64) -> Option<Vec<String>> {
         let outbox = self.outboxes[destination as usize].as_mut()?;
-        if !self.is_stopped {
+        if !outbox.is_stopped {
             outbox.tell_missing(now_ms);
         }
-        Some(outbox.batch()).filter(|batch| !batch.is_empty() || !self.is_stopped)
+        Some(outbox.batch()).filter(|batch| !batch.is_empty() || !outbox.is_stopped)
     }
 
     /// The last batch, which had this number of lines, is durable.

@@ -74,3 +74,27 @@ fn settings_choose_kinds_and_name_their_mistakes() {
         assert_eq!(Settings::read(&|asked| (asked == key).then(|| "a b".to_owned())).unwrap_err().key, key);
     }
 }
+
+#[test]
+fn the_file_takes_changes_after_the_topic_has_stopped() {
+    let settings = Settings { file: Some("trail".into()), ..Settings::read(&|_| None).unwrap() };
+    let (mut journal, change) = (Journal::new(&settings, Some(1), 7, 0), Event::new(Kind::Admin, true));
+    assert_eq!(journal.late_change(&change), None);
+    journal.stop(Destination::Topic, 0);
+    assert!(journal.late_change(&change).is_some());
+    journal.record(change, 0);
+    journal.stop(Destination::Topic, 0);
+    let counts = Destination::ALL.map(|to| journal.counters(to).map(|it| (it.waiting, it.missing)));
+    assert_eq!(counts, [Some((1, 0)), Some((0, 1))]);
+    assert_eq!(drain(&mut journal).len(), 2);
+}
+
+#[test]
+fn a_bearer_token_is_named_by_its_subject() {
+    for (claims, principal) in [(r#"{"sub":"ann"}"#, "User:ann"), (r#"{"sub":7}"#, ""), ("[]", ""), ("{", "")]
+    {
+        let mut event = Event::default();
+        event.name_subject(claims.as_bytes());
+        assert_eq!(event.principal, principal);
+    }
+}

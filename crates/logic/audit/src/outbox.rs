@@ -30,6 +30,7 @@ pub(crate) struct Outbox {
     bytes: [usize; Lane::COUNT],
     /// Missing events that no line tells of yet.
     untold: u64,
+    pub(crate) is_stopped: bool,
     pub(crate) counters: Counters,
 }
 
@@ -41,7 +42,7 @@ impl Outbox {
     }
 
     pub(crate) fn push(&mut self, lane: Lane, body: &str, count: u64, time_ms: i64) {
-        if self.bytes[lane as usize] >= lane.bytes_max() {
+        if self.is_stopped || self.bytes[lane as usize] >= lane.bytes_max() {
             return self.miss(count);
         }
         self.last = Stamp { time_ms, count, sequence: self.last.sequence + 1, ..self.last };

@@ -74,6 +74,9 @@ impl AuditTopic {
             ("cleanup.policy", "delete"),
             ("max.message.bytes", "1048588"),
             ("remote.storage.enable", "false"),
+            // 30 days. With a limit on the size, a flood could push out the past.
+            ("retention.ms", "2592000000"),
+            ("retention.bytes", "-1"),
             ("unclean.leader.election.enable", "false"),
         ];
         let config = |(name, value): (&str, &str)| CreatableTopicConfig {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use audit::Destination;
 use audit_trail::{Trail, TrailDriver};
 use broker::loggers::Loggers;
 use config::{HttpListener, NodeConfig};
@@ -355,16 +356,18 @@ impl ServedNode {
     /// # Errors
     /// See [`Node::stop`].
     #[io::boxed]
-    pub async fn stop(self, grace: Duration) -> Result<(), NodeError> {
+    pub async fn stop(mut self, grace: Duration) -> Result<(), NodeError> {
         self.monitoring.health.enter(Stage::Stopping);
         match self.part {
             Part::Broker(mut node) => {
                 node.hand_over().await;
                 node.release_waits();
                 self.clients.shutdown(grace).await;
-                self.trail.stop(TRAIL_STOP).await;
+                // The topic needs the broker, which needs the controller until it has stopped.
+                self.trail.stop_writing(Destination::Topic, TRAIL_STOP).await;
                 let stopped = node.stop().await;
                 self.controllers.shutdown(Duration::ZERO).await;
+                self.trail.stop(TRAIL_STOP).await;
                 stopped
             }
             Part::Controller(node) => {

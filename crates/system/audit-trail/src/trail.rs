@@ -46,16 +46,20 @@ impl Trail {
 
     /// Takes an event, if its kind is audited. Equal events are summed, except allowed changes.
     pub fn record(&self, event: Event) {
-        let Some(shared) = self.0.as_ref().filter(|_| self.wants(event.kind, event.is_allowed())) else {
-            return;
-        };
+        let is_wanted = event.kind == Kind::Trail || self.wants(event.kind, event.is_allowed());
+        let Some(shared) = self.0.as_ref().filter(|_| is_wanted) else { return };
         let mut journal = shared.journal.lock();
+        let late = journal.late_change(&event);
         let had_interval = journal.has_interval();
         if journal.record(event, shared.clock.now_ms()) {
             shared.wake_writers();
         }
         if !had_interval && journal.has_interval() {
             shared.interval_begun.notify_one();
+        }
+        drop(journal);
+        if let Some(change) = late {
+            tracing::warn!(%change, "a change follows the end of the audit trail");
         }
     }
 

@@ -31,7 +31,8 @@ pub struct Setup<'a> {
 /// Owns the tasks of a trail, which end if it is dropped.
 pub struct TrailDriver {
     trail: Trail,
-    writers: TaskSet<()>,
+    /// By destination.
+    writers: [TaskSet<()>; 2],
     intervals: TaskSet<()>,
 }
 
@@ -41,7 +42,11 @@ impl TrailDriver {
     /// # Errors
     /// If the file cannot be opened, or is in a data directory.
     pub fn start(settings: &Settings, setup: Setup<'_>) -> Result<Self, SettingError> {
-        let mut driver = Self { trail: Trail::default(), writers: TaskSet::new(), intervals: TaskSet::new() };
+        let mut driver = Self {
+            trail: Trail::default(),
+            writers: [TaskSet::new(), TaskSet::new()],
+            intervals: TaskSet::new(),
+        };
         if settings.kinds.is_empty() {
             return Ok(driver);
         }
@@ -58,7 +63,11 @@ impl TrailDriver {
             let wrong =
                 |error| SettingError { key: Settings::FILE, reason: format!("{}: {error}", path.display()) };
             let file = FileWriter::new(path, data_directories, blocking).map_err(wrong)?;
-            driver.writers.spawn(writer::run(shared.clone(), Destination::File, Box::new(file)));
+            driver.writers[Destination::File as usize].spawn(writer::run(
+                shared.clone(),
+                Destination::File,
+                Box::new(file),
+            ));
         }
         driver.intervals.spawn(end_intervals(shared.clone(), settings.interval));
         driver.trail = Trail(Some(shared));
@@ -73,17 +82,23 @@ impl TrailDriver {
     /// Begins to write the topic, if the settings name one. Must be called at most once.
     pub fn connect_topic(&mut self, writer: Box<dyn Writer>) {
         if let Some(shared) = &self.trail.0 {
-            self.writers.spawn(writer::run(shared.clone(), Destination::Topic, writer));
+            self.writers[Destination::Topic as usize].spawn(writer::run(
+                shared.clone(),
+                Destination::Topic,
+                writer,
+            ));
         }
     }
 
     /// Returns if a task has panicked. May be dropped and called again.
     #[io::boxed]
     pub async fn failed(&mut self) -> JoinError {
+        let [file, topic] = &mut self.writers;
         loop {
             let ended = tokio::select! {
                 biased;
-                Some(ended) = self.writers.join_next() => ended,
+                Some(ended) = file.join_next() => ended,
+                Some(ended) = topic.join_next() => ended,
                 Some(ended) = self.intervals.join_next() => ended,
                 else => std::future::pending().await,
             };
@@ -93,19 +108,25 @@ impl TrailDriver {
         }
     }
 
-    /// Writes the sums and all that waits, within `limit`. A destination that does not take it all lacks the line `stopped`.
+    /// Writes the sums and all that waits, within `limit` for each destination. One that does not take it all lacks the line `stopped`.
     #[io::boxed]
-    pub async fn stop(self, limit: Duration) {
-        let Self { trail, mut writers, .. } = self;
-        let Some(shared) = &trail.0 else { return };
-        shared.journal.lock().stop(shared.clock.now_ms());
-        shared.wake_writers();
-        let _ = tokio::time::timeout(limit, async { while writers.join_next().await.is_some() {} }).await;
-        writers.shutdown().await;
+    pub async fn stop(mut self, limit: Duration) {
         for destination in Destination::ALL {
-            if let Some(events @ 1..) = trail.counters(destination).map(|counters| counters.waiting) {
-                tracing::warn!(to = destination.name(), events, "the end of the audit trail is missing");
-            }
+            self.stop_writing(destination, limit).await;
+        }
+    }
+
+    /// As [`Self::stop`] for one destination, while the other goes on.
+    #[io::boxed]
+    pub async fn stop_writing(&mut self, destination: Destination, limit: Duration) {
+        let Some(shared) = &self.trail.0 else { return };
+        shared.journal.lock().stop(destination, shared.clock.now_ms());
+        shared.wake_writers();
+        let writer = &mut self.writers[destination as usize];
+        if tokio::time::timeout(limit, writer.join_next()).await.is_err() {
+            writer.shutdown().await;
+            let events = self.trail.counters(destination).unwrap_or_default().waiting;
+            tracing::warn!(to = destination.name(), events, "the end of the audit trail is missing");
         }
     }
 }

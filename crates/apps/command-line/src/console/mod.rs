@@ -84,7 +84,7 @@ pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
     let sockets = listener::bind(arguments.listener.as_ref(), arguments.url.as_ref())?;
     let (runtime, mut signals) = alone::signals()?;
     let client = (clusters.len() == 1).then(|| clusters[0].client.as_slice());
-    let own = OwnTrail::of_file(arguments.audit_config.as_deref(), client)?;
+    let mut own = OwnTrail::of_file(arguments.audit_config.as_deref(), client)?;
     let settings = Settings {
         clusters,
         host_names: vec![io::host_name()],
@@ -94,8 +94,13 @@ pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
         trail: own.trail(),
     };
     alone::announce(&web_console::serve(sockets, settings)?)?;
-    connection::block_on(&runtime, signals.stop());
-    Ok(())
+    connection::block_on(&runtime, async {
+        tokio::select! {
+            biased;
+            () = signals.stop() => Ok(()),
+            failure = own.failed() => Err(failure),
+        }
+    })
 }
 
 fn clusters(arguments: &ConsoleArguments) -> Result<Vec<ClusterSettings>, Failure> {

@@ -74,7 +74,7 @@ pub(crate) fn serve_alone(kind: &'static Kind, arguments: &ServiceArguments) -> 
     })?;
     file.client.extend(settings);
     let client = [file.client.clone(), vec![(SERVERS.to_owned(), servers.join(","))]].concat();
-    let own = OwnTrail::start(&file.properties, Some(&client))?;
+    let mut own = OwnTrail::start(&file.properties, Some(&client))?;
     let service = Prepared::new(kind, file, arguments.listener.as_ref())?;
     let (runtime, mut signals) = signals()?;
     let around = Surroundings {
@@ -91,6 +91,7 @@ pub(crate) fn serve_alone(kind: &'static Kind, arguments: &ServiceArguments) -> 
             biased;
             () = signals.stop() => {}
             failure = running.failed() => return Err(failure),
+            failure = own.failed() => return Err(failure),
         }
         tokio::select! {
             biased;

@@ -83,6 +83,13 @@ impl OwnTrail {
         Ok(Self(Some((driver, runtime))))
     }
 
+    /// Returns if a task of the trail has panicked.
+    pub(crate) async fn failed(&mut self) -> Failure {
+        let Some((driver, _)) = &mut self.0 else { return std::future::pending().await };
+        let panic = driver.failed().await;
+        Failure::runtime("node-failed", format!("the audit trail has failed: {panic}"))
+    }
+
     pub(crate) fn trail(&self) -> Trail {
         self.0.as_ref().map(|(driver, _)| driver.trail().clone()).unwrap_or_default()
     }

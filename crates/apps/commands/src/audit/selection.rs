@@ -23,6 +23,7 @@ pub(super) struct Selection {
     absent: u64,
     unreadable: u64,
     crashes: u64,
+    unaudited: u64,
     earlier: u64,
 }
 
@@ -37,6 +38,7 @@ impl Selection {
         let sign = if entry.event.kind == Kind::Trail { entry.event.request.as_str() } else { "" };
         match (sign, entry.stamp.node) {
             ("missing", _) => self.dropped = self.dropped.saturating_add(entry.stamp.count),
+            ("unaudited", _) => self.unaudited += 1,
             ("stopped", Some(node)) => _ = self.running.remove(&node),
             (_, Some(node)) if self.running.len() < NODES_MAX => {
                 self.crashes += u64::from(!self.running.insert(node) && sign == "started");
@@ -59,6 +61,7 @@ impl Selection {
             (take(&mut self.absent), "lines that are absent between others"),
             (take(&mut self.unreadable), "lines that cannot be read"),
             (take(&mut self.crashes), "restarts before which a node's last events may be lost"),
+            (take(&mut self.unaudited), "reports of nodes that record nothing, such as Java's"),
             (take(&mut self.earlier), "earlier events that match, and need a higher --last"),
         ];
         counts.iter().filter(|it| it.0 > 0).map(|(count, what)| format!("{what}: {count}")).collect()

@@ -103,6 +103,9 @@ impl Logins {
             Credentials::Password { user, .. } if audited.is_on() => Some(user.clone()),
             _ => None,
         };
+        if let Credentials::Token(token) = &credentials {
+            audited.bearer(token.reveal());
+        }
         let verdict = self.log_in(credentials, address).await;
         match &verdict {
             Ok(login) if login.recorded.set(()).is_ok() => audited.login(user.as_deref(), None),

@@ -13,8 +13,8 @@ use super::acl_policy::pattern;
 use super::{AccessPolicy, AclPolicy, Operation, Resource, audit_details, audit_kinds};
 use crate::routes::Side;
 
-/// Beyond this number, the oldest readers of the trail are noted in each interval, like those of other topics.
-const READERS_MAX: usize = 1024;
+/// Beyond this number, the oldest clients of the trail are noted in each interval, like those of other topics.
+const CLIENTS_MAX: usize = 1024;
 
 /// The rules of a node with an audit trail, for its broker or its controller.
 #[derive(Debug)]
@@ -24,8 +24,9 @@ pub struct Audited {
     pub(super) topic: Option<String>,
     pub(super) side: Side,
     brokers_listener: Option<String>,
-    /// The connections and APIs that have read the topic. Each is noted once, or a follower of the trail would never see it end.
-    readers: Mutex<BTreeSet<(u64, i16)>>,
+    own_user: String,
+    /// The connections and APIs that have used the topic. Each is noted once, or a follower of the trail would never see it end.
+    clients: Mutex<BTreeSet<(u64, i16)>>,
 }
 
 /// What a handler asks.
@@ -37,15 +38,17 @@ pub(super) struct Question<'a> {
 }
 
 impl Audited {
-    /// `brokers_listener` is a broker's `inter.broker.listener.name`, and `None` for a controller.
+    /// `brokers_listener` is a broker's `inter.broker.listener.name`, and `None` for a controller. Writes of `own_user` to the
+    /// topic on that listener are not recorded.
     pub fn new(
         policy: Option<Arc<AclPolicy>>,
         trail: Trail,
         topic: Option<String>,
         brokers_listener: Option<String>,
+        own_user: String,
     ) -> Self {
         let side = if brokers_listener.is_some() { Side::Broker } else { Side::Controller };
-        Self { policy, trail, topic, side, brokers_listener, readers: Mutex::default() }
+        Self { policy, trail, topic, side, brokers_listener, own_user, clients: Mutex::default() }
     }
 
     /// Decides and records.
@@ -90,26 +93,32 @@ impl Audited {
         self.would_allow(client, Operation::ClusterAction, Resource::Cluster)
     }
 
-    /// Whether an allowed access to the trail's topic is a node's writing, or a reader's repeat.
+    /// Whether an allowed access to the trail's topic is a node's writing, or a repeat on its connection.
     #[cold]
     fn would_feed_itself(&self, request: &Request, operation: Operation) -> bool {
         let client = &request.connection;
         match operation {
             Operation::Write => {
-                self.brokers_listener.as_deref() == Some(&*client.listener) && self.is_node(client)
+                self.brokers_listener.as_deref() == Some(&*client.listener)
+                    && self.is_node(client)
+                    && (client.principal().name() == self.own_user || self.is_repeat(request))
             }
             Operation::Create => !client.is_forwarded() && self.is_node(client),
             Operation::Read | Operation::Describe
                 if audit_kinds::of(request.header.api_key, operation) != Kind::Admin =>
             {
-                let mut readers = self.readers.lock();
-                if readers.len() > READERS_MAX {
-                    readers.pop_first();
-                }
-                !readers.insert((client.id, request.header.api_key))
+                self.is_repeat(request)
             }
             _ => false,
         }
+    }
+
+    fn is_repeat(&self, request: &Request) -> bool {
+        let mut clients = self.clients.lock();
+        if clients.len() > CLIENTS_MAX {
+            clients.pop_first();
+        }
+        !clients.insert((request.connection.id, request.header.api_key))
     }
 
     /// Records a decision that the rules for `ruled_by` have made.

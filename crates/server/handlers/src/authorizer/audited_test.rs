@@ -37,6 +37,7 @@ impl Node {
                 driver.trail().clone(),
                 settings.topic.clone(),
                 listener,
+                "ANONYMOUS".to_owned(),
             )))
         });
         Self { driver, broker, controller }

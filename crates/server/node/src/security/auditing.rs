@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use audit::{SettingError, Settings};
-use audit_trail::{Setup, TrailDriver, Writer};
+use audit::{Event, Kind, SettingError, Settings};
+use audit_trail::{Setup, Trail, TrailDriver, Writer};
 use broker::{AuditTopic, Broker, Peers};
 use config::{INTERNAL_TOPICS, NodeConfig};
 use handlers::{Audited, Authorizer};
 use io::{BoxFuture, Clock};
-use metadata::MetadataImage;
+use metadata::{GROUP_ACLS, MetadataImage};
+use net::client::SaslLogin;
 use tokio::sync::watch;
 
 use super::{Security, SecurityError};
@@ -58,12 +59,18 @@ impl StartingTrail {
         let driver = TrailDriver::start(&settings, setup).map_err(wrong)?;
         if driver.trail().is_on() {
             let policy = security.access.clone();
+            security.trail = driver.trail().clone();
+            let own_user = match &security.brokers.login {
+                Some(SaslLogin::Plain { user, .. } | SaslLogin::Scram { user, .. }) => user.as_str(),
+                _ => "ANONYMOUS",
+            };
             let audited = |listener| {
                 Authorizer::Audited(Arc::new(Audited::new(
                     policy.clone(),
                     driver.trail().clone(),
                     topic.clone(),
                     listener,
+                    own_user.to_owned(),
                 )))
             };
             security.broker_authorizer = audited(Some(config.inter_broker_listener_name.clone()));
@@ -91,6 +98,22 @@ impl StartingTrail {
         }
         self.driver
     }
+}
+
+/// Names the nodes that cannot have a trail, unless they are those in `told`. The trail is as old as ACLs for groups.
+pub(super) fn tell_unaudited(trail: &Trail, image: &MetadataImage, told: &mut Option<String>) {
+    let nodes = if trail.is_on() { image.cluster.nodes_without(GROUP_ACLS) } else { None };
+    if nodes != *told
+        && let Some(nodes) = &nodes
+    {
+        tracing::warn!(%nodes, "the audit trail lacks what these nodes decide, including changes that are forwarded to them");
+        trail.record(Event {
+            request: "unaudited".to_owned(),
+            detail: nodes.clone(),
+            ..Event::new(Kind::Trail, true)
+        });
+    }
+    *told = nodes;
 }
 
 struct TopicWriter(AuditTopic, Clock);

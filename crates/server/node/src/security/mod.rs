@@ -19,6 +19,7 @@ mod tls;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use audit_trail::Trail;
 use config::{Listener, NodeConfig};
 use handlers::{AclPolicy, Authorizer, SaslListeners};
 use io::Blocking;
@@ -57,6 +58,7 @@ pub(crate) struct Security {
     pub(crate) broker_authorizer: Authorizer,
     /// The same at the controller.
     pub(crate) controller_authorizer: Authorizer,
+    trail: Trail,
     blocking: Blocking,
     access: Option<Arc<AclPolicy>>,
     scram_users: Arc<ScramUsers>,
@@ -97,6 +99,7 @@ impl Security {
             blocking: environment.blocking,
             broker_authorizer: authorizer.clone(),
             controller_authorizer: authorizer,
+            trail: Trail::default(),
             access,
             scram_users,
             applied: watch::Sender::new(Offset(-1)),
@@ -151,9 +154,11 @@ impl Security {
     }
 
     async fn follow_metadata(&self, mut images: watch::Receiver<Arc<MetadataImage>>) {
+        let mut unaudited = None;
         loop {
             let image = images.borrow_and_update().clone();
             self.apply(&image);
+            auditing::tell_unaudited(&self.trail, &image, &mut unaudited);
             if images.changed().await.is_err() {
                 return;
             }
