@@ -12,13 +12,15 @@ import struct
 import urllib.request
 from typing import Any
 
-from harness import processes
+from harness import processes, results
 from harness.checks import case, equal, search, true
 from harness.clients import wire
 from harness.nodes import brokers, kafka
 from harness.nodes.clusters import Member
 from harness.nodes.secured_clusters import CLIENTS, USERS, SecuredCluster
 from harness.security import protection
+from suites.diskless.parts import chosen, play
+from suites.security.parts import audit_scenes
 
 MILENA_ONLY = "Kafka has no audit trail"
 TOPIC, SCRAM = "__milena_audit", "SCRAM-SHA-256"
@@ -36,6 +38,15 @@ Event = dict[str, Any]
 
 
 def run(world: object) -> None:
+    results.note_selection("audit", "MILENA_SCENES")
+    if scenes := chosen(*audit_scenes.SCENES):
+        with audit_scenes.AuditedCluster() as cluster:
+            play(scenes, cluster)
+    play([separate_controller, audit_scenes.java_controller])
+
+
+def separate_controller() -> None:
+    """A cluster with a separate controller keeps its trail."""
     cluster = SecuredCluster(("milena", "milena"), ("milena",), overrides=SETTINGS)
     for node in cluster.nodes:
         node.settings = {"milena.audit.file": file_of(node), "milena.http.listener": f"127.0.0.1:{processes.free_port()}"}
