@@ -26,6 +26,8 @@ class AuditedCluster(SecuredCluster):
         self.file, self.password, self.key = self.scratch / "audit.jsonl", random_id(), random_id()
         self.tls, self.registry, self.rest = (processes.free_port() for _ in range(3))
         protection.write(self.scratch / "ann.properties", protection.client(self.authority, "PLAIN", "ann", self.password))
+        store = protection.client(self.authority, "PLAIN", "admin", USERS["admin"])
+        protection.write(self.scratch / "registry.properties", {f"kafkastore.{key}": value for key, value in store.items()})
 
     def settings_of(self, node: Member) -> dict[str, object]:
         settings = super().settings_of(node)
@@ -41,6 +43,7 @@ class AuditedCluster(SecuredCluster):
             "milena.audit.kinds": "login,admin,produce,refused",
             "milena.audit.interval.ms": 500,
             "milena.audit.file": self.file,
+            "milena.registry.config": self.scratch / "registry.properties",
             "milena.registry.listener": f"127.0.0.1:{self.registry}",
             "milena.rest.listener": f"127.0.0.1:{self.rest}",
         }
