@@ -28,4 +28,4 @@ pub use extent::{EPOCH_LEAP, dividing_epoch, source_offsets};
 pub use history::{AtGap, History, newest_segment};
 pub use notes::{note_on_acls, notes_on_defaults};
 pub use source::{Source, choose_source};
-pub use topic::{RestoredSettings, id_of_copy, is_same_or_copy, restore_of, settings_of};
+pub use topic::{RestoredSettings, audit_topic, id_of_copy, is_same_or_copy, restore_of, settings_of};

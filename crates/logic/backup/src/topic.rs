@@ -1,11 +1,17 @@
 //! The id and the settings of a restored topic.
 
-use config::{StorageMode, TopicOverrides};
+use config::{NodeKey, Properties, StorageMode, TopicOverrides};
 use metadata::{ConfigResource, DISKLESS_FEATURE, MetadataImage, TIERING_FEATURE};
 use protocol::private_messages::catalog::CatalogTopic;
 use types::{ColdCollect, Uuid};
 
 const POLICY: &str = "cleanup.policy";
+
+/// The topic of a node's audit trail. Brokers create it whenever it is absent, so nobody can free its name for a restore.
+pub fn audit_topic(of_node: &Properties) -> &str {
+    const KEY: &str = "milena.audit.topic";
+    of_node.get(KEY).or_else(|| NodeKey::find(KEY)?.default).unwrap_or_default().trim()
+}
 
 /// The id of the restore that keeps a topic closed to clients; `None` for an open topic.
 pub fn restore_of<'a>(image: &'a MetadataImage, topic: &str) -> Option<&'a str> {

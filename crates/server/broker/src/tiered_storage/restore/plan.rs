@@ -117,6 +117,10 @@ impl Restore<'_> {
         }
     }
 
+    fn is_audit_topic(&self, name: &str) -> bool {
+        self.tier.config.1.borrow().as_ref().is_some_and(|node| backup::audit_topic(&node.properties) == name)
+    }
+
     /// `None` for a topic that stays as it is in `image`.
     #[io::boxed]
     pub(super) async fn plan(
@@ -160,6 +164,14 @@ impl Restore<'_> {
                     if !is_restored {
                         self.report_missing(&source);
                     }
+                    return Ok(None);
+                }
+                (None, _) if self.request.topic.is_none() && self.is_audit_topic(&name) => {
+                    self.note(format!(
+                        "{name} is left out, because this cluster has its own audit trail; --topic {} --as old-audit copies it",
+                        source.topic_id
+                    ));
+                    self.report.lock().left_out.push(name);
                     return Ok(None);
                 }
                 (None, _) => {
