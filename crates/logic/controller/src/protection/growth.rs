@@ -4,11 +4,11 @@
 //! each broker. Any new broker takes the place of one that was unregistered, in all partitions that other brokers lead.
 
 use config::SET_BY_CONTROLLER;
-use metadata::{ConfigResource, MetadataRecord, PartitionImage, TopicImage};
+use metadata::{ConfigResource, MetadataRecord, PartitionImage};
 use protocol::records::config_record::ConfigRecord;
 use types::{NodeId, PartitionIndex};
 
-use super::{BROKERS, FACTOR, MINIMUM, cluster_setting, is_of_brokers, setting};
+use super::{BROKERS, FACTOR, MINIMUM, cluster_setting, setting};
 use crate::Controller;
 use crate::bootstrap::MIN_INSYNC_REPLICAS;
 
@@ -22,8 +22,9 @@ impl Controller {
         let brokers: Vec<_> = self.image().cluster.brokers().map(|broker| broker.id).collect();
         let mut records = if brokers.len() == BROKERS { self.raised_settings() } else { Vec::new() };
         for topic in self.image().topics.iter() {
+            let is_of_brokers = self.is_of_brokers(&topic.name);
             for (index, partition) in &topic.partitions {
-                let replicas = replicas_with(new, &brokers, topic, *index, partition);
+                let replicas = replicas_with(new, &brokers, is_of_brokers, *index, partition);
                 records
                     .extend(replicas.and_then(|it| self.begin_reassignment(topic, *index, partition, &it)));
             }
@@ -55,7 +56,7 @@ impl Controller {
             let resource = ConfigResource::topic(&*topic.name);
             let has_its_own = self.image().configs.of(&resource).contains_key(MIN_INSYNC_REPLICAS);
             let replicas = topic.partitions.values().map(|partition| partition.replicas.len()).max();
-            match is_of_brokers(&topic.name) {
+            match self.is_of_brokers(&topic.name) {
                 true if has_its_own => records.push(setting(resource, MIN_INSYNC_REPLICAS, None)),
                 false if !has_its_own && replicas == Some(2) => {
                     records.push(setting(resource, MIN_INSYNC_REPLICAS, Some(self.cluster_minimum())));
@@ -80,7 +81,7 @@ impl Controller {
 fn replicas_with(
     new: NodeId,
     brokers: &[NodeId],
-    topic: &TopicImage,
+    is_of_brokers: bool,
     index: PartitionIndex,
     partition: &PartitionImage,
 ) -> Option<Vec<NodeId>> {
@@ -91,7 +92,7 @@ fn replicas_with(
     }
     let stays = |replica: &NodeId| !partition.removing_replicas.contains(replica);
     let mut replicas: Vec<_> = partition.replicas.iter().copied().filter(stays).collect();
-    if is_of_brokers(&topic.name) && brokers.len() <= BROKERS {
+    if is_of_brokers && brokers.len() <= BROKERS {
         let is_missing = brokers.iter().any(|broker| !replicas.contains(broker));
         replicas = brokers.to_vec();
         // A different preferred leader for each partition.
@@ -133,6 +134,22 @@ mod tests {
         assert!(!partition.is_reassigning() && partition.isr.len() == 3);
         assert!(!partition.directories.contains(&metadata::DirectoryId::UNASSIGNED));
         assert_eq!(minimum(&cluster, "__consumer_offsets"), 2);
+    }
+
+    #[test]
+    fn the_audit_topic_grows_under_the_name_that_the_settings_give_it() {
+        for (name, replicas) in [(None, [3, 1]), (Some("trail"), [1, 3])] {
+            let (mut cluster, topics) = (grown(1), ["__milena_audit", "trail"]);
+            if let Some(name) = name {
+                cluster.controller.settings.properties.set("milena.audit.topic", name);
+            }
+            for topic in topics {
+                cluster.create(topic, 1, 1);
+            }
+            join(&mut cluster, 2);
+            join(&mut cluster, 3);
+            assert_eq!(topics.map(|topic| cluster.partition(topic, 0).replicas.len()), replicas);
+        }
     }
 
     #[test]

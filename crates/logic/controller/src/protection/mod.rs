@@ -44,7 +44,7 @@ impl Controller {
     pub(crate) fn protected_topic(&self, asked: &NewTopic) -> Option<NewTopic> {
         self.grown_factor()?;
         let factor = self.default_factor();
-        let is_concerned = is_of_brokers(&asked.name) && (1..factor).contains(&asked.replication_factor);
+        let is_concerned = self.is_of_brokers(&asked.name) && (1..factor).contains(&asked.replication_factor);
         is_concerned.then(|| {
             let mut topic = NewTopic { replication_factor: factor, ..asked.clone() };
             topic.configs.retain(|(name, _)| name != MIN_INSYNC_REPLICAS);
@@ -96,11 +96,13 @@ impl Controller {
         let configs = self.image().configs.of(&ConfigResource::broker_defaults());
         configs.get(name).and_then(|value| value.trim().parse().ok())
     }
-}
 
-/// Whether brokers create this topic, and keep their own state in it.
-fn is_of_brokers(topic: &str) -> bool {
-    COORDINATOR_TOPICS.contains(&topic) || topic == types::REMOTE_LOG_METADATA_TOPIC
+    /// Whether brokers create this topic, and keep their own state or their audit trail in it.
+    fn is_of_brokers(&self, topic: &str) -> bool {
+        COORDINATOR_TOPICS.contains(&topic)
+            || topic == types::REMOTE_LOG_METADATA_TOPIC
+            || topic == backup::audit_topic(&self.settings.properties)
+    }
 }
 
 /// Sets a dynamic setting of all brokers, or removes it.
