@@ -12,6 +12,7 @@ use protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
 use protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
 use protocol::messages::unregister_controller_request::UnregisterControllerRequest;
 use protocol::messages::update_features_request::UpdateFeaturesRequest;
+use protocol::messages::write_txn_markers_request::WriteTxnMarkersRequest;
 use security::acl::Acl;
 
 use crate::controller::{create_acls, delete_acls};
@@ -99,6 +100,15 @@ pub(super) fn of_request(request: &Request) -> Result<Vec<String>, CloseReason> 
                     body.validate_only,
                     vec![format!("{}={}", update.feature, update.max_version_level)],
                 ));
+            }
+        }
+        api::WRITE_TXN_MARKERS => {
+            for marker in decode::<WriteTxnMarkersRequest>(request)?.markers {
+                let verb = if marker.transaction_result { "commit" } else { "abort" };
+                for topic in &marker.topics {
+                    details
+                        .push(format!("{verb} for producer {} in topic {}", marker.producer_id, topic.name));
+                }
             }
         }
         api::ADD_RAFT_VOTER => details.push(node(decode::<AddRaftVoterRequest>(request)?.voter_id)),

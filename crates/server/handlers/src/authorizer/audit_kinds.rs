@@ -8,7 +8,8 @@ use super::Operation;
 use crate::routes::Side;
 
 /// The operation decides, except in the APIs that are named.
-pub(super) fn of(api_key: i16, operation: Operation) -> Kind {
+pub(super) fn of(request: &Request, operation: Operation) -> Kind {
+    let api_key = request.header.api_key;
     match operation {
         Operation::Write | Operation::IdempotentWrite | Operation::TwoPhaseCommit => Kind::Produce,
         Operation::Create
@@ -16,8 +17,12 @@ pub(super) fn of(api_key: i16, operation: Operation) -> Kind {
         | Operation::Alter
         | Operation::AlterConfigs
         | Operation::CreateTokens => Kind::Admin,
-        Operation::ClusterAction if api_key == api::private::RESTORE_METADATA => Kind::Admin,
-        Operation::ClusterAction => Kind::Cluster,
+        Operation::ClusterAction => match api_key {
+            api::private::RESTORE_METADATA => Kind::Admin,
+            api::WRITE_TXN_MARKERS if !claims_to_be_node(request) => Kind::Admin,
+            api::DESCRIBE_QUORUM => Kind::Describe,
+            _ => Kind::Cluster,
+        },
         Operation::Read => match api_key {
             api::ALTER_SHARE_GROUP_OFFSETS | api::DELETE_SHARE_GROUP_OFFSETS | api::OFFSET_DELETE => {
                 Kind::Admin
@@ -36,6 +41,11 @@ pub(super) fn of(api_key: i16, operation: Operation) -> Kind {
             _ => Kind::Describe,
         },
     }
+}
+
+/// Whether it has the client id with which nodes, also Java's, call brokers. Only a client with ClusterAction may be believed.
+pub(super) fn claims_to_be_node(request: &Request) -> bool {
+    request.header.client_id.as_deref().is_some_and(|id| id.starts_with("broker-"))
 }
 
 /// Whether another event stands for this allowed access. A refusal ends a request, and so is recorded where it occurs.

@@ -24,7 +24,7 @@ pub struct Audited {
     pub(super) topic: Option<String>,
     pub(super) side: Side,
     brokers_listener: Option<String>,
-    own_user: String,
+    own_user: Option<String>,
     /// The connections and APIs that have used the topic. Each is noted once, or a follower of the trail would never see it end.
     clients: Mutex<BTreeSet<(u64, i16)>>,
 }
@@ -38,14 +38,15 @@ pub(super) struct Question<'a> {
 }
 
 impl Audited {
-    /// `brokers_listener` is a broker's `inter.broker.listener.name`, and `None` for a controller. Writes of `own_user` to the
-    /// topic on that listener are not recorded.
+    /// `brokers_listener` is a broker's `inter.broker.listener.name`, and `None` for a controller. The nodes' writes to the
+    /// topic on that listener are not recorded. They are those of `own_user`, if this node logs in with a password. Otherwise each node
+    /// may have another principal, and the client id tells.
     pub fn new(
         policy: Option<Arc<AclPolicy>>,
         trail: Trail,
         topic: Option<String>,
         brokers_listener: Option<String>,
-        own_user: String,
+        own_user: Option<String>,
     ) -> Self {
         let side = if brokers_listener.is_some() { Side::Broker } else { Side::Controller };
         Self { policy, trail, topic, side, brokers_listener, own_user, clients: Mutex::default() }
@@ -99,14 +100,16 @@ impl Audited {
         let client = &request.connection;
         match operation {
             Operation::Write => {
+                let is_own = match &self.own_user {
+                    Some(user) => client.principal().name() == user.as_str(),
+                    None => audit_kinds::claims_to_be_node(request),
+                };
                 self.brokers_listener.as_deref() == Some(&*client.listener)
                     && self.is_node(client)
-                    && (client.principal().name() == self.own_user || self.is_repeat(request))
+                    && (is_own || self.is_repeat(request))
             }
             Operation::Create => !client.is_forwarded() && self.is_node(client),
-            Operation::Read | Operation::Describe
-                if audit_kinds::of(request.header.api_key, operation) != Kind::Admin =>
-            {
+            Operation::Read | Operation::Describe if audit_kinds::of(request, operation) != Kind::Admin => {
                 self.is_repeat(request)
             }
             _ => false,
@@ -131,7 +134,7 @@ impl Audited {
     ) {
         let Question { request, operation, resource } = question;
         let (client, api_key) = (&request.connection, request.header.api_key);
-        let kind = audit_kinds::of(api_key, operation);
+        let kind = audit_kinds::of(request, operation);
         if !self.trail.wants(kind, is_allowed)
             || (is_allowed && audit_kinds::is_recorded_elsewhere(self.side, request, operation))
         {

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use audit::{DEFAULT_TOPIC, Destination, Settings};
+use audit::{DEFAULT_TOPIC, Destination, Kind, Settings};
 use audit_trail::{Setup, TrailDriver};
 use io::{Blocking, Clock, Entropy};
 use net::{ConnectionContext, Request, RequestHeader};
 use protocol::api;
 use security::acl::IfNoAcl;
 
-use super::{AclPolicy, Audited, Authorizer, Operation, Resource};
+use super::{AclPolicy, Audited, Authorizer, Operation, Resource, audit_kinds};
 
 /// A node with both roles. Its topic is never connected, so all events wait.
 struct Node {
@@ -37,7 +37,7 @@ impl Node {
                 driver.trail().clone(),
                 settings.topic.clone(),
                 listener,
-                "ANONYMOUS".to_owned(),
+                None,
             )))
         });
         Self { driver, broker, controller }
@@ -78,10 +78,26 @@ async fn a_reader_is_noted_in_each_interval_but_a_reader_of_the_trail_once() {
 
 #[tokio::test(start_paused = true)]
 async fn writes_to_the_trail_are_noted_unless_a_node_makes_them() {
-    let node = Node::new(None);
-    let write =
-        |listener| node.ask(&node.broker, &request(api::PRODUCE, listener), Operation::Write, DEFAULT_TOPIC);
-    assert_eq!(["BROKERS", "CLIENTS"].map(write), [(true, 0), (true, 1)]);
+    for (listener, client_id, events) in
+        [("BROKERS", "broker-2", 0), ("BROKERS", "app", 1), ("CLIENTS", "broker-2", 1)]
+    {
+        let (node, mut write) = (Node::new(None), request(api::PRODUCE, listener));
+        write.header.client_id = Some(client_id.into());
+        assert_eq!(node.ask(&node.broker, &write, Operation::Write, DEFAULT_TOPIC), (true, events));
+    }
+}
+
+#[test]
+fn markers_are_changes_unless_a_coordinator_sends_them() {
+    for (client_id, kind) in [
+        ("broker-2", Kind::Cluster),
+        ("broker-2-txn-marker-sender", Kind::Cluster),
+        ("adminclient-1", Kind::Admin),
+    ] {
+        let mut markers = request(api::WRITE_TXN_MARKERS, "BROKERS");
+        markers.header.client_id = Some(client_id.into());
+        assert_eq!(audit_kinds::of(&markers, Operation::ClusterAction), kind);
+    }
 }
 
 #[tokio::test(start_paused = true)]

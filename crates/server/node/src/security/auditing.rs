@@ -61,8 +61,8 @@ impl StartingTrail {
             let policy = security.access.clone();
             security.trail = driver.trail().clone();
             let own_user = match &security.brokers.login {
-                Some(SaslLogin::Plain { user, .. } | SaslLogin::Scram { user, .. }) => user.as_str(),
-                _ => "ANONYMOUS",
+                Some(SaslLogin::Plain { user, .. } | SaslLogin::Scram { user, .. }) => Some(user.clone()),
+                _ => None,
             };
             let audited = |listener| {
                 Authorizer::Audited(Arc::new(Audited::new(
@@ -70,7 +70,7 @@ impl StartingTrail {
                     driver.trail().clone(),
                     topic.clone(),
                     listener,
-                    own_user.to_owned(),
+                    own_user.clone(),
                 )))
             };
             security.broker_authorizer = audited(Some(config.inter_broker_listener_name.clone()));
