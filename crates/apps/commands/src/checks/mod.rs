@@ -1,6 +1,7 @@
 //! Checks of a cluster for `milena doctor`, as any client can make them. They are for outages: a question that gets no answer is a finding, and does not
 //! keep the others from being asked.
 
+mod audit_kinds;
 mod brokers;
 mod cluster_time;
 mod connectors;
@@ -85,6 +86,7 @@ async fn nodes(
         findings.extend(or_unanswered("log-dirs", log_dirs::check(admin, node).await));
         findings.extend(logs::check(admin, node, &mut facts).await);
     }
+    findings.extend(audit_kinds::check(admin, nodes).await);
     let away: Vec<_> =
         registered.iter().map(|it| it.id).filter(|id| nodes.iter().all(|it| it.id != *id)).collect();
     let reports = storage::check(&admin.excluding_brokers(away), &facts, &mut findings).await;
