@@ -20,7 +20,7 @@ from harness.nodes.clusters import Member
 from harness.nodes.secured_clusters import CLIENTS, USERS, SecuredCluster
 from harness.security import protection
 from suites.diskless.parts import chosen, play
-from suites.security.parts import audit_scenes
+from suites.security.parts import audit_operations, audit_scenes
 
 MILENA_ONLY = "Kafka has no audit trail"
 TOPIC, SCRAM = "__milena_audit", "SCRAM-SHA-256"
@@ -42,7 +42,7 @@ def run(world: object) -> None:
     if scenes := chosen(*audit_scenes.SCENES):
         with audit_scenes.AuditedCluster() as cluster:
             play(scenes, cluster)
-    play([separate_controller, audit_scenes.java_controller])
+    play([separate_controller, audit_scenes.java_controller, *audit_operations.SCENES])
 
 
 def separate_controller() -> None:

@@ -105,6 +105,15 @@ def writers(cluster: AuditedCluster) -> None:
         equal(set(found), {outcome}, f"outcomes of {user}")
 
 
+def abort(cluster: AuditedCluster) -> None:
+    """A super user's abort of a transaction is a change."""
+    cluster.tool("kafka-topics", "--create", "--topic", "hanging")
+    producer = ("--producer-id", 7, "--producer-epoch", 0, "--coordinator-epoch", 0)
+    kafka.finish("kafka-transactions", *cluster.login_of("admin"), "abort", "--topic", "hanging", "--partition", 0, *producer)
+    found = {(it["kind"], it["detail"]) for it in cluster.events(request="WriteTxnMarkers")}
+    equal(found, {("admin", "abort for producer 7 in topic hanging")}, "events")
+
+
 def follow(cluster: AuditedCluster) -> None:
     """milena audit --follow prints new events."""
     command, printed = [brokers.Milena.binary(), "audit", *cluster.login_of("admin")], cluster.scratch / "followed"
@@ -148,4 +157,4 @@ def java_controller() -> None:
         processes.wait_until(lambda: b"record nothing" in processes.finish(command).stderr, 60, "it warns", pause=0.2)
 
 
-SCENES = (certificates, cluster_right, token_requests, writers, follow, services)
+SCENES = (certificates, cluster_right, token_requests, writers, abort, follow, services)
