@@ -9,6 +9,7 @@ use terminal::properties_file;
 use types::NodeId;
 
 use super::cluster_facts::ClusterFacts;
+use super::peer_settings;
 use crate::joined_directory::{FIRST_LINE, SETTINGS_FILE};
 
 /// The first port for brokers. Of the ports after it, every second one is left for controllers.
@@ -95,10 +96,13 @@ fn properties(broker: &NewBroker<'_>) -> Properties {
         (quorum, &controllers),
         ("controller.listener.names", name),
         ("listeners", &broker.listener.bound),
-        ("advertised.listeners", &broker.listener.advertised),
         ("log.dirs", &directory),
     ] {
         properties.set(key, value);
+    }
+    // With another listener between brokers, the default is Kafka's: the addresses in `listeners`.
+    if peer_settings::listener(|key| broker.overrides.get(key)) == "PLAINTEXT" {
+        properties.set("advertised.listeners", broker.listener.advertised.as_str());
     }
     properties.overlay(broker.overrides.clone());
     if let Some(port) = broker.port.filter(|_| broker.overrides.get("listeners").is_some()) {
@@ -213,6 +217,18 @@ mod tests {
             (config.client_listener().port, endpoint.host.as_str(), endpoint.port),
             (19092, "b", 19092)
         );
+    }
+
+    #[test]
+    fn a_named_listener_is_advertised_with_its_own_host() {
+        let listeners = [
+            ("listeners", "CLIENTS://b:9092"),
+            ("listener.security.protocol.map", "CLIENTS:SASL_SSL,CTRL:SASL_SSL"),
+            ("inter.broker.listener.name", "CLIENTS"),
+        ];
+        let config = config(Uuid::ZERO, &listeners);
+        let endpoint = &config.advertised_listeners[0];
+        assert_eq!((endpoint.host.as_str(), endpoint.port), ("b", 19092));
     }
 
     #[test]
