@@ -79,6 +79,7 @@ SUITES = [
     "kerberos",
     "kerberos_cluster",
     "kerberos_outage",
+    "kerberos_programs",
     "certificates",
     "rights",
     "settings",

@@ -10,13 +10,14 @@ from harness.clients.raw_client import API_VERSIONS
 from harness.nodes import kafka, later_release
 from harness.nodes.token_clusters import SECRET_KEY, TokenCluster, wait
 from harness.scenes import chosen, play
-from suites.security.parts import token_logins, token_requests
+from suites.security.parts import token_commands, token_logins, token_requests
 from suites.security.parts.token_requests import HOUR, UNKNOWN_HMAC, VERBS
 
 
 def run(world: Any) -> None:
     results.note_selection("delegation_tokens", "MILENA_SCENES")
-    if scenes := chosen(*token_requests.SCENES, *token_logins.SCENES, api_versions):
+    commands = token_commands.SCENES if world.target == "milena" else []
+    if scenes := chosen(*token_requests.SCENES, *token_logins.SCENES, *commands, api_versions):
         with TokenCluster([world.target]) as cluster:
             play(scenes, cluster)
     play([sweep, disabled], world.target)

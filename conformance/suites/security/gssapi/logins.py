@@ -2,11 +2,12 @@
 
 from harness import processes
 from harness.checks import equal, search
+from harness.clients import kcat, libraries
 from harness.nodes import kafka
 from harness.security import protection
 from harness.security.gss import NO_LAYER
 from harness.security.kdc import ENCTYPES, PARTNER, REALM, SERVICE, full
-from suites.security.gssapi.programs import JAVA, MILENA
+from suites.security.gssapi.programs import JAVA, MILENA, TOPIC
 from suites.security.gssapi.stage import SESSION_MS, Stage
 
 
@@ -21,6 +22,16 @@ def cache(stage: Stage) -> None:
     for listener in ("CLEAR", "TLS"):
         for program in stage.programs:
             stage.echo(program, stage.login(listener=listener, cache=stage.kdc.kinit("ann")))
+
+
+def go_clients(stage: Stage) -> None:
+    """sarama and franz-go log in with a keytab"""
+    program = libraries.Go("gokrb5", "8.4.4", "kerberos")
+    program.build()
+    for library in ("sarama", "franz-go"):
+        login = (f"localhost:{stage.node.ports['CLEAR']}", "ann", REALM, stage.kdc.keytab("ann"))
+        processes.run([*program.command(), library, *login, TOPIC, library])
+        equal(kcat.consume(stage.node, TOPIC)[-1], library.encode(), "the last record")
 
 
 def jaas_file(stage: Stage) -> None:
@@ -104,4 +115,4 @@ def delegation_token(stage: Stage) -> None:
 
 
 SCENES = [keytab, cache, jaas_file, preauthentication, enctypes, cross_realm, rules, variants]
-SCENES += [reauthentication, rotation, delegation_token]
+SCENES += [reauthentication, rotation, delegation_token, go_clients]
