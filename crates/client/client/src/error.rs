@@ -357,6 +357,7 @@ const TLS_FAILED: &str = "TLS fails: ";
 
 fn obstacle(reason: &str) -> String {
     match reason.strip_prefix(LOGIN_REFUSED) {
+        Some(reason) if reason.starts_with(net::client::NO_TICKET) => format!("was not asked: {reason}"),
         Some(reason) => format!("refuses the login: {reason}"),
         None if reason.starts_with(TLS_FAILED) => format!("answers, but {reason}"),
         None => format!("cannot be reached: {reason}"),

@@ -135,13 +135,15 @@ fn write_settings(
     facts: &ClusterFacts,
     node_id: NodeId,
 ) -> Result<(), Failure> {
+    let overrides = overrides(arguments)?;
+    let port = arguments.port.or_else(|| settings_file::plaintext_port(&overrides));
     let broker = NewBroker {
         node_id,
         directory,
-        listener: settings_file::listener(facts.own_address, arguments.port),
+        listener: settings_file::listener(facts.own_address, port),
         port: arguments.port,
         facts,
-        overrides: &overrides(arguments)?,
+        overrides: &overrides,
     };
     if let Some(old) = settings_file::predecessor(&broker).filter(|_| arguments.replace.is_none()) {
         let (id, address) = (old.id, old.address());

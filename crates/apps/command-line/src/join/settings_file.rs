@@ -49,6 +49,13 @@ pub(super) fn listener(own_address: IpAddr, port: Option<u16>) -> NewListener {
     }
 }
 
+/// The port that the settings give the listener PLAINTEXT.
+pub(super) fn plaintext_port(settings: &Properties) -> Option<u16> {
+    let address =
+        settings.get("listeners")?.split(',').find_map(|it| it.trim().strip_prefix("PLAINTEXT://"))?;
+    address.rsplit_once(':')?.1.parse().ok()
+}
+
 /// Writes the file atomically. It may have passwords and private keys.
 pub(super) fn write(broker: &NewBroker<'_>) -> std::io::Result<()> {
     properties_file::replace(&broker.directory.join(SETTINGS_FILE), &text(broker))
@@ -235,6 +242,14 @@ mod tests {
     fn the_voters_of_a_static_quorum_are_named_with_their_ids() {
         let voters = config(Uuid::ZERO, &[]).quorum_voters;
         assert_eq!(voters.iter().map(|voter| voter.id.0).collect::<Vec<_>>(), [100, 101]);
+    }
+
+    #[test]
+    fn the_port_to_advertise_is_found_among_the_listeners() {
+        let mut settings = Properties::default();
+        assert_eq!(plaintext_port(&settings), None);
+        settings.set("listeners", "SASL_PLAINTEXT://:9094, PLAINTEXT://[::1]:9192");
+        assert_eq!(plaintext_port(&settings), Some(9192));
     }
 
     #[test]

@@ -85,8 +85,8 @@ pub fn rows() -> Vec<Row> {
             .denied(&["Write transactional id x"], DENIED),
         // One of the two operations is enough.
         write_txn_markers()
-            .allowed(&["Alter cluster"], "t/0 NONE, u/0 NONE")
-            .denied(&["Alter cluster"], "t/0 NONE, u/0 NONE")
+            .allowed(&["ClusterAction cluster"], "t/0 NONE, u/0 NONE")
+            .denied(&["ClusterAction cluster"], "t/0 NONE, u/0 NONE")
             .denied(
                 &["Alter cluster", "ClusterAction cluster"],
                 "t/0 CLUSTER_AUTHORIZATION_FAILED, u/0 CLUSTER_AUTHORIZATION_FAILED",

@@ -16,6 +16,9 @@ use types::ErrorCode;
 
 use super::{ApiConnection, CallError};
 
+/// Begins the reason of a login that has failed before the server was asked.
+pub const NO_TICKET: &str = "no Kerberos ticket";
+
 /// Gives the tokens for logins with OAUTHBEARER.
 pub trait TokenSource: Send + Sync {
     /// The token of a login that begins now; the error says why there is none.
@@ -89,11 +92,9 @@ impl SaslLogin {
                         let exchange = Exchange::Kerberos(Box::new(login), initiator.clone());
                         Ok(BegunLogin { mechanism: Mechanism::Gssapi, exchange, message })
                     }
-                    Ok(Err(error)) if error.is_transient() => {
-                        Err(retriable(format!("no Kerberos ticket: {error}")))
-                    }
-                    Ok(Err(error)) => Err(refused(format!("no Kerberos ticket: {error}"))),
-                    Err(_) => Err(retriable("no Kerberos ticket: no KDC has answered yet".to_owned())),
+                    Ok(Err(error)) if error.is_transient() => Err(retriable(format!("{NO_TICKET}: {error}"))),
+                    Ok(Err(error)) => Err(refused(format!("{NO_TICKET}: {error}"))),
+                    Err(_) => Err(retriable(format!("{NO_TICKET}: no KDC has answered yet"))),
                 };
             }
             Self::Plain { user, password } => ClientExchange::plain(user, password),
