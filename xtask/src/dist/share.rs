@@ -13,8 +13,9 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 47] = [
+const PAGES: [&str; 48] = [
     "alerts.md",
+    "audit.md",
     "cluster.md",
     "commands.md",
     "connect-iceberg.md",

@@ -24,7 +24,7 @@ def page(kind: type[brokers.Node], programs: Sequence[str]) -> None:
         node.controller_port = processes.free_port()
         names = {"kafka-1.example.org": "localhost", "EXAMPLE.ORG": REALM, "9092": node.port, "9093": node.controller_port}
         client = kdc.new_file("properties")
-        paths = {"/etc/milena": kdc.scratch, "/home/ann": kdc.scratch, "ann.properties": client}
+        paths = {"/etc/milena": kdc.scratch, "/srv/jobs": kdc.scratch, "ann.properties": client}
         principals, of_node, of_client, commands = blocks("Kerberos", {**names, **paths})[:4]
         kdc.admin("delprinc", SERVICE)
         shell(principals)

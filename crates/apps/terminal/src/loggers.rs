@@ -20,6 +20,7 @@ const LOGGERS: LoggerTable = &[
     (
         "kafka.server",
         &[
+            "audit_trail",
             "broker",
             "cloud_storage",
             "handlers",
@@ -35,6 +36,7 @@ const LOGGERS: LoggerTable = &[
     ("kafka.server.metadata", &["broker::metadata_applier"]),
     ("org.apache.kafka", &[]),
     ("org.apache.kafka.clients", &["client"]),
+    ("org.apache.kafka.common.security.kerberos", &["kerberos_login"]),
     ("org.apache.kafka.common.security.oauthbearer", &["oauth"]),
     ("org.apache.kafka.controller", &["controller", "controller_node"]),
     ("org.apache.kafka.coordinator.common", &["coordinator"]),
