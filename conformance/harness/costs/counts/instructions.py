@@ -4,7 +4,8 @@
     PYTHONPATH=conformance python3 -m harness.costs.counts.instructions PROGRAM --acls --settings '' --settings 'KEY=VALUE ...'
 
 Each program runs as a node under valgrind. The counts include the node's timers, so name a program twice to see the
-noise. They do not include the kernel's work: compare.py measures CPU time.
+noise. They do not include the kernel's work: compare.py measures CPU time. Keep the loads short: a static program crashes under valgrind
+when it first reads its own CPU time, because valgrind hides the vDSO.
 """
 
 import argparse
@@ -17,6 +18,7 @@ from harness.checks import search, true
 from harness.clients import kcat
 from harness.clients.by_hand import Partition, batch
 from harness.costs.counts.counted import WHOLE_LIFE, Counted
+from harness.nodes import brokers
 from harness.security.protection import AUTHORIZER
 
 # The API, the bytes of the record, and the number of requests.
@@ -27,16 +29,24 @@ WITH_ACLS = {**AUTHORIZER, "allow.everyone.if.no.acl.found": "true"}
 ACLS = ("--allow-principal", "User:ANONYMOUS", "--topic", "load", "--producer", "--consumer", "--group", "load")
 
 
-def total(overrides: dict[str, str], has_acls: bool, api: str, size: int, requests: int) -> int:
+def add_acls(node: brokers.Milena) -> None:
+    processes.run([node.binary(), "kafka", "acls", "--bootstrap-server", node.bootstrap, "--add", *ACLS])
+
+
+def send(partition: Partition, api: str, size: int, requests: int) -> None:
     one = batch(b"x" * size)
+    for _ in range(requests):
+        error, result = partition.produce(one)[0] if api == "Produce" else partition.fetch(0)
+        true(error == 0 and result, f"{api} has a result, and not the error {error}")
+
+
+def total(overrides: dict[str, str], has_acls: bool, api: str, size: int, requests: int) -> int:
     with Counted(WHOLE_LIFE, (WITH_ACLS if has_acls else {}) | overrides) as node:
         if has_acls:
-            processes.run([node.binary(), "kafka", "acls", "--bootstrap-server", node.bootstrap, "--add", *ACLS])
+            add_acls(node)
         kcat.produce(node, "load", [b"x" * size])
         with Partition(node, "load", has_zone=False) as partition:
-            for _ in range(WARM_UP + requests):
-                error, result = partition.produce(one)[0] if api == "Produce" else partition.fetch(0)
-                true(error == 0 and result, f"{api} has a result, and not the error {error}")
+            send(partition, api, size, WARM_UP + requests)
         node.stop()
         return int(search(r"(?m)^summary: (\d+)", node.counts.read_text())[1])
 
