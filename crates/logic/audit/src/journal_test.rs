@@ -61,8 +61,9 @@ fn a_name_cannot_forge_a_line() {
 #[test]
 fn a_reader_sees_retries_and_gaps() {
     let mut seen = Seen::default();
-    let answers = [3, 4, 3, 4, 7].map(|sequence| seen.admit(&Stamp { sequence, ..Stamp::default() }));
-    assert_eq!(answers, [Some(0), Some(0), None, None, Some(2)]);
+    let answers =
+        [3, 4, 3, 4, 7, 1, 2, 3, 5].map(|sequence| seen.admit(&Stamp { sequence, ..Stamp::default() }));
+    assert_eq!(answers, [Some(0), Some(0), None, None, Some(2), Some(0), Some(0), None, Some(0)]);
 }
 
 #[test]

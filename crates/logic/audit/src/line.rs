@@ -8,8 +8,8 @@ use types::calendar::DateTime;
 
 use crate::event::Event;
 
-/// The runs that a reader remembers, at least.
-const RUNS_MAX: usize = 10_000;
+/// With more ranges of lines, a reader begins anew: it may then show a repeat, and miss a gap.
+const RANGES_MAX: usize = 1_000_000;
 
 /// What the trail adds to an event.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,37 +73,46 @@ pub fn escaped(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for letter in text.chars() {
         match u32::from(letter) {
-            code @ (0..=0x1f
+            0..=0x1f
             | 0x7f..=0x9f
+            | 0xad
             | 0x61c
             | 0x200b..=0x200f
             | 0x2028..=0x202e
             | 0x2060..=0x206f
-            | 0xfeff) => _ = write!(safe, "\\u{code:04x}"),
+            | 0xfeff
+            | 0xe0000..=0xe007f => {
+                for unit in letter.encode_utf16(&mut [0; 2]) {
+                    _ = write!(safe, "\\u{unit:04x}");
+                }
+            }
             _ => safe.push(letter),
         }
     }
     safe
 }
 
-/// Recognises the lines that a retry has written again, for a reader that goes forward through one destination.
+/// Recognises the lines that a retry has written again, for a reader of one destination. Rotated files may come in any order.
 #[derive(Debug, Default)]
 pub struct Seen {
-    recent: BTreeMap<u64, u64>,
-    older: BTreeMap<u64, u64>,
+    /// The last sequence number of each unbroken range of lines, by its run and its first number.
+    ranges: BTreeMap<(u64, u64), u64>,
 }
 
 impl Seen {
     /// `None` for a line that was read before. Otherwise, how many lines are absent between it and the previous one of its run.
-    pub fn admit(&mut self, stamp: &Stamp) -> Option<u64> {
-        let absent = match self.recent.get(&stamp.run).or(self.older.get(&stamp.run)) {
-            Some(last) => stamp.sequence.checked_sub(*last)?.checked_sub(1)?,
-            None => 0,
+    pub fn admit(&mut self, &Stamp { run, sequence, .. }: &Stamp) -> Option<u64> {
+        let (first, absent) = match self.ranges.range((run, 0)..=(run, sequence)).next_back() {
+            Some((&(_, first), &last)) => match sequence.checked_sub(last)?.checked_sub(1)? {
+                0 => (first, 0),
+                absent => (sequence, absent),
+            },
+            None => (sequence, 0),
         };
-        if self.recent.len() == RUNS_MAX {
-            self.older = std::mem::take(&mut self.recent);
+        if self.ranges.len() == RANGES_MAX {
+            self.ranges.clear();
         }
-        self.recent.insert(stamp.run, stamp.sequence);
+        self.ranges.insert((run, first), sequence);
         Some(absent)
     }
 }

@@ -39,6 +39,10 @@ pub(super) fn show(
     caller: &Caller<'_>,
 ) -> Result<(), Failure> {
     let entries = std::mem::take(&mut selection.entries);
+    // JSON has escapes of its own, and its readers need the exact text.
+    let shown: fn(&str) -> String =
+        if matches!(arguments.ask.output.output, Format::Json) { str::to_owned } else { escaped };
+    let item = |entry: &Entry| item(entry, shown);
     if arguments.follow {
         for entry in &entries {
             match &arguments.ask.output.output {
@@ -58,8 +62,8 @@ pub(super) fn show(
     Ok(())
 }
 
-fn item(Entry { stamp, event }: &Entry) -> Value {
-    let text = |text: &str| Value::from((!text.is_empty()).then(|| escaped(text)));
+fn item(Entry { stamp, event }: &Entry, shown: fn(&str) -> String) -> Value {
+    let text = |text: &str| Value::from((!text.is_empty()).then(|| shown(text)));
     let number = |number: u64| Value::from(i64::try_from(number).unwrap_or(i64::MAX));
     Value::object([
         ("name", format!("{}-{}", stamp.run, stamp.sequence).into()),
@@ -84,7 +88,7 @@ fn item(Entry { stamp, event }: &Entry) -> Value {
         ("resource", text(&event.resource)),
         ("rule", text(&event.rule)),
         ("detail", text(&event.detail)),
-        ("groups", Value::list(event.groups.iter().map(|group| escaped(group)))),
+        ("groups", Value::list(event.groups.iter().map(|group| shown(group)))),
         ("noted", event.noted.into()),
     ])
 }

@@ -21,13 +21,17 @@ const FOLLOW_EVERY: Duration = Duration::from_millis(500);
 
 pub(super) fn read_file(path: &Path, each: &mut dyn FnMut(&[u8])) -> std::io::Result<()> {
     let (mut file, mut line) = (BufReader::new(File::open(path)?), Vec::new());
+    if let [0x1f, 0x8b, ..] | [0xff, 0xfe, ..] | [0xfe, 0xff, ..] = file.fill_buf()? {
+        return Err(std::io::Error::other(
+            "it is compressed or UTF-16; pipe it through zcat or iconv, with --file /dev/stdin",
+        ));
+    }
     while file.by_ref().take(LINE_BYTES_MAX as u64).read_until(b'\n', &mut line)? > 0 {
         if line.len() == LINE_BYTES_MAX && !line.ends_with(b"\n") {
             file.skip_until(b'\n')?;
-            line.clear();
-        }
-        if line != b"\n" {
-            each(&line);
+            each(&[]);
+        } else if !line.trim_ascii().is_empty() {
+            each(line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&line));
         }
         line.clear();
     }

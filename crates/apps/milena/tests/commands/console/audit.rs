@@ -88,9 +88,9 @@ fn repeats_are_skipped_names_are_escaped_and_no_filter_hides_a_loss() {
         })
         .to_string()
     };
-    let hostile = line(1, 1, "admin", "a\nb\u{1b}");
+    let hostile = line(1, 1, "admin", "a\nb\u{1b}\u{e0041}");
     let lines = [
-        hostile.clone(),
+        format!("\u{feff}{hostile}\r\n\r"),
         hostile,
         "{\"ti".to_owned(),
         "x".repeat(2 << 20),
@@ -102,8 +102,14 @@ fn repeats_are_skipped_names_are_escaped_and_no_filter_hides_a_loss() {
     let told = run(milena()
         .args(["audit", "--kind=admin", "--output=template={request}", "--file"])
         .arg(file.path()));
-    assert_eq!(told.out, "a\\u000ab\\u001b\n");
+    assert_eq!(told.out, "a\\u000ab\\u001b\\udb40\\udc41\n");
     for warning in ["were written: 7", "between others: 3", "cannot be read: 2", "may be lost: 1"] {
         assert!(told.err.contains(warning), "{}", told.err);
     }
+    let as_json = || run(milena().args(["audit", "--output=json", "--file"]).arg(file.path()));
+    let events: serde_json::Value = serde_json::from_str(&as_json().out).unwrap();
+    assert_eq!(events[0]["request"], "a\nb\u{1b}\u{e0041}");
+    std::fs::write(&file, b"\x1f\x8b\x08").unwrap();
+    let refused = as_json();
+    assert!(refused.code != Some(0) && refused.err.contains("zcat"), "{refused:?}");
 }
