@@ -15,9 +15,12 @@ def title(scene: Scene) -> str:
     return " ".join((scene.__doc__ or scene.__name__).split())
 
 
+def is_named(name: str) -> bool:
+    return name in (os.environ.get("MILENA_SCENES") or name).split(",")
+
+
 def chosen(*scenes: Scene) -> list[Scene]:
-    names = os.environ.get("MILENA_SCENES")
-    return [it for it in scenes if checks.is_asked_for(title(it)) and (not names or it.__name__ in names.split(","))]
+    return [it for it in scenes if checks.is_asked_for(title(it)) and is_named(it.__name__)]
 
 
 def play(scenes: Sequence[Scene], *arguments: object) -> None:

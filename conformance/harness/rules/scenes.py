@@ -1,7 +1,6 @@
 """Cases that each have a new bus, so that they can run alone, or side by side. `MILENA_SCENES=a,b` runs only these functions."""
 
 import contextlib
-import os
 import pathlib
 import re
 import types
@@ -16,6 +15,7 @@ from harness.nodes.brokers import Node
 from harness.rules.buses import Bus, event
 from harness.rules.topics import Record, Topics
 from harness.rules.webhooks import Delivery, Listener, Reply
+from harness.scenes import is_named
 
 
 class Scene(Bus):
@@ -84,10 +84,6 @@ class Script(NamedTuple):
 def scene(title: str, is_alone: bool = False, **members: object) -> Callable[[Callable[[Scene], None]], Script]:
     """Makes a case of a function. Its bus has the name of the function, and these members."""
     return lambda function: Script(title, function, is_alone, members)
-
-
-def is_named(name: str) -> bool:
-    return name in (os.environ.get("MILENA_SCENES") or name).split(",")
 
 
 def chosen(*modules: types.ModuleType) -> list[Script]:

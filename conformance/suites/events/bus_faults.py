@@ -3,6 +3,7 @@
 from typing import Any
 
 from harness.rules import buses, scenes
+from harness.scenes import is_named
 from suites.events.faults import bad_targets, changes, clocks, descriptors, kills, retention
 
 MILENA_ONLY = "the alerts need Milena's metrics"
@@ -14,5 +15,5 @@ def run(world: Any) -> None:
     if scenes.chosen(descriptors):
         with world.Node() as node, descriptors.ConfinedWorker(node) as confined:
             scenes.play(node, confined, descriptors)
-    if scenes.is_named("kills"):
+    if is_named("kills"):
         kills.play(kills=world.amount(100, 6), pauses=world.amount(5, 1))

@@ -8,8 +8,7 @@ from typing import Any
 from harness import results
 from harness.checks import case, titled
 from harness.nodes import brokers
-from harness.rules.scenes import is_named
-from harness.scenes import title
+from harness.scenes import is_named, title
 from suites.security.gssapi import causes, logins, refusals
 from suites.security.gssapi.page import page
 from suites.security.gssapi.programs import JAVA, KCAT, MILENA, MILENA_KCAT

@@ -16,7 +16,7 @@ from harness import processes, results
 from harness.checks import case, equal, true
 from harness.clients import kcat
 from harness.faults import replicas
-from harness.rules.scenes import is_named
+from harness.scenes import is_named
 from harness.security.gss import GssClient
 from harness.security.kdc import Kdc
 from suites.security.gssapi.cluster import SESSION_SECONDS, SKEW_SECONDS, KerberosCluster

@@ -2,7 +2,8 @@
 
     PYTHONPATH=conformance python3 -m harness.costs.counts.audit_costs
 
-Nodes take short turns in a random order, so a busy machine affects all alike. A second set of nodes without the trail shows the noise.
+Nodes take short turns in a random order, so a busy machine affects all alike.
+A second set of nodes without the trail shows the noise.
 """
 
 import contextlib

@@ -4,8 +4,8 @@
     PYTHONPATH=conformance python3 -m harness.costs.counts.instructions PROGRAM --acls --settings '' --settings 'KEY=VALUE ...'
 
 Each program runs as a node under valgrind. The counts include the node's timers, so name a program twice to see the
-noise. They do not include the kernel's work: compare.py measures CPU time. Keep the loads short: a static program crashes under valgrind
-when it first reads its own CPU time, because valgrind hides the vDSO.
+noise. They do not include the kernel's work: compare.py measures CPU time. Keep the loads short: a static program crashes
+under valgrind when it first reads its own CPU time, because valgrind hides the vDSO.
 """
 
 import argparse

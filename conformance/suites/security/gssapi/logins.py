@@ -1,9 +1,10 @@
 """Logins that succeed, and who the client then is."""
 
+import subprocess
+
 from harness import processes
 from harness.checks import equal, search
 from harness.clients import kcat, libraries
-from harness.nodes import kafka
 from harness.security import protection
 from harness.security.gss import NO_LAYER
 from harness.security.kdc import ENCTYPES, PARTNER, REALM, SERVICE, full
@@ -108,10 +109,20 @@ def delegation_token(stage: Stage) -> None:
     settings = stage.login().of_java()
     owner, token, hmac = stage.java.ask("token", settings)
     equal(owner, "User:ann", "the owner")
-    kafka.await_changes(("--bootstrap-server", stage.node.bootstrap))
     module = protection.module("SCRAM-SHA-256", username=token, password=hmac, tokenauth="true")
+
+    def is_admitted() -> bool:
+        """A broker learns of a token only after it has answered the request for it."""
+        try:
+            stage.java.echo({**settings, "sasl.mechanism": "SCRAM-SHA-256", "sasl.jaas.config": module})
+        except subprocess.SubprocessError as error:
+            if "invalid credentials" not in str(error):
+                raise
+            return False
+        return True
+
     with stage.kdc.stopped():
-        stage.java.echo({**settings, "sasl.mechanism": "SCRAM-SHA-256", "sasl.jaas.config": module})
+        processes.wait_until(is_admitted, 30, "a login with the token", pause=0.2)
 
 
 SCENES = [keytab, cache, jaas_file, preauthentication, enctypes, cross_realm, rules, variants]
