@@ -207,3 +207,40 @@ fn init_producer_id() -> Row {
         vec![name(answer.error_code).to_owned()]
     })
 }
+
+#[tokio::test]
+async fn the_partitions_of_a_topic_share_one_decision() {
+    let written = |topic: &str| TopicProduceData {
+        name: topic.to_owned(),
+        partition_data: [0, 1]
+            .map(|index| PartitionProduceData { index, records: Some(one_record()), ..Default::default() })
+            .into(),
+        ..Default::default()
+    };
+    let read = |topic: &str| FetchTopic {
+        topic: topic.to_owned(),
+        partitions: [0, 1].map(|partition| FetchPartition { partition, ..Default::default() }).into(),
+        ..Default::default()
+    };
+    let request = move |_: &TestNode| ProduceRequest {
+        acks: 1,
+        topic_data: TOPICS.map(written).into(),
+        ..Default::default()
+    };
+    let writing = Row::new(api::PRODUCE, 12, "", request, |_, answer: ProduceResponse| {
+        let partitions = answer.responses.iter().flat_map(|topic| &topic.partition_responses);
+        partitions.map(|it| it.error_code.to_string()).collect()
+    });
+    let request = move |_: &TestNode| FetchRequest { topics: TOPICS.map(read).into(), ..Default::default() };
+    let reading = Row::new(api::FETCH, 12, "", request, |_, answer: FetchResponse| {
+        let partitions = answer.responses.iter().flat_map(|topic| &topic.partitions);
+        partitions.map(|it| it.error_code.to_string()).collect()
+    });
+    for (row, questions) in
+        [(writing, &["Write topic t", "Write topic u"]), (reading, &["Read topic t", "Read topic u"])]
+    {
+        let (told, asked) = row.run(&questions[1..]).await;
+        assert_eq!(asked, *questions);
+        assert_eq!(told, "0, 29, 29, 3", "u is denied, and t has no second partition");
+    }
+}

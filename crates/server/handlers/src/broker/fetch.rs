@@ -89,8 +89,9 @@ pub(crate) fn handle(
         refusals: Vec::new(),
         entries: Vec::new(),
     };
+    let mut last = None;
     for partition in call.context.partitions() {
-        let mut admitted = admit(partitions, authorizer, request, partition, replica.is_some());
+        let mut admitted = admit(partitions, authorizer, request, partition, replica.is_some(), &mut last);
         // A leader may have sent a consumer with a rack here.
         if let Some(zone) = zone.as_ref().filter(|_| rack.is_none()) {
             admitted = admitted.and_then(|entry| stand_in::admit(zone, entry));

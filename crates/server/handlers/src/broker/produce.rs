@@ -101,9 +101,12 @@ pub(crate) fn handle<'a>(
         } else {
             TopicKey::Name(topic.name.as_str().into())
         };
+        let of_topic = call.admit_topic(authorizer, &key);
         for partition in &topic.partition_data {
-            let index = PartitionIndex(partition.index);
-            let admitted = call.admit(authorizer, &key, index, partition.records.as_ref());
+            let admitted = match of_topic {
+                Ok(()) => call.admit(&key, PartitionIndex(partition.index), partition.records.as_ref()),
+                Err(error) => Err(error.into()),
+            };
             call.add(partition.index, admitted);
         }
     }

@@ -12,22 +12,28 @@ use crate::broker::common::errors;
 /// Why a partition is not read, and its leader if that is the reason.
 pub(super) type Refusal = (ErrorCode, Option<(NodeId, LeaderEpoch)>);
 
-pub(super) fn admit(
+/// `last` is the latest decision in this request. It holds for the following partitions of its topic, and for all of a follower.
+pub(super) fn admit<'a>(
     partitions: &Partitions,
     authorizer: &Authorizer,
     request: &Request,
-    partition: &FetchPartition,
+    partition: &'a FetchPartition,
     is_follower: bool,
+    last: &mut Option<(Resource<'a>, bool)>,
 ) -> Result<FetchEntry, Refusal> {
+    let mut allows = |operation: Operation, resource: Resource<'a>| match *last {
+        Some((decided, is_allowed)) if decided == resource => is_allowed,
+        _ => last.insert((resource, authorizer.allows(request, operation, resource))).1,
+    };
     // Clients that may not read a topic do not learn whether it exists.
-    if is_follower && !authorizer.allows(request, Operation::ClusterAction, Resource::Cluster) {
+    if is_follower && !allows(Operation::ClusterAction, Resource::Cluster) {
         return Err((ErrorCode::TopicAuthorizationFailed, None));
     }
     let name = match (&partition.topic, &partition.key.topic) {
         (Some(name), _) | (None, TopicKey::Name(name)) => name,
         (None, TopicKey::Id(_)) => return Err((ErrorCode::UnknownTopicId, None)),
     };
-    if !is_follower && !authorizer.allows(request, Operation::Read, Resource::Topic(name)) {
+    if !is_follower && !allows(Operation::Read, Resource::Topic(name)) {
         return Err((ErrorCode::TopicAuthorizationFailed, None));
     }
     // By name first: an id without a topic whose name still exists belongs to a deleted topic with the same name.

@@ -30,13 +30,8 @@ impl From<ErrorCode> for Refusal {
 }
 
 impl Call<'_> {
-    pub(super) fn admit(
-        &self,
-        authorizer: &Authorizer,
-        topic: &TopicKey,
-        index: PartitionIndex,
-        records: Option<&Bytes>,
-    ) -> Result<Admitted, Refusal> {
+    /// The checks that all partitions of a topic share.
+    pub(super) fn admit_topic(&self, authorizer: &Authorizer, topic: &TopicKey) -> Result<(), ErrorCode> {
         let (partitions, request) = (self.partitions, self.request);
         // Clients learn whether a topic exists only if they are authorized.
         let name = match topic {
@@ -44,12 +39,23 @@ impl Call<'_> {
             TopicKey::Id(_) => partitions.metadata().topic_name(topic).ok_or(errors::unknown_topic(topic))?,
         };
         if !authorizer.allows(request, Operation::Write, Resource::Topic(&name)) {
-            return Err(ErrorCode::TopicAuthorizationFailed.into());
+            return Err(ErrorCode::TopicAuthorizationFailed);
         }
         let is_allowed_client = request.header.client_id.as_deref() == Some(internal_topics::ADMIN_CLIENT_ID);
         if internal_topics::is_internal(&name) && !is_allowed_client {
-            return Err(ErrorCode::InvalidTopicException.into());
+            return Err(ErrorCode::InvalidTopicException);
         }
+        Ok(())
+    }
+
+    /// The checks of one partition, after [`Self::admit_topic`].
+    pub(super) fn admit(
+        &self,
+        topic: &TopicKey,
+        index: PartitionIndex,
+        records: Option<&Bytes>,
+    ) -> Result<Admitted, Refusal> {
+        let (partitions, request) = (self.partitions, self.request);
         let partition = partitions.find(topic, index).map_err(|error| Refusal {
             error: errors::lookup_error(&error),
             message: None,
