@@ -35,6 +35,8 @@ pub struct ConnectionContext {
     /// The part of the identity that never changes, and so can be borrowed.
     principal: OnceLock<Principal>,
     identity: ArcSwap<Identity>,
+    /// Whether the identity has ever been more than its principal.
+    has_groups_or_token: AtomicBool,
     /// In a box: most connections have none.
     tls_session: OnceLock<Box<TlsSession>>,
     authentication: Option<Box<Authentication>>,
@@ -85,6 +87,7 @@ impl ConnectionContext {
             client_software: OnceLock::new(),
             principal: OnceLock::new(),
             identity: ArcSwap::from_pointee(Identity::from(Principal::ANONYMOUS.clone())),
+            has_groups_or_token: AtomicBool::new(false),
             tls_session: OnceLock::new(),
             authentication: None,
             is_follower: AtomicBool::new(false),
@@ -232,6 +235,13 @@ impl ConnectionContext {
         self.mechanism.get_or_init(|| name.into());
     }
 
+    /// The principal, if the client has never had groups or a delegation token. It is cheaper than [`Self::identity`].
+    #[inline]
+    pub fn plain_user(&self) -> Option<&Principal> {
+        let principal = self.principal();
+        (!self.has_groups_or_token.load(Ordering::Relaxed)).then_some(principal)
+    }
+
     /// Who the client is at this moment.
     pub fn identity(&self) -> impl Deref<Target = Arc<Identity>> + use<> {
         self.identity.load()
@@ -240,8 +250,35 @@ impl ConnectionContext {
     /// Stores who the client is. One that authenticates again may have other groups or another token, but an identity with another
     /// principal is ignored (KIP-368).
     pub fn set_identity(&self, identity: Identity) {
+        // First, so that a thread that sees the principal also sees this.
+        if identity != Identity::from(identity.principal.clone()) {
+            self.has_groups_or_token.store(true, Ordering::Relaxed);
+        }
         if *self.principal.get_or_init(|| identity.principal.clone()) == identity.principal {
             self.identity.store(Arc::new(identity));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use security::{Groups, Proof};
+
+    use super::*;
+
+    #[test]
+    fn a_user_is_plain_until_a_login_has_groups_or_a_token() {
+        let ann = Identity::from(Principal::user("ann"));
+        for later in [
+            Identity { groups: Some(Groups::new(&["ops"]).unwrap()), ..ann.clone() },
+            Identity { groups: None, ..ann.clone() },
+            Identity { proof: Proof::TokenElsewhere, ..ann.clone() },
+        ] {
+            let client = ConnectionContext::new(0, "SECURE".into(), None, None);
+            client.set_identity(ann.clone());
+            assert_eq!(client.plain_user(), Some(&ann.principal));
+            client.set_identity(later);
+            assert_eq!(client.plain_user(), None);
         }
     }
 }

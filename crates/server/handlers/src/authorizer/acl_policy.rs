@@ -132,8 +132,14 @@ impl AclPolicy {
 
     fn decide(&self, client: &ConnectionContext, operation: AclOperation, resource: Resource<'_>) -> bool {
         let authorizer = self.current.load();
-        let identity = client.identity();
-        let who = self.who(client, &identity);
+        let identity;
+        let who = match client.plain_user() {
+            Some(user) => Client::new(user, client.peer_ip()),
+            None => {
+                identity = client.identity();
+                self.who(client, &identity)
+            }
+        };
         match pattern(resource) {
             Some((kind, name)) => authorizer.authorize(who, operation, kind, name).is_allowed(),
             None => authorizer.authorize_by_resource_type(who, operation, ResourceType::Topic),

@@ -27,7 +27,8 @@ pub(crate) fn check(sasl: &SaslListeners, request: &Request) -> Result<(), Close
     if [api::SASL_HANDSHAKE, api::SASL_AUTHENTICATE].contains(&key) {
         return Ok(());
     }
-    if let Proof::Token(id) = &connection.identity().proof
+    if connection.plain_user().is_none()
+        && let Proof::Token(id) = &connection.identity().proof
         && !sasl.is_token_valid(connection, id)
     {
         let reason = format!("the delegation token {id} of the session has expired or was removed");
