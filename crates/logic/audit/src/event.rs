@@ -126,7 +126,7 @@ impl Event {
         match (self.kind, self.outcome) {
             (Kind::Login, Outcome::Refused) => Lane::FailedLogin,
             (_, Outcome::Refused) => Lane::Refusal,
-            (Kind::Admin, _) => Lane::Change,
+            (Kind::Admin, _) if !self.noted => Lane::Change,
             (Kind::Login, _) => Lane::Login,
             _ => Lane::Access,
         }

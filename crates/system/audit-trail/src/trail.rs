@@ -64,12 +64,12 @@ impl Trail {
     }
 
     /// Notes an allowed access once in an interval. `key` says who does what to which resource; a repeat of it takes no lock and
-    /// no memory, and does not call `event`. Changes are recorded each time.
+    /// no memory, and does not call `event`.
     #[inline]
     pub fn note(&self, kind: Kind, key: impl Hash, event: &dyn Fn() -> Event) {
         if let Some(shared) = &self.0
             && shared.kinds.wants(kind, true)
-            && (kind == Kind::Admin || shared.noted.insert(key))
+            && shared.noted.insert(key)
         {
             self.note_first(kind, event);
         }
@@ -77,7 +77,7 @@ impl Trail {
 
     #[cold]
     fn note_first(&self, kind: Kind, event: &dyn Fn() -> Event) {
-        self.record(Event { kind, noted: kind != Kind::Admin, ..event() });
+        self.record(Event { kind, noted: true, ..event() });
     }
 
     /// `None` for a destination that is not used.

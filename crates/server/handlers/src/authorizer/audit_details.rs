@@ -111,6 +111,7 @@ pub(super) fn of_request(request: &Request) -> Result<Vec<String>, CloseReason> 
                 }
             }
         }
+        api::private::BACKUP => details.push("write the catalog".to_owned()),
         api::ADD_RAFT_VOTER => details.push(node(decode::<AddRaftVoterRequest>(request)?.voter_id)),
         api::REMOVE_RAFT_VOTER => details.push(node(decode::<RemoveRaftVoterRequest>(request)?.voter_id)),
         api::UNREGISTER_BROKER => details.push(node(decode::<UnregisterBrokerRequest>(request)?.broker_id)),

@@ -3,8 +3,10 @@
 use audit::Kind;
 use net::Request;
 use protocol::api;
+use protocol::private_messages::backup_request::BackupRequest;
 
 use super::Operation;
+use crate::exchange::decode;
 use crate::routes::Side;
 
 /// The operation decides, except in the APIs that are named.
@@ -41,6 +43,13 @@ pub(super) fn of(request: &Request, operation: Operation) -> Kind {
             _ => Kind::Describe,
         },
     }
+}
+
+/// Whether its client repeats this change until it is done, as a backup does with its request for copies.
+#[cold]
+pub(super) fn is_poll(request: &Request) -> bool {
+    request.header.api_key == api::private::BACKUP
+        && decode::<BackupRequest>(request).is_ok_and(|body| !body.writes_catalog)
 }
 
 /// Whether it has the client id with which nodes, also Java's, call brokers. Only a client with ClusterAction may be believed.

@@ -159,7 +159,7 @@ impl Audited {
             if resource != Resource::AnyTopic {
                 self.trail.record(event());
             }
-        } else if kind == Kind::Admin {
+        } else if kind == Kind::Admin && !audit_kinds::is_poll(request) {
             self.record_changes(request, &event(), detail);
         } else if client.is_enveloped {
             // The id of its connection does not tell clients apart.

@@ -7,7 +7,8 @@ use audit::{DEFAULT_TOPIC, Destination, Kind, Settings};
 use audit_trail::{Setup, TrailDriver};
 use io::{Blocking, Clock, Entropy};
 use net::{ConnectionContext, Request, RequestHeader};
-use protocol::api;
+use protocol::private_messages::backup_request::BackupRequest;
+use protocol::{Message, Writer, api};
 use security::Principal;
 use security::acl::IfNoAcl;
 
@@ -52,9 +53,12 @@ impl Node {
         operation: Operation,
         topic: &str,
     ) -> (bool, u64) {
-        let waiting = || self.driver.trail().counters(Destination::Topic).unwrap().waiting;
-        let before = waiting();
-        (authorizer.allows(request, operation, Resource::Topic(topic)), waiting() - before)
+        let before = self.waiting();
+        (authorizer.allows(request, operation, Resource::Topic(topic)), self.waiting() - before)
+    }
+
+    fn waiting(&self) -> u64 {
+        self.driver.trail().counters(Destination::Topic).unwrap().waiting
     }
 }
 
@@ -120,4 +124,16 @@ async fn an_automatic_creation_is_recorded_by_the_controller_unless_the_broker_r
     assert_eq!(open.ask(&open.controller, &create, Operation::Create, "t"), (true, 1));
     let closed = Node::new(Some(Arc::new(AclPolicy::new(Vec::new(), IfNoAcl::Deny))));
     assert_eq!(closed.ask(&closed.broker, &metadata, Operation::Create, "t"), (false, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_polls_of_a_backup_are_noted_once_but_each_catalog_is_recorded() {
+    let (node, mut backup) = (Node::new(None), request(api::private::BACKUP, "CLIENTS"));
+    for (writes_catalog, events) in [(false, 1), (false, 0), (true, 1), (true, 1)] {
+        let (mut body, before) = (Writer::new(), node.waiting());
+        BackupRequest { writes_catalog, ..Default::default() }.encode(&mut body, 0).unwrap();
+        (backup.header.api_version, backup.body) = (0, body.into_bytes());
+        assert!(node.broker.allows(&backup, Operation::Alter, Resource::Cluster));
+        assert_eq!(node.waiting() - before, events);
+    }
 }
