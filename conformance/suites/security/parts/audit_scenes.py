@@ -114,6 +114,16 @@ def abort(cluster: AuditedCluster) -> None:
     equal(found, {("admin", "abort for producer 7 in topic hanging")}, "events")
 
 
+def reset(cluster: AuditedCluster) -> None:
+    """A reset of offsets is a change, and the commits of a member are none."""
+    cluster.tool("kafka-topics", "--create", "--topic", "read", "--partitions", 1)
+    kafka.tool("kafka-console-producer", *cluster.login_of("admin"), "--topic", "read", stdin=b"one\n")
+    place = ("--group", "readers", "--topic", "read")
+    cluster.tool("kafka-console-consumer", *place, "--from-beginning", "--max-messages", 1)
+    cluster.tool("kafka-consumer-groups", *place, "--reset-offsets", "--to-earliest", "--execute")
+    equal(cluster.values("detail", kind="admin", resource="readers"), ["read-0 to 0"], "changes")
+
+
 def follow(cluster: AuditedCluster) -> None:
     """milena audit --follow prints new events."""
     command, printed = [brokers.Milena.binary(), "audit", *cluster.login_of("admin")], cluster.scratch / "followed"
@@ -157,4 +167,4 @@ def java_controller() -> None:
         processes.wait_until(lambda: b"record nothing" in processes.finish(command).stderr, 60, "it warns", pause=0.2)
 
 
-SCENES = (certificates, cluster_right, token_requests, writers, abort, follow, services)
+SCENES = (certificates, cluster_right, token_requests, writers, abort, reset, follow, services)

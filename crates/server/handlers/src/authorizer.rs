@@ -4,6 +4,7 @@ mod acl_policy;
 pub(crate) mod audit_details;
 mod audit_events;
 mod audit_kinds;
+mod audit_resets;
 mod audited;
 #[cfg(test)]
 mod audited_test;

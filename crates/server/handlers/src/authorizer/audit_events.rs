@@ -5,9 +5,11 @@ use net::tls::TlsHandshakeError;
 use net::{ConnectionContext, Request};
 use protocol::api::{self, Api};
 use security::Proof;
-use security::acl::ResourceType;
+use security::acl::{AclOperation, ResourceType};
 use types::ErrorCode;
 
+use super::acl_policy::pattern;
+use super::audited::Question;
 use super::{Audited, Authorizer, Operation, Resource};
 use crate::routes::Side;
 
@@ -29,6 +31,26 @@ impl Audited {
             listener: if client.is_enveloped { String::new() } else { client.listener.to_string() },
             client_id: client.client_id().unwrap_or_default().to_owned(),
             ..Event::new(kind, is_allowed)
+        }
+    }
+
+    /// A decision that the rules for `ruled_by` have made.
+    #[cold]
+    pub(super) fn of_decision(
+        &self,
+        question: Question<'_>,
+        kind: Kind,
+        is_allowed: bool,
+        ruled_by: Resource<'_>,
+    ) -> Event {
+        let Question { request, operation, resource } = question;
+        let (resource_type, name) = pattern(resource).map_or(("TOPIC", ""), |(of, name)| (of.name(), name));
+        Event {
+            operation: AclOperation::from_code(operation as i8).to_string(),
+            resource_type: resource_type.to_owned(),
+            resource: name.to_owned(),
+            rule: self.rule(&request.connection, operation, ruled_by, is_allowed),
+            ..self.of_request(request, kind, is_allowed)
         }
     }
 

@@ -1,16 +1,15 @@
 //! An authorizer that records its decisions in the audit trail, and guards the trail's topic.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use audit::{Event, Kind};
 use audit_trail::Trail;
 use net::{ConnectionContext, Request};
 use security::Principal;
-use security::acl::AclOperation;
+use tokio::time::Instant;
 use types::Mutex;
 
-use super::acl_policy::pattern;
 use super::{AccessPolicy, AclPolicy, Operation, Resource, audit_details, audit_kinds};
 use crate::routes::Side;
 
@@ -28,6 +27,8 @@ pub struct Audited {
     own_user: Option<String>,
     /// The connections and APIs that have used the topic. Each is noted once, or a follower of the trail would never see it end.
     clients: Mutex<BTreeSet<(u64, i16)>>,
+    /// The latest commit without a membership, by the fingerprint of its connection, group and topic.
+    pub(super) commits: Mutex<BTreeMap<u64, Instant>>,
 }
 
 /// What a handler asks.
@@ -50,7 +51,16 @@ impl Audited {
         own_user: Option<String>,
     ) -> Self {
         let side = if brokers_listener.is_some() { Side::Broker } else { Side::Controller };
-        Self { policy, trail, topic, side, brokers_listener, own_user, clients: Mutex::default() }
+        Self {
+            policy,
+            trail,
+            topic,
+            side,
+            brokers_listener,
+            own_user,
+            clients: Mutex::default(),
+            commits: Mutex::default(),
+        }
     }
 
     /// Decides and records.
@@ -143,17 +153,7 @@ impl Audited {
         {
             return;
         }
-        let event = || {
-            let (resource_type, name) =
-                pattern(resource).map_or(("TOPIC", ""), |(of, name)| (of.name(), name));
-            Event {
-                operation: AclOperation::from_code(operation as i8).to_string(),
-                resource_type: resource_type.to_owned(),
-                resource: name.to_owned(),
-                rule: self.rule(client, operation, ruled_by, is_allowed),
-                ..self.of_request(request, kind, is_allowed)
-            }
-        };
+        let event = || self.of_decision(question, kind, is_allowed, ruled_by);
         if !is_allowed {
             // After any topic, the cluster is asked for.
             if resource != Resource::AnyTopic {

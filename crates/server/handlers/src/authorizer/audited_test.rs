@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use audit::{DEFAULT_TOPIC, Destination, Kind, Settings};
 use audit_trail::{Setup, TrailDriver};
+use group_coordinator::offsets::CommitOffset;
 use io::{Blocking, Clock, Entropy};
 use net::{ConnectionContext, Request, RequestHeader};
 use protocol::private_messages::backup_request::BackupRequest;
 use protocol::{Message, Writer, api};
 use security::Principal;
 use security::acl::IfNoAcl;
+use types::{Offset, TopicPartition};
 
 use super::{AclPolicy, Audited, Authorizer, Operation, Resource, audit_kinds};
 
@@ -134,6 +136,32 @@ async fn the_polls_of_a_backup_are_noted_once_but_each_catalog_is_recorded() {
         BackupRequest { writes_catalog, ..Default::default() }.encode(&mut body, 0).unwrap();
         (backup.header.api_version, backup.body) = (0, body.into_bytes());
         assert!(node.broker.allows(&backup, Operation::Alter, Resource::Cluster));
+        assert_eq!(node.waiting() - before, events);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_series_of_commits_without_a_membership_is_one_reset() {
+    let (node, commit) = (Node::new(None), request(api::OFFSET_COMMIT, "CLIENTS"));
+    let steps = [
+        (0, "g", "t", 1),
+        (400, "g", "t", 0),
+        (400, "g", "t", 0),
+        (0, "g", "u", 1),
+        (0, "h", "t", 1),
+        (600, "g", "t", 1),
+    ];
+    for (pause_seconds, group, topic, events) in steps {
+        tokio::time::sleep(Duration::from_secs(pause_seconds)).await;
+        let offsets = [0, 1].map(|index: i32| CommitOffset {
+            partition: TopicPartition::new(topic, index),
+            topic_id: None,
+            offset: Offset(7),
+            leader_epoch: None,
+            metadata: String::new(),
+        });
+        let before = node.waiting();
+        node.broker.record_reset(&commit, group, &offsets);
         assert_eq!(node.waiting() - before, events);
     }
 }

@@ -55,6 +55,9 @@ pub(crate) fn handle(
     if offsets.is_empty() {
         return exchange::answer(&request.header, &response(results.finish(|_| ErrorCode::None)));
     }
+    if body.generation_id_or_member_epoch < 0 {
+        authorizer.record_reset(request, &body.group_id, &offsets);
+    }
     let called = groups.ask(
         &body.group_id,
         CommitOffsets {
