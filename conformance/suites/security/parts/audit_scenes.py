@@ -161,10 +161,25 @@ def services(cluster: AuditedCluster) -> None:
 
 
 def java_controller() -> None:
-    """milena audit warns of a Java controller."""
+    """milena audit warns of a Java controller, and the broker records the changes that it forwards to it."""
     with Cluster(("milena",), overrides={"milena.audit.kinds": "admin", "offsets.topic.replication.factor": 1}) as cluster:
         command = [brokers.Milena.binary(), "audit", "-b", cluster.bootstrap]
         processes.wait_until(lambda: b"record nothing" in processes.finish(command).stderr, 60, "it warns", pause=0.2)
+        cluster.tool("kafka-topics", "--create", "--topic", "orders", "--partitions", 1, "--replication-factor", 1)
+        cluster.tool("kafka-topics", "--alter", "--topic", "orders", "--partitions", 2)
+        cluster.tool("kafka-configs", "--alter", "--topic", "orders", "--add-config", "retention.ms=1000")
+        cluster.tool("kafka-configs", "--alter", "--client", "app", "--add-config", "producer_byte_rate=1000")
+        cluster.tool("kafka-topics", "--delete", "--topic", "orders")
+        processes.wait_until(lambda: b"DeleteTopics" in processes.finish(command).stdout, 60, "the last change", pause=0.2)
+        events = json.loads(processes.run([*command, "--kind", "admin", "-o", "json"]))
+        expected = [
+            ("CreateTopics", "orders", ""),
+            ("CreatePartitions", "orders", ""),
+            ("IncrementalAlterConfigs", "orders", "set retention.ms"),
+            ("AlterClientQuotas", "kafka-cluster", "client-id app, set producer_byte_rate"),
+            ("DeleteTopics", "orders", ""),
+        ]
+        equal([(it["request"], it["resource"], it.get("detail") or "") for it in events], expected, "changes")
 
 
 SCENES = (certificates, cluster_right, token_requests, writers, abort, reset, follow, services)

@@ -23,6 +23,8 @@ pub struct Audited {
     pub(super) trail: Trail,
     pub(super) topic: Option<String>,
     pub(super) side: Side,
+    /// It is a broker's, and records for a controller that cannot.
+    stands_in: bool,
     brokers_listener: Option<String>,
     own_user: Option<String>,
     /// The connections and APIs that have used the topic. Each is noted once, or a follower of the trail would never see it end.
@@ -56,10 +58,20 @@ impl Audited {
             trail,
             topic,
             side,
+            stands_in: false,
             brokers_listener,
             own_user,
             clients: Mutex::default(),
             commits: Mutex::default(),
+        }
+    }
+
+    /// The rules of a controller of Apache Kafka, to which the trail's topic is like any other. This node records their decisions.
+    pub(crate) fn standing_in(&self) -> Self {
+        Self {
+            side: self.side,
+            stands_in: true,
+            ..Self::new(self.policy.clone(), self.trail.clone(), None, None, None)
         }
     }
 
@@ -149,7 +161,9 @@ impl Audited {
         let (client, api_key) = (&request.connection, request.header.api_key);
         let kind = audit_kinds::of(request, operation);
         if !self.trail.wants(kind, is_allowed)
-            || (is_allowed && audit_kinds::is_recorded_elsewhere(self.side, request, operation))
+            || (is_allowed
+                && !self.stands_in
+                && audit_kinds::is_recorded_elsewhere(self.side, request, operation))
         {
             return;
         }

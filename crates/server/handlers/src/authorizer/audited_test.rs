@@ -165,3 +165,11 @@ async fn a_series_of_commits_without_a_membership_is_one_reset() {
         assert_eq!(node.waiting() - before, events);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_broker_that_stands_in_for_the_controller_records_a_creation() {
+    let (node, create) = (Node::new(None), request(api::CREATE_TOPICS, "CLIENTS"));
+    let Authorizer::Audited(audited) = &node.broker else { panic!("the node has a trail") };
+    let standing_in = Authorizer::Audited(Arc::new(audited.standing_in()));
+    assert_eq!(node.ask(&standing_in, &create, Operation::Create, "t"), (true, 1));
+}

@@ -162,6 +162,9 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
     let (partitions, groups, transactions) = (broker.partitions(), broker.groups(), broker.transactions());
     let (share_groups, share_coordinator) = (broker.share_groups(), broker.share_coordinator());
     let share_call = ShareCall { partitions, diskless: broker.diskless(), share_groups, authorizer, request };
+    if let Authorizer::Audited(audited) = authorizer {
+        common::unaudited_controller::record(broker, audited, request);
+    }
     match request.header.api_key {
         api::PRODUCE => match produce::handle(
             partitions,

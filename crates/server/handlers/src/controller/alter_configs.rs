@@ -7,7 +7,7 @@
 
 use controller_node::{ControllerHandle, ResourceSettings};
 use net::Request;
-use protocol::messages::alter_configs_request::AlterConfigsRequest;
+use protocol::messages::alter_configs_request::{AlterConfigsRequest, AlterableConfig};
 use protocol::messages::alter_configs_response::{AlterConfigsResourceResponse, AlterConfigsResponse};
 use types::ErrorCode;
 
@@ -30,10 +30,7 @@ pub(crate) async fn handle(
         let settings = given.configs.iter().map(|config| (config.name.as_str(), config.value.as_deref()));
         let checked =
             |known| cordoned::check_on_controller(controller, (request, &known), settings).map(|()| known);
-        let detail = || {
-            let parts = given.configs.iter().map(|config| format!("set {}", config.name));
-            audit_details::joined(body.validate_only, parts.collect())
-        };
+        let detail = || audited(&given.configs, body.validate_only);
         match altered.check(place, authorizer, request, &detail).and_then(checked) {
             Ok(resource) => {
                 let settings = given.configs.into_iter().map(|config| (config.name, config.value)).collect();
@@ -52,6 +49,14 @@ pub(crate) async fn handle(
         ..Default::default()
     };
     exchange::answer(&request.header, &response)
+}
+
+/// The settings of one resource for the audit trail, without their values.
+pub(crate) fn audited(configs: &[AlterableConfig], validate_only: bool) -> String {
+    audit_details::joined(
+        validate_only,
+        configs.iter().map(|config| format!("set {}", config.name)).collect(),
+    )
 }
 
 pub(crate) fn to_response(answer: (i8, String, ErrorCode, Option<String>)) -> AlterConfigsResourceResponse {

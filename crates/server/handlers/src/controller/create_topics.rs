@@ -33,17 +33,14 @@ pub(crate) async fn handle(
 ) -> Handled {
     let body: CreateTopicsRequest = exchange::decode(request)?;
     let validate_only = body.validate_only;
-    let detail = || audit_details::joined(validate_only, Vec::new());
-    let may_create = |name: &str| {
-        authorizer.cluster_suffices(request, Operation::Create, name, &detail)
-            || authorizer.allows_change(request, Operation::Create, Resource::Topic(name), &detail)
-    };
     let may_describe = |name: &str| {
         authorizer.would_allow(&request.connection, Operation::DescribeConfigs, Resource::Topic(name))
     };
     let names: Vec<String> = body.topics.iter().map(|topic| topic.name.clone()).collect();
-    let (allowed, denied): (Vec<_>, Vec<_>) =
-        body.topics.into_iter().partition(|topic| may_create(&topic.name));
+    let (allowed, denied): (Vec<_>, Vec<_>) = body
+        .topics
+        .into_iter()
+        .partition(|topic| may_create(authorizer, request, &topic.name, validate_only));
     let topics = allowed.into_iter().map(|topic| new_topic(topic, may_describe)).collect();
     let mut response = CreateTopicsResponse::default();
     let controller = mutation_quota::paid_by_client(controller, request, QUOTA_STRICT_SINCE);
@@ -80,6 +77,17 @@ pub(crate) async fn handle(
     }
     response.throttle_time_ms = mutation_quota::throttle_time_ms(&controller, request);
     exchange::answer(&request.header, &response)
+}
+
+pub(crate) fn may_create(
+    authorizer: &Authorizer,
+    request: &Request,
+    name: &str,
+    validate_only: bool,
+) -> bool {
+    let detail = || audit_details::joined(validate_only, Vec::new());
+    authorizer.cluster_suffices(request, Operation::Create, name, &detail)
+        || authorizer.allows_change(request, Operation::Create, Resource::Topic(name), &detail)
 }
 
 fn new_topic(topic: CreatableTopic, may_describe: impl Fn(&str) -> bool) -> NewTopic {

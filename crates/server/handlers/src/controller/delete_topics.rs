@@ -63,7 +63,7 @@ pub(crate) async fn handle(
     exchange::answer(&request.header, &response)
 }
 
-fn topics(body: DeleteTopicsRequest, version: i16) -> Vec<TopicToDelete> {
+pub(crate) fn topics(body: DeleteTopicsRequest, version: i16) -> Vec<TopicToDelete> {
     if version < TOPIC_IDS_SINCE {
         let by_name = |name| TopicToDelete { name: Some(name), id: Uuid::ZERO };
         return body.topic_names.into_iter().map(by_name).collect();
@@ -71,7 +71,7 @@ fn topics(body: DeleteTopicsRequest, version: i16) -> Vec<TopicToDelete> {
     body.topics.into_iter().map(|topic| TopicToDelete { name: topic.name, id: topic.topic_id }).collect()
 }
 
-fn access(authorizer: &Authorizer, request: &Request, name: &str) -> DeleteAccess {
+pub(crate) fn access(authorizer: &Authorizer, request: &Request, name: &str) -> DeleteAccess {
     if authorizer.cluster_suffices(request, Operation::Delete, name, &String::new) {
         return DeleteAccess::Delete;
     }

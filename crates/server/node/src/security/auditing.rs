@@ -106,7 +106,7 @@ pub(super) fn tell_unaudited(trail: &Trail, image: &MetadataImage, told: &mut Op
     if nodes != *told
         && let Some(nodes) = &nodes
     {
-        tracing::warn!(%nodes, "the audit trail lacks what these nodes decide, including changes that are forwarded to them");
+        tracing::warn!(%nodes, "the audit trail lacks what clients ask of these nodes");
         trail.record(Event {
             request: "unaudited".to_owned(),
             detail: nodes.clone(),

@@ -17,3 +17,4 @@ pub(crate) mod stand_in;
 pub(crate) mod throttling;
 pub(crate) mod topology_descriptions;
 pub(crate) mod transaction_replies;
+pub(crate) mod unaudited_controller;
