@@ -7,36 +7,60 @@ A second set of nodes without the trail shows the noise.
 """
 
 import contextlib
+import itertools
 import random
 import statistics
+import struct
 
 from harness import processes
-from harness.clients import kcat
-from harness.clients.by_hand import Partition
-from harness.costs.counts.instructions import WITH_ACLS, add_acls, send
+from harness.checks import equal, true
+from harness.clients import wire
+from harness.clients.by_hand import FETCH, PRODUCE, batch
+from harness.clients.raw_client import RawClient, text
+from harness.commands.sample_files import sized
+from harness.costs.counts.instructions import WITH_ACLS, add_acls
 from harness.nodes import brokers
 
 KINDS = {"off": "", "off again": "", "on": "all"}
 NODES_OF_EACH = 10
 ROUNDS = 40
-REQUESTS = 200
-RECORD_BYTES = 1000
+# The partitions of a request, the bytes of the record in each, and the requests of a turn.
+LOADS = [(1, 1000, 200), (100, 10, 20)]
 
 
-def rounds(api: str) -> list[dict[str, float]]:
+def send(client: RawClient, api: str, partitions: int, size: int, requests: int) -> None:
+    """Writes a record to each partition, or reads the first of each."""
+    topic, one = struct.pack(">i", 1) + text("load") + struct.pack(">i", partitions), batch(b"x" * size)
+    if api == "Produce":
+        entries = b"".join(struct.pack(">i", index) + sized(one) for index in range(partitions))
+        request = client.request(PRODUCE, 7, struct.pack(">hhi", -1, -1, 30_000) + topic + entries)
+    else:
+        entries = b"".join(struct.pack(">iqi", index, 0, 1 << 20) for index in range(partitions))
+        request = client.request(FETCH, 4, struct.pack(">iiiib", -1, 3000, 1, 1 << 20, 0) + topic + entries)
+    for _ in range(requests):
+        answer = client.exchange(request)
+        if api == "Produce":
+            equal(set(struct.iter_unpack(">4xh24x", answer[len(topic) : -4])), {(0,)}, "errors")
+        else:
+            true(answer.count(b"x" * size) == partitions, "each partition has its record")
+
+
+def rounds(api: str, partitions: int, size: int, requests: int) -> list[dict[str, float]]:
     """For each round, the CPU time of each set of nodes, in seconds."""
     with contextlib.ExitStack() as stack:
         nodes = []
         for name, kinds in list(KINDS.items()) * NODES_OF_EACH:
             node = stack.enter_context(brokers.Milena(overrides=WITH_ACLS | {"milena.audit.kinds": kinds}))
             add_acls(node)
-            kcat.produce(node, "load", [b"x" * RECORD_BYTES])
-            nodes.append((name, node.pid, stack.enter_context(Partition(node, "load", has_zone=False))))
+            client = stack.enter_context(RawClient(node.port))
+            wire.create_topic(node.port, "load", partitions, {})
+            send(client, "Produce", partitions, size, 1)
+            nodes.append((name, node.pid, client))
         spent = [dict.fromkeys(KINDS, 0.0) for _ in range(ROUNDS)]
         for seconds in spent:
             before = {pid: processes.cpu_seconds(pid) for _, pid, _ in nodes}
-            for _, _, partition in random.sample(nodes, len(nodes)):
-                send(partition, api, RECORD_BYTES, REQUESTS)
+            for _, _, client in random.sample(nodes, len(nodes)):
+                send(client, api, partitions, size, requests)
             for name, pid, _ in nodes:
                 seconds[name] += processes.cpu_seconds(pid) - before[pid]
         return spent
@@ -44,11 +68,11 @@ def rounds(api: str) -> list[dict[str, float]]:
 
 def main() -> None:
     print("| request | off | off again ÷ off | on ÷ off |\n|---|---:|---:|---:|")
-    for api in ("Produce", "Fetch"):
-        spent = rounds(api)
-        off_us = statistics.median(it["off"] for it in spent) / NODES_OF_EACH / REQUESTS * 1e6
+    for (partitions, size, requests), api in itertools.product(LOADS, ("Produce", "Fetch")):
+        spent = rounds(api, partitions, size, requests)
+        off_us = statistics.median(it["off"] for it in spent) / NODES_OF_EACH / requests * 1e6
         ratios = [statistics.median(it[name] / it["off"] for it in spent) for name in ("off again", "on")]
-        print(f"| {api} of 1 KB | {off_us:.0f} µs |", *(f"{it:.3f} |" for it in ratios), flush=True)
+        print(f"| {api} of {partitions} × {size} bytes | {off_us:.0f} µs |", *(f"{it:.3f} |" for it in ratios), flush=True)
 
 
 if __name__ == "__main__":
