@@ -68,4 +68,18 @@ def restore() -> None:
             equal([it["request"] for it in events], ["CreateTopics"], "the old trail")
 
 
-SCENES = (growth, restore)
+def deletion() -> None:
+    """The log says who has deleted the topic, and milena audit warns of it."""
+    with brokers.Milena(overrides={KINDS: "admin"}) as node:
+        warnings = lambda: processes.finish([node.binary(), "audit", "-b", node.bootstrap]).stderr.decode()
+        await_text(node, "audit", "started")
+        equal(warnings(), "", "warnings")
+        processes.run([node.binary(), "kafka", "topics", "--bootstrap-server", node.bootstrap, "--delete", "--topic", TOPIC])
+        ask(node, "topic", "create", "orders")
+        await_text(node, "audit", "orders")
+        search("was deleted", warnings())
+        node.stop()
+        search("User:ANONYMOUS.*DeleteTopics", "".join(node.said("a change of the audit topic")))
+
+
+SCENES = (growth, restore, deletion)

@@ -5,6 +5,7 @@ use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
 use std::time::Duration;
 
+use audit::Entry;
 use client::admin::{Admin, ConfigResource, FencedBrokers, ResourceType};
 use terminal::failure::Failure;
 use types::{PartitionIndex, TopicPartition};
@@ -64,8 +65,12 @@ pub(super) async fn show_topic(
     loop {
         while let Some(record) = reader.first(&partition, offsets.clone()).await? {
             offsets.start = record.offset + 1;
-            selection
-                .add(&record.value.filter(|line| line.len() < LINE_BYTES_MAX).unwrap_or_default(), arguments);
+            let line = record.value.filter(|line| line.len() < LINE_BYTES_MAX).unwrap_or_default();
+            if record.offset == 0 && Entry::parse(&line).is_some_and(|it| it.event.request != "started") {
+                caller
+                    .warn(format!("an earlier topic {topic} was deleted; the controller's log says by whom"));
+            }
+            selection.add(&line, arguments);
             if selection.is_following {
                 report::show(&mut selection, arguments, caller)?;
             }

@@ -174,7 +174,7 @@ impl Audited {
                 self.trail.record(event());
             }
         } else if kind == Kind::Admin && !audit_kinds::is_poll(request) {
-            self.record_changes(request, &event(), detail);
+            self.record_changes(question, &event(), detail);
         } else if client.is_enveloped {
             // The id of its connection does not tell clients apart.
             self.trail.record(Event { noted: true, ..event() });
@@ -186,13 +186,19 @@ impl Audited {
     }
 
     #[cold]
-    fn record_changes(&self, request: &Request, event: &Event, detail: &dyn Fn() -> String) {
+    fn record_changes(&self, question: Question<'_>, event: &Event, detail: &dyn Fn() -> String) {
+        let Question { request, resource, .. } = question;
         // The handler refuses a malformed request.
         let mut details = audit_details::of_request(request).unwrap_or_default();
         if details.is_empty() {
             details.push(detail());
         }
         for detail in details {
+            // Such a change may delete its own line, or keep it from being written.
+            if self.is_own_topic(resource) {
+                let Event { principal, address, request, .. } = event;
+                tracing::warn!(?principal, %address, %request, ?detail, "a change of the audit topic is allowed");
+            }
             self.trail.record(Event { detail, ..event.clone() });
         }
     }
