@@ -6,7 +6,7 @@ from typing import Any
 from harness import processes, results
 from harness.checks import equal, search, true
 from harness.nodes import brokers, kafka
-from harness.nodes.group_clusters import GroupCluster
+from harness.nodes.group_clusters import SOURCES, GroupCluster
 from harness.nodes.token_clusters import SHORT_LOG, wait
 from harness.scenes import chosen, play
 from harness.security import protection
@@ -23,7 +23,7 @@ def run(world: Any) -> None:
     if scenes := chosen(*group_rights.SCENES):
         with GroupCluster(["milena"], ["milena"]) as cluster:
             play(scenes, cluster)
-    play([without_settings, kept_by_tokens, services, java_controller, java_broker, way_back])
+    play([without_settings, uneven_settings, kept_by_tokens, services, java_controller, java_broker, way_back])
 
 
 def without_settings() -> None:
@@ -35,6 +35,21 @@ def without_settings() -> None:
         cluster.sources = {}
         cluster.restart()
         check_access("orders", [], users)
+
+
+def uneven_settings() -> None:
+    """a broker that lacks a setting of another node applies every group's DENY, but only to the logins that need this setting"""
+    cluster = GroupCluster(["milena"], ["milena"])
+    cluster.controllers[0].settings.update(SOURCES)
+    with cluster:
+        cluster.guard("orders")
+        cluster.change_acls("allow User:* all topic orders")
+        by_claim, by_unit = cluster.member("ann", "staff"), cluster.over_tls("ann", "staff")
+        for (key, value), (read, unread) in zip(SOURCES.items(), [(by_claim, by_unit), (by_unit, by_claim)]):
+            cluster.sources = {key: value}
+            cluster.restart()
+            check_access("orders", [read, cluster.user("ann")], [unread, cluster.holder(cluster.issue(unread))])
+            unread.is_refused("TopicAuthorization", "create_topic", topic="orders")
 
 
 def kept_by_tokens() -> None:

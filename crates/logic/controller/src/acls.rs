@@ -152,16 +152,15 @@ mod tests {
             create(&mut Cluster::of(1), &[of_group(), acl("t")]),
             [ErrorCode::InvalidRequest, ErrorCode::None]
         );
-        for uses_groups in [false, true] {
+        for settings in [Vec::new(), vec![config::GROUPS_CLAIM]] {
             let mut cluster = Cluster::of(0);
-            cluster
-                .register_with(NodeId(1), |new| new.features.extend(metadata::group_features(uses_groups)));
+            cluster.register_with(NodeId(1), |new| new.features.extend(metadata::group_features(&settings)));
             let admits = |it: &Cluster| {
                 it.controller.decide_register_broker(&new_broker(2), it.next_offset, it.now).is_ok()
             };
             assert!(admits(&cluster));
             assert_eq!(create(&mut cluster, &[of_group()]), [ErrorCode::None]);
-            assert_eq!(admits(&cluster), !uses_groups);
+            assert_eq!(admits(&cluster), settings.is_empty());
         }
     }
 

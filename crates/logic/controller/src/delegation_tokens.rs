@@ -124,6 +124,9 @@ impl Controller {
     fn groups_of_owner<'a>(&self, new: &'a NewToken) -> Option<&'a Groups> {
         let groups = new.requester.groups.as_ref().filter(|_| new.owner == new.requester.principal)?;
         let cluster = &self.image().cluster;
+        if groups.unread_source().is_some_and(|source| cluster.reads_groups_from(source)) {
+            return None;
+        }
         (!groups.is_empty() || (cluster.uses_groups() && cluster.brokers_know_groups())).then_some(groups)
     }
 

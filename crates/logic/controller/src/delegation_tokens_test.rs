@@ -1,6 +1,6 @@
 //! The life of a delegation token, and which groups it has.
 
-use security::{Groups, Identity, Principal, TokenSecret};
+use security::{GroupSource, Groups, Identity, Principal, TokenSecret};
 use types::{NodeId, Uuid};
 
 use crate::ControllerError::*;
@@ -23,13 +23,18 @@ fn new_token(owner: &str, groups: &[&str]) -> NewToken {
 /// A cluster with a token that expires at 100, and its HMAC.
 fn issue(new: &NewToken, uses_groups: bool) -> (Cluster, Vec<u8>) {
     let mut cluster = Cluster::of(0);
-    cluster.register_with(NodeId(1), |new| new.features.extend(metadata::group_features(uses_groups)));
+    let settings: &[&str] = if uses_groups { &[config::GROUPS_CLAIM] } else { &[] };
+    cluster.register_with(NodeId(1), |new| new.features.extend(metadata::group_features(settings)));
     assert_eq!(cluster.controller.decide_create_token(new, ID, 0), Err(TokensDisabled));
     cluster.controller.settings.properties.set("delegation.token.secret.key", " k ");
     cluster.controller.settings.properties.set("delegation.token.expiry.time.ms", "100");
     let decision = cluster.controller.decide_create_token(new, ID, 0).expect("created");
     cluster.append(&decision.records);
     (cluster, TokenSecret::new("k").hmac(&ID.to_string()))
+}
+
+fn stored_groups(cluster: &Cluster) -> Option<Groups> {
+    cluster.controller.image().delegation_tokens.owner(&ID.to_string()).expect("it exists").groups
 }
 
 #[test]
@@ -83,10 +88,23 @@ fn a_token_keeps_the_groups_of_an_owner_who_has_asked_for_it() {
         let (mut cluster, hmac) = issue(&new, uses_groups);
         let renewed = cluster.controller.decide_renew_token(&new.owner, &hmac, 5, 1).expect("renewed");
         cluster.append(&renewed.records);
-        cluster.controller.image().delegation_tokens.owner(&ID.to_string()).expect("it exists").groups
+        stored_groups(&cluster)
     };
     assert_eq!(groups(new_token("ann", &["ops"]), true), Groups::new(&["ops"]).ok());
     assert_eq!(groups(new_token("ann", &[]), true), Some(Groups::default()));
     assert_eq!(groups(new_token("ann", &[]), false), None);
     assert_eq!(groups(new_token("joe", &["ops"]), true), None);
+}
+
+#[test]
+fn unread_groups_are_unknown_if_another_node_reads_their_source() {
+    let settings = GroupSource::ALL.map(GroupSource::setting);
+    assert_eq!(settings, [config::GROUPS_CLAIM, config::GROUPS_CERTIFICATE_FIELD]);
+    for (source, expected) in
+        [(GroupSource::Claim, None), (GroupSource::Certificate, Some(Groups::default()))]
+    {
+        let mut new = new_token("ann", &[]);
+        new.requester.groups = Some(Groups::unread(source));
+        assert_eq!(stored_groups(&issue(&new, true).0), expected);
+    }
 }

@@ -39,4 +39,4 @@ pub use supported_features::{
     DISKLESS_FEATURE, NO_REMOTE_STORAGE, OWN_FEATURES, SCHEMA_VALIDATION, TIERING_FEATURE,
     brokers_without_schema_validation, supported_features,
 };
-pub use user_groups::{GROUP_ACLS, USER_GROUPS, group_features};
+pub use user_groups::{GROUP_ACLS, group_features};

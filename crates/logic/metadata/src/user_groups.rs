@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use security::GroupSource;
 use types::NodeId;
 
 use crate::{ClusterImage, VersionRange};
@@ -9,18 +10,23 @@ use crate::{ClusterImage, VersionRange};
 /// The node knows ACLs for groups. Apache Kafka stores them, and applies them to nobody.
 pub const GROUP_ACLS: &str = "milena.group.acls";
 /// The node has a setting `milena.user.groups.*`.
-pub const USER_GROUPS: &str = "milena.user.groups";
+const USER_GROUPS: &str = "milena.user.groups";
 
-/// What a node adds to the features of its registration.
-pub fn group_features(has_user_groups: bool) -> impl Iterator<Item = (String, VersionRange)> {
-    let names = std::iter::once(GROUP_ACLS).chain(has_user_groups.then_some(USER_GROUPS));
-    names.map(|name| (name.to_owned(), VersionRange { min: 0, max: 0 }))
+/// What a node with these settings `milena.user.groups.*` adds to the features of its registration.
+pub fn group_features(settings: &[&str]) -> Vec<(String, VersionRange)> {
+    let common: &[&str] = if settings.is_empty() { &[GROUP_ACLS] } else { &[GROUP_ACLS, USER_GROUPS] };
+    common.iter().chain(settings).map(|name| ((*name).to_owned(), VersionRange { min: 0, max: 0 })).collect()
 }
 
 impl ClusterImage {
     /// Whether a registered node gives groups to its clients. Otherwise, ACLs for groups have no effect.
     pub fn uses_groups(&self) -> bool {
         self.features_of_nodes().any(|(_, _, features)| features.contains_key(USER_GROUPS))
+    }
+
+    /// Whether a registered node reads this source of groups.
+    pub fn reads_groups_from(&self, source: GroupSource) -> bool {
+        self.features_of_nodes().any(|(_, _, features)| features.contains_key(source.setting()))
     }
 
     /// Whether every broker has a source of groups.

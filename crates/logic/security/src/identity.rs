@@ -32,7 +32,19 @@ pub enum Proof {
 
 /// The groups of a user; cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Groups(Arc<[Principal]>);
+pub struct Groups {
+    principals: Arc<[Principal]>,
+    unread: Option<GroupSource>,
+}
+
+/// Where a login has its groups. Envelopes carry the number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum GroupSource {
+    /// In a claim of its OAuth token.
+    Claim = 0,
+    /// In the subject of its certificate.
+    Certificate = 1,
+}
 
 /// More groups than a login may have. None is left out instead, because an ACL may deny something to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -53,6 +65,19 @@ impl From<Principal> for Identity {
     }
 }
 
+impl GroupSource {
+    /// All, in the order of their numbers.
+    pub const ALL: [Self; 2] = [Self::Claim, Self::Certificate];
+
+    /// The setting with which a node reads it. The node's registration has a feature of the same name.
+    pub fn setting(self) -> &'static str {
+        match self {
+            Self::Claim => "milena.user.groups.claim",
+            Self::Certificate => "milena.user.groups.certificate.field",
+        }
+    }
+}
+
 impl Groups {
     /// The groups with these names.
     ///
@@ -62,17 +87,27 @@ impl Groups {
         if names.len() > GROUPS_MAX || names.iter().map(|name| name.len()).sum::<usize>() > NAME_BYTES_MAX {
             return Err(TooManyGroups);
         }
-        Ok(Self(names.iter().copied().map(Principal::group).collect()))
+        Ok(Self { principals: names.iter().copied().map(Principal::group).collect(), unread: None })
+    }
+
+    /// Those of a login on a node without the setting for `source`: unknown while another node has it, and otherwise none.
+    pub fn unread(source: GroupSource) -> Self {
+        Self { unread: Some(source), ..Self::default() }
+    }
+
+    /// The source of [`Self::unread`].
+    pub fn unread_source(&self) -> Option<GroupSource> {
+        self.unread
     }
 
     /// Each as `Group:NAME`.
     pub fn principals(&self) -> &[Principal] {
-        &self.0
+        &self.principals
     }
 
     /// Whether there are none.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.principals.is_empty()
     }
 
     /// For envelopes and the metadata log: each name after its length in two bytes.

@@ -21,7 +21,7 @@ pub mod sasl;
 mod secret;
 mod token_secret;
 
-pub use identity::{Groups, Identity, Proof, TooManyGroups};
+pub use identity::{GroupSource, Groups, Identity, Proof, TooManyGroups};
 pub use principal::{ParsePrincipalError, Principal};
 pub use secret::Secret;
 pub use token_secret::TokenSecret;

@@ -40,11 +40,14 @@ impl Properties {
         }
     }
 
-    /// Whether a source of groups is set, for all listeners or for one.
-    pub fn has_user_groups(&self) -> bool {
-        self.iter().any(|(name, value)| {
-            let key = NodeKey::of_listener(name).map_or(name, |(_, key)| key);
-            matches!(key, GROUPS_CLAIM | GROUPS_CERTIFICATE_FIELD) && !value.trim().is_empty()
-        })
+    /// The keys of the sources of groups that are set, for all listeners or for one.
+    pub fn group_settings(&self) -> Vec<&'static str> {
+        let is_set = |wanted: &&str| {
+            self.iter().any(|(name, value)| {
+                let key = NodeKey::of_listener(name).map_or(name, |(_, key)| key);
+                key == *wanted && !value.trim().is_empty()
+            })
+        };
+        [GROUPS_CLAIM, GROUPS_CERTIFICATE_FIELD].into_iter().filter(is_set).collect()
     }
 }

@@ -22,7 +22,10 @@ pub fn pack(request: &net::Request) -> Result<EnvelopeRequest, EncodeError> {
         r#type: identity.principal.kind().to_owned(),
         name: identity.principal.name().to_owned(),
         token_authenticated: identity.is_by_token(),
-        unknown_tagged_fields: group_tags::field(groups.map(|groups| groups.encode())),
+        unknown_tagged_fields: match identity.groups.as_ref().and_then(|groups| groups.unread_source()) {
+            Some(source) => group_tags::unread_field(source as u8),
+            None => group_tags::field(groups.map(|groups| groups.encode())),
+        },
     };
     let mut principal_data = Writer::new();
     principal_data.i16(DefaultPrincipalData::MAX_VERSION);

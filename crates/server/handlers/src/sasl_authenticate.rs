@@ -12,8 +12,8 @@ use std::time::Duration;
 use net::{Answer, Authentication, CloseReason, ConnectionContext, Request, Response};
 use protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
 use protocol::messages::sasl_authenticate_response::SaslAuthenticateResponse;
-use security::Proof;
 use security::sasl::{Authenticated, Exchange, Mechanism, SaslError, Step, session_lifetime_ms};
+use security::{GroupSource, Groups, Proof};
 use types::ErrorCode;
 
 use crate::Authorizer;
@@ -128,7 +128,10 @@ fn advance(
             authentication.keep_exchange(Box::new(Progress::UnderWay(exchange)));
             Ok(SaslAuthenticateResponse { auth_bytes: bytes.into(), ..Default::default() })
         }
-        Step::Done(bytes, authenticated) => {
+        Step::Done(bytes, mut authenticated) => {
+            if mechanism == Mechanism::OauthBearer && listener.lacks_groups_claim {
+                authenticated.groups = Some(Groups::unread(GroupSource::Claim));
+            }
             check_same(connection, &authenticated).map_err(recorded)?;
             let reauth_ms_max = listener.mechanism(mechanism).map_or(0, |mechanism| mechanism.reauth_ms_max);
             let lifetime_ms = session_lifetime_ms(&authenticated, reauth_ms_max, now_ms);

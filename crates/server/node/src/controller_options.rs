@@ -59,7 +59,7 @@ pub(crate) fn controller_options(
 ) -> ControllerOptions {
     let endpoints = directories::controller_endpoints(config);
     let mut features = supported_features();
-    features.extend(group_features(config.properties.has_user_groups()));
+    features.extend(group_features(&config.properties.group_settings()));
     ControllerOptions {
         quorum: quorum_options(config, environment, controllers, prepared, endpoints.clone()),
         data_directory: config.metadata_log_dir.clone(),

@@ -18,11 +18,13 @@ use tokio::time::timeout;
 use types::ErrorCode;
 
 use crate::ServedNode;
-use crate::security_test::{Certificate, TIMEOUT, open, start_two};
+use crate::security_test::{Certificate, TIMEOUT, open, start_unequal};
 
 const MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
 const DENY: i8 = 2;
 const ALLOW: i8 = 3;
+const DESCRIBE: i8 = 8;
+const CLUSTER_ACTION: i8 = 9;
 
 struct Cluster {
     nodes: [ServedNode; 2],
@@ -43,7 +45,7 @@ impl TokenSource for Joe {
 }
 
 impl Cluster {
-    async fn start(groups_claim: &str) -> Self {
+    async fn start(groups_claim: &str, of_broker: &[(&str, &str)]) -> Self {
         let certificate = Certificate::new();
         let settings = [
             ("delegation.token.secret.key", certificate.key.as_str()),
@@ -52,7 +54,7 @@ impl Cluster {
             ("listener.name.inside.sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,OAUTHBEARER"),
             ("listener.name.inside.oauthbearer.sasl.jaas.config", MODULE),
         ];
-        let nodes = start_two(&certificate, &settings).await;
+        let nodes = start_unequal(&certificate, &settings, of_broker).await;
         let admin = open(&nodes[1].bootstrap(), &certificate, "node", "lion").await.expect("it is known");
         Self { nodes, certificate, admin }
     }
@@ -73,15 +75,15 @@ impl Cluster {
         self.open(login).await.expect("the token is valid")
     }
 
-    /// Adds an ACL for DESCRIBE on the cluster, through each node: it answers when the ACL holds there.
-    async fn add_acl(&self, principal: &str, permission_type: i8) {
+    /// Adds an ACL on the cluster, through each node: it answers when the ACL holds there.
+    async fn add_acl(&self, principal: &str, permission_type: i8, operation: i8) {
         let creation = AclCreation {
             resource_type: 4,
             resource_name: "kafka-cluster".to_owned(),
             resource_pattern_type: 3,
             principal: principal.to_owned(),
             host: "*".to_owned(),
-            operation: 8,
+            operation,
             permission_type,
             ..Default::default()
         };
@@ -125,11 +127,12 @@ async fn may_describe(client: &ApiConnection) -> Option<bool> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_session_has_the_rights_of_the_owner_and_ends_with_its_token() {
-    let cluster = Cluster::start("").await;
-    cluster.add_acl("User:joe", ALLOW).await;
+    let cluster = Cluster::start("", &[]).await;
+    cluster.add_acl("User:joe", ALLOW, DESCRIBE).await;
     // It has no effect without a source of groups.
-    cluster.add_acl("Group:guests", DENY).await;
+    cluster.add_acl("Group:guests", DENY, DESCRIBE).await;
     let joe = cluster.joe(&["guests"]).await;
+    assert_eq!(may_describe(&joe).await, Some(true));
     for expiry_time_period_ms in [-1, 0] {
         let token = token_for_joe(&joe).await;
         let session = cluster.open(login(&token)).await.expect("the token is valid");
@@ -155,20 +158,35 @@ async fn a_session_has_the_rights_of_the_owner_and_ends_with_its_token() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn groups_hold_for_forwarded_requests_and_for_tokens() {
-    let cluster = Cluster::start("groups").await;
-    cluster.add_acl("Group:ops", ALLOW).await;
-    cluster.add_acl("Group:guests", DENY).await;
+    let cluster = Cluster::start("groups", &[]).await;
+    cluster.add_acl("Group:ops", ALLOW, DESCRIBE).await;
+    cluster.add_acl("Group:guests", DENY, DESCRIBE).await;
     let cases: [(&[&str], bool); 3] = [(&[], false), (&["ops"], true), (&["ops", "guests"], false)];
     for (groups, may) in cases {
         let joe = cluster.joe(groups).await;
         let session = cluster.open(login(&token_for_joe(&joe).await)).await.expect("the token is valid");
         assert_eq!([may_describe(&joe).await, may_describe(&session).await], [Some(may); 2], "{groups:?}");
     }
-    cluster.add_acl("User:joe", ALLOW).await;
+    cluster.add_acl("User:joe", ALLOW, DESCRIBE).await;
     // Only joe can show that he is no guest.
     for (requester, may) in [(&cluster.joe(&[]).await, true), (&cluster.admin, false)] {
         let session = cluster.open(login(&token_for_joe(requester).await)).await.expect("the token is valid");
         assert_eq!(may_describe(&session).await, Some(may));
     }
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_broker_without_the_claim_misses_no_denial_and_spares_passwords_and_nodes() {
+    let cluster = Cluster::start("groups", &[("milena.user.groups.claim", "")]).await;
+    cluster.add_acl("User:*", ALLOW, DESCRIBE).await;
+    let joe = cluster.joe(&["guests"]).await;
+    assert_eq!(may_describe(&joe).await, Some(true));
+    cluster.add_acl("Group:guests", DENY, DESCRIBE).await;
+    let ann = SaslLogin::Plain { user: "ann".to_owned(), password: Secret::from("tiger") };
+    let ann = cluster.open(ann).await.expect("she is known");
+    assert_eq!([may_describe(&joe).await, may_describe(&ann).await], [Some(false), Some(true)]);
+    cluster.add_acl("User:joe", ALLOW, CLUSTER_ACTION).await;
+    assert_eq!(may_describe(&joe).await, Some(true));
     cluster.stop().await;
 }

@@ -142,6 +142,15 @@ fn produce(topic_id: Uuid) -> ProduceRequest {
 
 /// Two brokers. The second has only a listener for clients.
 pub(crate) async fn start_two(certificate: &Certificate, more: &[(&str, &str)]) -> [ServedNode; 2] {
+    start_unequal(certificate, more, &[]).await
+}
+
+/// As [`start_two`], with settings that only the second has.
+pub(crate) async fn start_unequal(
+    certificate: &Certificate,
+    more: &[(&str, &str)],
+    of_second: &[(&str, &str)],
+) -> [ServedNode; 2] {
     let listeners = [("listeners", "INSIDE://127.0.0.1:0,CONTROLLER://127.0.0.1:0")];
     let first = start("1", certificate, &[&listeners, more].concat(), None).await;
     let controllers = first.node().expect("it has a broker").broker().controller().quorum();
@@ -152,7 +161,8 @@ pub(crate) async fn start_two(certificate: &Certificate, more: &[(&str, &str)]) 
         ("controller.quorum.bootstrap.servers", controllers.as_str()),
     ];
     let second =
-        start("2", certificate, &[&second, more].concat(), Some(first.cluster_id().to_owned())).await;
+        start("2", certificate, &[&second, more, of_second].concat(), Some(first.cluster_id().to_owned()))
+            .await;
     [first, second]
 }
 

@@ -186,7 +186,7 @@ fn registration(
 ) -> Registration {
     let mut features = supported_features();
     features.insert(SCHEMA_VALIDATION.to_owned(), VersionRange { min: 0, max: 0 });
-    features.extend(metadata::group_features(config.properties.has_user_groups()));
+    features.extend(metadata::group_features(&config.properties.group_settings()));
     if config.tiering.is_none() {
         features.insert(NO_REMOTE_STORAGE.to_owned(), VersionRange { min: 0, max: 0 });
     }

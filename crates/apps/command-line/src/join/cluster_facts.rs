@@ -118,7 +118,7 @@ fn warn_of_missing_logins(entries: &[ConfigEntry], own: &Properties) {
         let effect = if name == "delegation.token.secret.key" {
             "refuses delegation tokens"
         } else if name.ends_with(GROUPS_CLAIM) || name.ends_with(GROUPS_CERTIFICATE_FIELD) {
-            "misses groups of users, and the ACLs that deny them access"
+            "gives users no group's rights, and every group's denials"
         } else {
             continue;
         };

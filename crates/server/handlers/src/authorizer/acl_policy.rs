@@ -6,12 +6,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use metadata::{AclsImage, ClusterImage, MetadataImage, USER_GROUPS};
+use metadata::{AclsImage, ClusterImage, MetadataImage};
 use net::ConnectionContext;
 use security::acl::{
     AclOperation, CLUSTER_NAME, Client, Decision, IfNoAcl, PatternType, ResourceType, StandardAuthorizer,
 };
-use security::{Identity, Principal};
+use security::{GroupSource, Identity, Principal};
 use tokio::time::Instant;
 use types::Mutex;
 
@@ -31,9 +31,11 @@ pub struct AclPolicy {
     current: ArcSwap<StandardAuthorizer>,
     /// The ACLs in `current`; `None` before the first image.
     applied: Mutex<Option<AclsImage>>,
-    /// The nodes of the last image, and those of them that the log has named for ignoring groups.
-    nodes: Mutex<(ClusterImage, Option<String>)>,
+    /// The nodes of the last image, and those of them that the log has named for not reading each source of groups.
+    nodes: Mutex<(ClusterImage, [Option<String>; 2])>,
     uses_groups: AtomicBool,
+    /// For each source of groups, whether some node reads it.
+    is_read: [AtomicBool; 2],
     logged: Mutex<(Instant, BTreeSet<String>)>,
 }
 
@@ -47,6 +49,7 @@ impl AclPolicy {
             applied: Mutex::default(),
             nodes: Mutex::default(),
             uses_groups: AtomicBool::new(false),
+            is_read: Default::default(),
             logged: Mutex::new((Instant::now(), BTreeSet::new())),
         }
     }
@@ -69,29 +72,51 @@ impl AclPolicy {
         *applied = Some(image.acls.clone());
     }
 
-    /// Notes whether the cluster uses groups, and names the nodes on which ACLs for them do not hold.
+    /// Notes whether the cluster uses groups, and names the nodes that lack a setting for them.
     fn follow_nodes(&self, image: &MetadataImage, has_same_acls: bool) {
         let mut known = self.nodes.lock();
         if has_same_acls && known.0.is_same(&image.cluster) {
             return;
         }
-        let uses_groups = image.cluster.uses_groups();
-        self.uses_groups.store(uses_groups, Ordering::Relaxed);
-        let ignoring =
-            image.cluster.nodes_without(USER_GROUPS).filter(|_| uses_groups && image.acls.has_groups());
-        if let Some(nodes) = ignoring.as_deref().filter(|_| ignoring != known.1) {
-            tracing::warn!(nodes, "ACLs for groups miss the logins on nodes without milena.user.groups.*");
+        self.uses_groups.store(image.cluster.uses_groups(), Ordering::Relaxed);
+        for source in GroupSource::ALL {
+            let (setting, is_read) = (source.setting(), image.cluster.reads_groups_from(source));
+            self.is_read[source as usize].store(is_read, Ordering::Relaxed);
+            let lacking = image.cluster.nodes_without(setting).filter(|_| is_read && image.acls.has_groups());
+            if let Some(nodes) = lacking.as_deref().filter(|_| lacking != known.1[source as usize]) {
+                tracing::warn!(
+                    nodes,
+                    setting,
+                    "nodes lack this setting: logins that need it get no group's rights there, and every group's denials"
+                );
+            }
+            known.1[source as usize] = lacking;
         }
-        *known = (image.cluster.clone(), ignoring);
+        known.0 = image.cluster.clone();
     }
 
     fn who<'a>(&self, client: &ConnectionContext, identity: &'a Identity) -> Client<'a> {
         let user = Client::new(&identity.principal, client.peer_ip());
         match &identity.groups {
             _ if identity.is_by_token() && !self.uses_groups.load(Ordering::Relaxed) => user,
-            Some(groups) => user.with_groups(groups.principals()),
+            Some(groups) => match groups.unread_source() {
+                Some(source)
+                    if self.is_read[source as usize].load(Ordering::Relaxed) && !self.is_node(user) =>
+                {
+                    user.with_unknown_groups()
+                }
+                _ => user.with_groups(groups.principals()),
+            },
             None => user.with_unknown_groups(),
         }
+    }
+
+    /// Whether an ACL lets the user act as a node. A missing setting must not cut nodes off from each other.
+    fn is_node(&self, user: Client<'_>) -> bool {
+        let authorizer = self.current.load();
+        let decision =
+            authorizer.authorize(user, AclOperation::ClusterAction, ResourceType::Cluster, CLUSTER_NAME);
+        matches!(decision, Decision::AllowedBy(_))
     }
 
     /// Whether the client may do it, and what decides so.

@@ -6,7 +6,7 @@ use protocol::api::Api;
 use protocol::frame::decode_request_header;
 use protocol::records::default_principal_data::DefaultPrincipalData;
 use protocol::{Reader, group_tags};
-use security::{Groups, Identity, Principal, Proof};
+use security::{GroupSource, Groups, Identity, Principal, Proof};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use types::ErrorCode;
@@ -23,7 +23,10 @@ pub(crate) fn read_principal(principal: Option<Bytes>) -> Result<Identity, Error
     let groups = match group_tags::value(&data.unknown_tagged_fields) {
         Some(bytes) => Some(Groups::decode(&bytes).ok_or(malformed)?),
         None if data.token_authenticated => None,
-        None => Some(Groups::default()),
+        None => Some(match group_tags::unread_source(&data.unknown_tagged_fields) {
+            Some(number) => Groups::unread(*GroupSource::ALL.get(usize::from(number)).ok_or(malformed)?),
+            None => Groups::default(),
+        }),
     };
     let proof = if data.token_authenticated { Proof::TokenElsewhere } else { Proof::Own };
     Ok(Identity { principal: Principal::new(data.r#type, data.name), groups, proof })
@@ -92,7 +95,8 @@ mod tests {
         let (none, ops) = (Some(Groups::default()), Groups::new(&["ops"]).ok());
         let of_users = [none.clone(), ops.clone()].map(|groups| (groups, Proof::Own));
         let of_tokens = [None, none, ops].map(|groups| (groups, Proof::TokenElsewhere));
-        for (groups, proof) in of_users.into_iter().chain(of_tokens) {
+        let unread = GroupSource::ALL.map(|source| (Some(Groups::unread(source)), Proof::Own));
+        for (groups, proof) in of_users.into_iter().chain(unread).chain(of_tokens) {
             let identity = Identity { groups, proof, ..ann.clone() };
             assert_eq!(read_principal(packed(&identity)), Ok(identity));
         }

@@ -32,6 +32,8 @@ pub struct SaslListener {
     pub message_bytes_max: usize,
     /// `connection.failed.authentication.delay.ms`: a refused client waits so long for its answer.
     pub refusal_delay: Duration,
+    /// Whether `milena.user.groups.claim` is set for no listener of the node.
+    pub lacks_groups_claim: bool,
 }
 
 /// A mechanism that clients may choose.

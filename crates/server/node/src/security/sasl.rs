@@ -68,6 +68,7 @@ fn of_listener(
         mechanisms,
         message_bytes_max: usize::try_from(number("sasl.server.max.receive.size", 524_288)?).unwrap_or(0),
         refusal_delay: Duration::from_millis(u64::try_from(delay_ms).unwrap_or(0)),
+        lacks_groups_claim: !config.properties.group_settings().contains(&GROUPS_CLAIM),
     })
 }
 
