@@ -3,6 +3,7 @@
 from harness.checks import equal
 from harness.nodes.group_clusters import GroupCluster
 from harness.security.users import User
+from suites.security.parts.token_requests import HOUR
 
 
 def check_access(topic: str, allowed: list[User], refused: list[User]) -> None:
@@ -73,10 +74,20 @@ def other_owner(cluster: GroupCluster) -> None:
     check_access("lent", [own], [lent])
 
 
+def former_member(cluster: GroupCluster) -> None:
+    """a token gets the present groups of an owner who renews it or sets its expiry"""
+    cluster.guard("left")
+    for verb in ("renew", "expire"):
+        kept, lost = (cluster.issue(cluster.member("ann", "staff")) for _ in range(2))
+        cluster.set_expiry(cluster.member("ann", "staff"), verb, kept, HOUR)
+        cluster.set_expiry(cluster.member("ann", "other"), verb, lost, HOUR)
+        check_access("left", [cluster.holder(kept)], [cluster.holder(lost)])
+
+
 def bad_claims(cluster: GroupCluster) -> None:
     """a login fails if its groups cannot all be read"""
     for realm in ({"groups": ["staff", 1]}, {"groups": {}}, ["staff"]):
         cluster.bearer(cluster.signer.token("ann", realm=realm)).is_refused("SaslAuthentication", "describe")
 
 
-SCENES = [claims, certificates, precedence, operations, forwarded, other_owner, bad_claims]
+SCENES = [claims, certificates, precedence, operations, forwarded, other_owner, former_member, bad_claims]

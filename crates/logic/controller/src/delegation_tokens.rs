@@ -53,6 +53,7 @@ impl Controller {
         }
         let times = self.settings.properties.token_times();
         let max_timestamp = now_ms.saturating_add(granted(new.lifetime_ms_max, times.lifetime_ms_max));
+        let groups = self.known_groups(&new.requester).filter(|_| new.owner == new.requester.principal);
         let token = DelegationTokenRecord {
             owner: new.owner.to_string(),
             requester: new.requester.principal.to_string(),
@@ -61,7 +62,7 @@ impl Controller {
             max_timestamp,
             expiration_timestamp: max_timestamp.min(now_ms.saturating_add(times.expiry_ms)),
             token_id: id.to_string(),
-            unknown_tagged_fields: group_tags::field(self.groups_of_owner(new).map(Groups::encode)),
+            unknown_tagged_fields: group_tags::field(groups.map(Groups::encode)),
         };
         let principals = token.renewers.iter().chain([&token.owner, &token.requester]);
         if principals.map(String::len).sum::<usize>() > PRINCIPAL_BYTES_MAX {
@@ -80,16 +81,16 @@ impl Controller {
     /// In this order: the cluster has no tokens; the token is unknown, has expired, or belongs to others.
     pub fn decide_renew_token(
         &self,
-        client: &Principal,
+        client: &Identity,
         hmac: &[u8],
         period_ms: i64,
         now_ms: i64,
     ) -> Result<Decision<i64>, ControllerError> {
         let token = self.token_with(hmac)?;
         check_alive(token, now_ms)?;
-        check_renewer(token, client)?;
+        check_renewer(token, &client.principal)?;
         let period_ms = granted(period_ms, self.settings.properties.token_times().expiry_ms);
-        Ok(expire_at(token, now_ms.saturating_add(period_ms)))
+        Ok(self.expire_after(token, client, period_ms, now_ms))
     }
 
     /// Lets a token expire after `period_ms`, or removes it if that is negative. Answers with the time.
@@ -98,18 +99,18 @@ impl Controller {
     /// In this order: the cluster has no tokens; the token is unknown, belongs to others, or has expired and is to stay.
     pub fn decide_expire_token(
         &self,
-        client: &Principal,
+        client: &Identity,
         hmac: &[u8],
         period_ms: i64,
         now_ms: i64,
     ) -> Result<Decision<i64>, ControllerError> {
         let token = self.token_with(hmac)?;
-        check_renewer(token, client)?;
+        check_renewer(token, &client.principal)?;
         if period_ms < 0 {
             return Ok(Decision::atomic(vec![removal(token)], now_ms));
         }
         check_alive(token, now_ms)?;
-        Ok(expire_at(token, now_ms.saturating_add(period_ms)))
+        Ok(self.expire_after(token, client, period_ms, now_ms))
     }
 
     /// Removes expired tokens. Answers whether some are left.
@@ -120,9 +121,29 @@ impl Controller {
         Decision::sequence(records, expired.next().is_some())
     }
 
+    /// An owner who has requested the token shows its groups anew. No single request lets groups last longer than a renewal does.
+    fn expire_after(
+        &self,
+        token: &DelegationTokenRecord,
+        client: &Identity,
+        mut period_ms: i64,
+        now_ms: i64,
+    ) -> Decision<i64> {
+        let (mut token, name) = (token.clone(), client.principal.to_string());
+        if token.owner == name && token.requester == name {
+            token.unknown_tagged_fields = group_tags::field(self.known_groups(client).map(Groups::encode));
+        }
+        if group_tags::value(&token.unknown_tagged_fields).is_some() {
+            period_ms = period_ms.min(self.settings.properties.token_times().expiry_ms);
+        }
+        let at_ms = now_ms.saturating_add(period_ms).min(token.max_timestamp);
+        token.expiration_timestamp = at_ms;
+        Decision::atomic(vec![token.into()], at_ms)
+    }
+
     /// `None` if they are unknown. That a request has no groups proves nothing while some broker does not look for them.
-    fn groups_of_owner<'a>(&self, new: &'a NewToken) -> Option<&'a Groups> {
-        let groups = new.requester.groups.as_ref().filter(|_| new.owner == new.requester.principal)?;
+    fn known_groups<'a>(&self, client: &'a Identity) -> Option<&'a Groups> {
+        let groups = client.groups.as_ref()?;
         let cluster = &self.image().cluster;
         if groups.unread_source().is_some_and(|source| cluster.reads_groups_from(source)) {
             return None;
@@ -161,12 +182,6 @@ fn check_renewer(token: &DelegationTokenRecord, client: &Principal) -> Result<()
     let client = client.to_string();
     let may = token.owner == client || token.renewers.contains(&client);
     if may { Ok(()) } else { Err(ControllerError::TokenOfOthers) }
-}
-
-fn expire_at(token: &DelegationTokenRecord, at_ms: i64) -> Decision<i64> {
-    let expiration_timestamp = at_ms.min(token.max_timestamp);
-    let changed = DelegationTokenRecord { expiration_timestamp, ..token.clone() };
-    Decision::atomic(vec![changed.into()], expiration_timestamp)
 }
 
 fn removal(token: &DelegationTokenRecord) -> MetadataRecord {

@@ -9,12 +9,15 @@ use crate::fixture::Cluster;
 
 const ID: Uuid = Uuid::from_halves(7, 7);
 
+fn member(name: &str, groups: &[&str]) -> Identity {
+    Identity { groups: Groups::new(groups).ok(), ..Identity::from(Principal::user(name)) }
+}
+
 /// Ann asks for it, and bob may renew it.
 fn new_token(owner: &str, groups: &[&str]) -> NewToken {
-    let requester = Identity { groups: Groups::new(groups).ok(), ..Identity::from(Principal::user("ann")) };
     NewToken {
         owner: Principal::user(owner),
-        requester,
+        requester: member("ann", groups),
         renewers: vec![Principal::user("bob")],
         lifetime_ms_max: 150,
     }
@@ -68,7 +71,7 @@ fn owner_and_renewers_change_a_token_within_its_lifetime() {
         ("joe", 5, 101, Err(TokenExpired), Err(TokenExpired)),
         ("joe", -1, 101, Err(TokenExpired), Ok(101)),
     ] {
-        let user = Principal::user(user);
+        let user = member(user, &[]);
         assert_eq!(
             controller.decide_renew_token(&user, &hmac, period_ms, now_ms).map(|it| it.response),
             renewed
@@ -86,7 +89,8 @@ fn owner_and_renewers_change_a_token_within_its_lifetime() {
 fn a_token_keeps_the_groups_of_an_owner_who_has_asked_for_it() {
     let groups = |new: NewToken, uses_groups| {
         let (mut cluster, hmac) = issue(&new, uses_groups);
-        let renewed = cluster.controller.decide_renew_token(&new.owner, &hmac, 5, 1).expect("renewed");
+        let renewed =
+            cluster.controller.decide_renew_token(&member("bob", &["other"]), &hmac, 5, 1).expect("renewed");
         cluster.append(&renewed.records);
         stored_groups(&cluster)
     };
@@ -106,5 +110,21 @@ fn unread_groups_are_unknown_if_another_node_reads_their_source() {
         let mut new = new_token("ann", &[]);
         new.requester.groups = Some(Groups::unread(source));
         assert_eq!(stored_groups(&issue(&new, true).0), expected);
+    }
+}
+
+#[test]
+fn an_owner_cannot_prolong_the_groups_that_it_has_left() {
+    // Ann holds the token that she has requested for joe, so it must not get his groups.
+    for (owner, groups, latest_ms) in [("ann", Groups::new(&["guests"]).ok(), 110), ("joe", None, 150)] {
+        let (mut cluster, hmac) = issue(&new_token(owner, &["ops"]), true);
+        let moved = member(owner, &["guests"]);
+        let renewed = cluster.controller.decide_renew_token(&moved, &hmac, -1, 10).expect("renewed");
+        let delayed = cluster.controller.decide_expire_token(&moved, &hmac, i64::MAX, 10).expect("delayed");
+        assert_eq!(delayed.response, latest_ms);
+        for decision in [renewed, delayed] {
+            cluster.append(&decision.records);
+            assert_eq!(stored_groups(&cluster), groups);
+        }
     }
 }

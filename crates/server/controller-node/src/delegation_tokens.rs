@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use controller::delegation_tokens::NewToken;
 use protocol::records::delegation_token_record::DelegationTokenRecord;
-use security::Principal;
+use security::Identity;
 
 use crate::controller_driver::ControllerContext;
 use crate::{CallError, ControllerHandle, UnwritableDecision};
@@ -27,12 +27,7 @@ impl ControllerHandle {
     /// # Errors
     /// If the controller refuses it, or is not the active one.
     #[io::boxed]
-    pub async fn renew_token(
-        &self,
-        client: Principal,
-        hmac: Bytes,
-        period_ms: i64,
-    ) -> Result<i64, CallError> {
+    pub async fn renew_token(&self, client: Identity, hmac: Bytes, period_ms: i64) -> Result<i64, CallError> {
         self.decide(move |context| {
             let now_ms = context.now_ms();
             context.controller().decide_renew_token(&client, &hmac, period_ms, now_ms)
@@ -47,7 +42,7 @@ impl ControllerHandle {
     #[io::boxed]
     pub async fn expire_token(
         &self,
-        client: Principal,
+        client: Identity,
         hmac: Bytes,
         period_ms: i64,
     ) -> Result<i64, CallError> {

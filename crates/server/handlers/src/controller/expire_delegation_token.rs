@@ -8,6 +8,7 @@ use controller_node::ControllerHandle;
 use net::Request;
 use protocol::messages::expire_delegation_token_request::ExpireDelegationTokenRequest;
 use protocol::messages::expire_delegation_token_response::ExpireDelegationTokenResponse;
+use security::Identity;
 use types::ErrorCode;
 
 use crate::Authorizer;
@@ -26,8 +27,9 @@ pub(crate) async fn handle(
         return refuse(request, error);
     }
     let (id, owner) = token_requests::audited(controller, authorizer, &body.hmac).unwrap_or_default();
+    let client = Identity::clone(&request.connection.identity());
     let decided = controller
-        .expire_token(request.connection.principal().clone(), body.hmac, body.expiry_time_period_ms)
+        .expire_token(client, body.hmac, body.expiry_time_period_ms)
         .await
         .map_err(|error| error.code());
     authorizer.record_token(request, &id, &owner, decided.err());

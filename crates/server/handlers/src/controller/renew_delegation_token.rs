@@ -8,6 +8,7 @@ use controller_node::ControllerHandle;
 use net::Request;
 use protocol::messages::renew_delegation_token_request::RenewDelegationTokenRequest;
 use protocol::messages::renew_delegation_token_response::RenewDelegationTokenResponse;
+use security::Identity;
 use types::ErrorCode;
 
 use crate::Authorizer;
@@ -26,10 +27,9 @@ pub(crate) async fn handle(
         return refuse(request, error);
     }
     let (id, owner) = token_requests::audited(controller, authorizer, &body.hmac).unwrap_or_default();
-    let decided = controller
-        .renew_token(request.connection.principal().clone(), body.hmac, body.renew_period_ms)
-        .await
-        .map_err(|error| error.code());
+    let client = Identity::clone(&request.connection.identity());
+    let decided =
+        controller.renew_token(client, body.hmac, body.renew_period_ms).await.map_err(|error| error.code());
     authorizer.record_token(request, &id, &owner, decided.err());
     match decided {
         Ok(at_ms) => answer(request, ErrorCode::None, at_ms),
