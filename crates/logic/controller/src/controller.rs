@@ -12,6 +12,7 @@ use metadata::{
 use types::{ColdCollect, NodeId, Offset};
 
 use crate::brokers::BrokerSessions;
+use crate::token_index::TokenIndex;
 use crate::topics::partition_budget::PartitionLimit;
 
 /// The identity and the defaults of a controller.
@@ -43,6 +44,7 @@ pub struct Controller {
     pub(crate) sessions: BrokerSessions,
     /// Offset of each broker's latest RegisterBrokerRecord: a broker that has read it knows its registration.
     pub(crate) registered_at: BTreeMap<NodeId, Offset>,
+    pub(crate) token_index: TokenIndex,
     unclean_elections: u64,
 }
 
@@ -53,7 +55,15 @@ impl Controller {
         let loaded = loader.latest().provenance.offset;
         let registered_at =
             loader.latest().cluster.brokers().map(|broker| (broker.id, loaded)).cold_collect();
-        Self { settings, loader, sessions: BrokerSessions::default(), registered_at, unclean_elections: 0 }
+        let token_index = TokenIndex::of(loader.latest(), &settings.properties);
+        Self {
+            settings,
+            loader,
+            sessions: BrokerSessions::default(),
+            registered_at,
+            token_index,
+            unclean_elections: 0,
+        }
     }
 
     /// The image with everything appended so far, even what is not committed or in an open transaction.
@@ -83,6 +93,7 @@ impl Controller {
     pub fn replay(&mut self, record: &MetadataRecord, offset: Offset) -> Result<(), ReplayError> {
         self.sessions.replay(self.loader.latest(), record, offset);
         self.loader.replay(record, offset)?;
+        self.token_index.replay(record, &self.settings.properties);
         match record {
             MetadataRecord::RegisterBroker(record) => {
                 self.registered_at.insert(NodeId(record.broker_id), offset);

@@ -13,6 +13,8 @@ use crate::{Controller, ControllerError, Decision};
 const SWEPT_MAX: usize = 1000;
 /// The stored tokens of one requester, who needs no right to create them.
 pub(crate) const REQUESTED_MAX: usize = 10_000;
+/// For the principals of all these tokens together.
+const REQUESTED_BYTES_MAX: usize = 4 << 20;
 /// For all principals of a token together. No text of a record can be longer.
 const PRINCIPAL_BYTES_MAX: usize = i16::MAX as usize;
 
@@ -64,12 +66,13 @@ impl Controller {
             token_id: id.to_string(),
             unknown_tagged_fields: group_tags::field(groups.map(Groups::encode)),
         };
-        let principals = token.renewers.iter().chain([&token.owner, &token.requester]);
-        if principals.map(String::len).sum::<usize>() > PRINCIPAL_BYTES_MAX {
+        if principal_bytes(&token) > PRINCIPAL_BYTES_MAX {
             return Err(ControllerError::InvalidRequest { reason: "the principals are too long".to_owned() });
         }
         let earlier = self.image().delegation_tokens.iter().filter(|it| it.requester == token.requester);
-        if earlier.count() >= REQUESTED_MAX {
+        let (count, bytes) =
+            earlier.fold((0_usize, 0_usize), |(count, bytes), it| (count + 1, bytes + principal_bytes(it)));
+        if count >= REQUESTED_MAX || bytes + principal_bytes(&token) > REQUESTED_BYTES_MAX {
             return Err(ControllerError::TooManyTokens);
         }
         Ok(Decision::atomic(vec![token.clone().into()], token))
@@ -161,11 +164,18 @@ impl Controller {
         Ok(TokenSecret::new(secret))
     }
 
-    fn token_with(&self, hmac: &[u8]) -> Result<&DelegationTokenRecord, ControllerError> {
-        let secret = self.token_secret()?;
-        let mut tokens = self.image().delegation_tokens.iter();
-        tokens.find(|token| secret.is_hmac_of(&token.token_id, hmac)).ok_or(ControllerError::UnknownToken)
+    /// The token with this HMAC.
+    ///
+    /// # Errors
+    /// If the cluster has no tokens, or not this one.
+    pub fn token_with(&self, hmac: &[u8]) -> Result<&DelegationTokenRecord, ControllerError> {
+        let id = self.token_index.find(&self.token_secret()?, hmac);
+        id.and_then(|id| self.image().delegation_tokens.get(id)).ok_or(ControllerError::UnknownToken)
     }
+}
+
+fn principal_bytes(token: &DelegationTokenRecord) -> usize {
+    token.renewers.iter().chain([&token.owner, &token.requester]).map(String::len).sum()
 }
 
 fn granted(asked_ms: i64, limit_ms: i64) -> i64 {

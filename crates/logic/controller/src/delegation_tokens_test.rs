@@ -6,6 +6,7 @@ use types::{NodeId, Uuid};
 use crate::ControllerError::*;
 use crate::delegation_tokens::{NewToken, REQUESTED_MAX};
 use crate::fixture::Cluster;
+use crate::token_index::TokenIndex;
 
 const ID: Uuid = Uuid::from_halves(7, 7);
 
@@ -127,4 +128,32 @@ fn an_owner_cannot_prolong_the_groups_that_it_has_left() {
             assert_eq!(stored_groups(&cluster), groups);
         }
     }
+}
+
+#[test]
+fn long_lists_of_renewers_use_up_the_room_of_a_requester() {
+    let new = NewToken { renewers: vec![Principal::user("bob"); 4000], ..new_token("ann", &[]) };
+    let (mut cluster, _) = issue(&new, false);
+    // 131 tokens of 32,016 bytes fit.
+    for number in 1..131 {
+        let created = cluster.controller.decide_create_token(&new, Uuid::from_halves(8, number), 0);
+        cluster.append(&created.expect("it fits").records);
+    }
+    assert_eq!(cluster.controller.decide_create_token(&new, ID, 0), Err(TooManyTokens));
+}
+
+#[test]
+fn the_index_finds_a_token_by_its_whole_hmac_until_it_is_removed() {
+    let (mut cluster, hmac) = issue(&new_token("ann", &[]), false);
+    let (secret, id) = (TokenSecret::new("k"), ID.to_string());
+    let loaded = TokenIndex::of(cluster.controller.image(), &cluster.controller.settings.properties);
+    let mut similar = hmac.clone();
+    similar[63] ^= 1;
+    for index in [&loaded, &cluster.controller.token_index] {
+        assert_eq!(index.find(&secret, &hmac), Some(id.as_str()));
+        assert_eq!([index.find(&secret, &similar), index.find(&secret, &hmac[..32])], [None, None]);
+    }
+    let swept = cluster.controller.decide_sweep_tokens(101);
+    cluster.append(&swept.records);
+    assert_eq!(cluster.controller.token_index.find(&secret, &hmac), None);
 }

@@ -30,6 +30,7 @@ mod protection;
 pub mod restore;
 pub mod scram;
 pub mod scram_users;
+mod token_index;
 pub mod topics;
 pub mod update_features;
 

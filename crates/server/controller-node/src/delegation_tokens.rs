@@ -1,6 +1,7 @@
 //! Requests about delegation tokens, and the removal of expired ones.
 
 use bytes::Bytes;
+use controller::Decision;
 use controller::delegation_tokens::NewToken;
 use protocol::records::delegation_token_record::DelegationTokenRecord;
 use security::Identity;
@@ -20,6 +21,16 @@ impl ControllerHandle {
             context.controller().decide_create_token(&new, id, now_ms)
         })
         .await
+    }
+
+    /// The delegation token with this HMAC.
+    ///
+    /// # Errors
+    /// If there is none, or the controller is not the active one.
+    #[io::boxed]
+    pub async fn find_token(&self, hmac: Bytes) -> Result<DelegationTokenRecord, CallError> {
+        self.decide(move |context| context.controller().token_with(&hmac).cloned().map(Decision::unchanged))
+            .await
     }
 
     /// Renews a delegation token; answers with its new expiry.

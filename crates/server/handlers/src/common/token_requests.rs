@@ -1,8 +1,9 @@
 //! Who may send requests about delegation tokens (KIP-48).
 
+use bytes::Bytes;
 use controller_node::ControllerHandle;
 use net::Request;
-use security::{Principal, TokenSecret};
+use security::Principal;
 use types::ErrorCode;
 
 use crate::Authorizer;
@@ -27,16 +28,14 @@ pub(crate) fn check(authorizer: &Authorizer, request: &Request, side: Side) -> R
 }
 
 /// The id and the owner of the token with this HMAC, for the audit trail; `None` also if there is no trail.
-pub(crate) fn audited(
+pub(crate) async fn audited(
     controller: &ControllerHandle,
     authorizer: &Authorizer,
-    hmac: &[u8],
+    hmac: &Bytes,
 ) -> Option<(String, String)> {
     let Authorizer::Audited(_) = authorizer else { return None };
-    let secret = TokenSecret::new(controller.settings().properties.token_secret()?);
-    let image = controller.image();
-    let token = image.delegation_tokens.iter().find(|token| secret.is_hmac_of(&token.token_id, hmac))?;
-    Some((token.token_id.clone(), token.owner.clone()))
+    let token = controller.find_token(hmac.clone()).await.ok()?;
+    Some((token.token_id, token.owner))
 }
 
 /// The times in a refusal. Kafka has -1 for a client that may not ask, and 0 where the controller has decided.

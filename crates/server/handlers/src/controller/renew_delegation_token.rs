@@ -26,7 +26,7 @@ pub(crate) async fn handle(
     if let Err(error) = token_requests::check(authorizer, request, Side::Controller) {
         return refuse(request, error);
     }
-    let (id, owner) = token_requests::audited(controller, authorizer, &body.hmac).unwrap_or_default();
+    let (id, owner) = token_requests::audited(controller, authorizer, &body.hmac).await.unwrap_or_default();
     let client = Identity::clone(&request.connection.identity());
     let decided =
         controller.renew_token(client, body.hmac, body.renew_period_ms).await.map_err(|error| error.code());
