@@ -35,6 +35,8 @@ def without_settings() -> None:
         cluster.sources = {}
         cluster.restart()
         check_access("orders", [], users)
+        doctor = [brokers.Milena.binary(), "doctor", "-b", cluster.bootstrap, "--data-dir", cluster.broker(1).data]
+        search(b"no broker knows", processes.finish(doctor).stdout)
 
 
 def uneven_settings() -> None:

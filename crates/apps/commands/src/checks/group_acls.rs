@@ -6,7 +6,7 @@ use client::admin::{Admin, NodeDescription};
 use types::{ColdSort, ErrorCode};
 
 use super::finding::{Finding, State};
-use super::{named, way_back};
+use super::{group_settings, named, way_back};
 use crate::acl::{principal, report};
 use crate::tiering::reports::Facts;
 
@@ -55,5 +55,6 @@ pub(super) async fn check(
             findings.push(Finding { check: "group-acls", state: State::Problem, text, ..ignored.clone() });
         }
     }
+    findings.extend(group_settings::check(admin, brokers).await);
     findings.push(ignored);
 }

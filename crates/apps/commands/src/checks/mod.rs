@@ -8,6 +8,7 @@ mod connectors;
 mod controllers;
 mod finding;
 mod group_acls;
+mod group_settings;
 mod groups;
 mod internal_topics;
 mod log_dirs;

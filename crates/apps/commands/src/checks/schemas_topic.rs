@@ -8,6 +8,7 @@ use types::{ColdSort, ErrorCode};
 
 use super::finding::{Finding, State};
 use super::named;
+use crate::acl::principal;
 
 pub(super) const NAME: &str = "_schemas";
 const CHECK: &str = "schemas";
@@ -44,6 +45,9 @@ fn other_writers(acls: &[Acl]) -> Option<Finding> {
         _ if allowed.iter().any(|acl| acl.principal == EVERYBODY) => {
             format!("replace the ACL of {EVERYBODY} by narrower ones: milena acl list")
         }
+        _ if allowed.iter().any(|acl| principal::group_of(acl).is_some()) => {
+            format!("let only the registry's user write {NAME}, and no group of users: milena acl list")
+        }
         0 | 1 => return None,
         _ => format!("for each user but that of the registry: milena acl deny USER write --topic {NAME}"),
     };
@@ -75,6 +79,12 @@ mod tests {
             operation: AclOperation::from_name(words[2]).unwrap(),
             host: words.get(3).unwrap_or(&WILDCARD).to_string(),
         }
+    }
+
+    #[test]
+    fn a_group_is_not_taken_for_the_user_of_the_registry() {
+        let of_group = Acl { principal: "Group:staff".to_owned(), ..acl("ALLOW staff WRITE") };
+        assert!(other_writers(&[of_group]).is_some());
     }
 
     #[test]

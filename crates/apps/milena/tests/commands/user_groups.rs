@@ -30,6 +30,7 @@ fn acls_of_groups_are_explained_and_named_before_the_way_back() {
     assert!(why(" --member-of guests --member-of analysts").contains("may not READ topic t: DENY"));
 
     let online = node.ask(&["doctor", "--all"]).out;
+    assert!(!online.contains("no broker knows"), "{online}");
     node.stop();
     let offline = run(milena().args(["doctor", "--all", "--offline", &data])).out;
     assert!(!online.contains("can take over the brokers") && !offline.contains("can take over"));
