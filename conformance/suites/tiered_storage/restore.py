@@ -280,6 +280,7 @@ def secured(store: Bucket) -> None:
         old.diskless_topic("guarded", [[1]])
         old.send("guarded", 0, 3)
         old.do("acl allow alice read --topic guarded")
+        old.do("acl deny Group:guests read --topic guarded")
         old.do("group reset readers --execute -t guarded --to-offset 2")
         is_denied(old, "backup")
         equal(old.do("backup")["complete"], False, "whether a backup without the passwords is complete")
@@ -288,7 +289,9 @@ def secured(store: Bucket) -> None:
         old.erase()
     with SecuredSite(2, store, old) as new:
         is_denied(new, new.restoring)
-        search("passwords and secret settings that the catalog lacks", "\n".join(new.do(new.restoring)["notes"]))
+        notes = "\n".join(new.do(new.restoring)["notes"])
+        search("passwords and secret settings that the catalog lacks", notes)
+        search("ACLs for groups of users, also denials, have no effect", notes)
         equal((new.do("acl list"), new.positions("readers")), (acls, [("guarded", "0", "2")]), "the ACLs and offsets")
         new.is_read("guarded", 0, 3, *alice)
         written = processes.finish(kcat.command(new, ("-P", "-t", "guarded", *alice)), b"x\n")

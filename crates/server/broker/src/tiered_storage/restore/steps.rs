@@ -226,6 +226,14 @@ impl Restore<'_> {
                 _ => report.settings += 1,
             }
         }
+        let is_for_group = |record: &MetadataRecord| match record {
+            MetadataRecord::AccessControlEntry(acl) => acl.principal.starts_with("Group:"),
+            _ => false,
+        };
+        if records.iter().any(is_for_group) && !self.image().cluster.uses_groups() {
+            let note = "ACLs for groups of users, also denials, have no effect here: no node has milena.user.groups.*";
+            report.notes.push(note.to_owned());
+        }
         if names.is_none() {
             if catalog.omitted_secrets > 0 {
                 report.notes.push(format!(
