@@ -4,24 +4,25 @@ use crate::asn1::{Field, bit, flags, list, message, number, text, time, typed};
 use crate::key::usage;
 use crate::testing::Stage::*;
 use crate::testing::*;
+use crate::ticket::kind;
 use crate::token::{self, Context, Sender};
 use crate::*;
 
-const AES: Enctype = Enctype(18);
+pub(crate) const AES: Enctype = Enctype(18);
 
-fn with(bytes: &[u8], number: usize, value: &[u8]) -> Vec<u8> {
+pub(crate) fn with(bytes: &[u8], number: usize, value: &[u8]) -> Vec<u8> {
     let mut fields: [Field<'_>; 13] = Field(bytes).application(bytes[0]).unwrap().fields().unwrap();
     fields[number] = Field(value);
     message(bytes[0], &(0..).zip(fields.map(|field| field.0)).collect::<Vec<_>>())
 }
 
 #[track_caller]
-fn tells<T>(result: Result<T>, words: &str) {
+pub(crate) fn tells<T>(result: Result<T>, words: &str) {
     let told = result.map_or_else(|error| error.to_string(), |_| "OK".to_owned());
     assert!(told.contains(words), "{told:?} lacks {words:?}");
 }
 
-fn ticket(server: &str) -> Ticket {
+pub(crate) fn ticket(server: &str) -> Ticket {
     issued(name("ann"), name(server), AES, NOW_MS, &|part| part)
 }
 
@@ -56,6 +57,7 @@ fn each_field_is_checked() {
         (Authenticator, 6, typed(3, &[0; 8]), "DES"),
         (Authenticator, 6, vec![], "OK"),
         (Authenticator, 7, number(1), "sequence number"),
+        (Authenticator, 7, vec![], "sequence number"),
         (Authenticator, 8, list(&typed(8, &[])), "authorization data"),
         (Request, 0, number(4), "version 5"),
         (Request, 1, number(15), "version 5"),
@@ -85,6 +87,18 @@ fn the_key_has_to_fit() {
 }
 
 #[test]
+fn a_service_for_any_host_needs_a_name_of_two_parts() {
+    for (principal, words) in [("kafka/i", "OK"), ("kafka", "is kafka/*"), ("kafka/h/i", "is kafka/*")] {
+        let server = Server {
+            name: ServiceName::AnyHost("kafka".into()),
+            keytab: Keytab::parse(&keytab(principal, 1, AES)).unwrap(),
+            ..Server::new(1, AES)
+        };
+        tells(login(&server, AES, Request, &|bytes| with(&bytes, 3, &ticket(principal).encoded)), words);
+    }
+}
+
+#[test]
 fn a_replay_is_seen_whatever_its_clear_text_says() {
     let server = Server::new(1, AES);
     tells(login(&server, AES, Request, &|bytes| bytes), "OK");
@@ -97,6 +111,9 @@ fn a_replay_is_seen_whatever_its_clear_text_says() {
 #[test]
 fn a_recorded_login_fails_after_a_restart() {
     let (_, first) = Initiating::start(&ticket("kafka/h"), &fresh(1));
+    // The option for mutual authentication is in clear text, so whoever replays can remove it.
+    let request = token::unframed(token::REQUEST, &first).unwrap();
+    let first = token::framed(token::REQUEST, &with(request.0, 2, &flags(0)));
     let replayed = |choice: Vec<u8>| {
         let (server, mut login) = (Server::new(1, AES), Accepting::new(None));
         tells(server.step(&mut login, &first, 9).and(server.step(&mut login, &[], 9)), "OK");
@@ -114,7 +131,9 @@ fn the_cache_is_shared_fairly_and_forgets_only_what_is_too_old() {
         (from..from + 9).filter(|it| cache.admit(&name(user), &[*it], time, time - 5).is_ok()).count()
     };
     assert_eq!([admitted("ann", 0, 10), admitted("bob", 10, 15)], [4, 2]);
-    tells(cache.admit(&name("ann"), &[0], 10, 10), "was used before");
+    let replay = cache.admit(&name("ann"), &[0], 10, 10);
+    assert!(replay.as_ref().is_err_and(Error::is_transient));
+    tells(replay, "was used before");
     assert_eq!(admitted("ann", 20, 21), 4);
     tells(cache.admit(&name("eve"), &[0], 10, 5), "set back");
 }
@@ -168,26 +187,14 @@ fn a_login_without_mutual_authentication_checks_its_wrap_token() {
 }
 
 #[test]
-fn the_client_takes_only_the_layer_none() {
-    let key = ticket("kafka/h").key.subkey(&fresh(2));
-    let context = Context {
-        key,
-        has_acceptor_subkey: true,
-        is_sequenced: true,
-        initiator_sequence: 0,
-        acceptor_sequence: fresh(2).number(),
-    };
-    for (offer, words) in [(&[7, 1, 0, 0][..], "OK"), (&[6, 1, 0, 0], "demands"), (&[1], "4 bytes")] {
-        tells(login(&Server::new(1, AES), AES, Offer, &|_| context.wrapped(Sender::Acceptor, offer)), words);
-    }
-}
-
-#[test]
 fn replies_of_the_kdc_are_checked() {
     let (config, keytab) = (config("").unwrap(), Keytab::parse(&keytab("ann", 1, AES)).unwrap());
     let mut exchange = KdcExchange::login(&config, &name("ann"), &keytab);
     for (enctype, words) in [(23, "none of the keytab's"), (18, "OK"), (18, "error 25")] {
         tells(exchange.reply(&demand_for_timestamp(enctype), NOW_MS), words);
+    }
+    for (code, words) in [(12, "disabled"), (18, "expired"), (24, "needs the salt AAnn")] {
+        tells(exchange.reply(&message(kind::ERROR, &[(6, &number(code))]), NOW_MS), words);
     }
     let request = exchange.request(&fresh(1)).unwrap();
     for (field, value, words) in [

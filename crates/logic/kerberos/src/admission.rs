@@ -21,7 +21,7 @@ const ANONYMOUS: u32 = bit(16);
 pub enum ServiceName {
     /// Those of one principal.
     Exact(Name),
-    /// `principal="*"`: those of all principals in the keytab with this first part.
+    /// `principal="*"`: those of all principals in the keytab with this first part and a host.
     AnyHost(String),
 }
 
@@ -61,9 +61,10 @@ impl Service<'_> {
         let server = Name::read(realm, server)?;
         let (is_ours, ours) = match self.name {
             ServiceName::Exact(name) => (name.is_like(&server), name.to_string()),
-            ServiceName::AnyHost(service) => {
-                (server.parts[0].eq_ignore_ascii_case(service), format!("{service}/*"))
-            }
+            ServiceName::AnyHost(service) => (
+                matches!(&server.parts[..], [first, _host] if first.eq_ignore_ascii_case(service)),
+                format!("{service}/*"),
+            ),
         };
         Cause::UnknownPrincipal
             .unless(is_ours, &format!("the ticket is for {server}, and this service is {ours}"))?;
@@ -132,11 +133,7 @@ impl Service<'_> {
         );
         Cause::ClockSkew.unless((time_ms - now_ms).abs() <= skew_ms, &told)?;
         check_restrictions(restrictions)?;
-        // SASL has no channel bindings, and a delegated ticket is not used.
-        let flags = match checksum.typed() {
-            Ok((token::CHECKSUM_TYPE, bytes @ [16, 0, 0, 0, ..])) if bytes.len() >= 24 => bytes[20],
-            _ => return Err(Cause::Checksum.error("the authenticator is not made for GSSAPI")),
-        };
+        let flags = token::context_flags(checksum)?;
         let is_mutual = flags & token::MUTUAL != 0 || options & MUTUAL_REQUIRED != 0;
         let is_sequenced = flags & token::REPLAY_OR_SEQUENCE != 0;
         let key = subkey.present().map_or_else(|| Ok(session_key.clone()), |subkey| self.key(subkey))?;

@@ -31,7 +31,7 @@ pub struct KdcExchange<'a> {
 
 #[derive(Debug)]
 enum Proof<'a> {
-    Keytab { keytab: &'a Keytab, timestamp_key: Option<&'a Key>, cookie: Vec<u8> },
+    Keytab { keytab: &'a Keytab, timestamp_key: Option<&'a Key>, cookie: Vec<u8>, salt: Option<String> },
     Ticket(Ticket),
 }
 
@@ -47,7 +47,7 @@ pub enum KdcStep {
 impl<'a> KdcExchange<'a> {
     /// For a ticket-granting ticket.
     pub fn login(config: &'a Config, client: &Name, keytab: &'a Keytab) -> Self {
-        let proof = Proof::Keytab { keytab, timestamp_key: None, cookie: Vec::new() };
+        let proof = Proof::Keytab { keytab, timestamp_key: None, cookie: Vec::new(), salt: None };
         let server = Name::service("krbtgt", &client.realm, &client.realm);
         Self { config, proof, client: client.clone(), server, options: 0, nonce: 0, realms: 0 }
     }
@@ -92,7 +92,7 @@ impl<'a> KdcExchange<'a> {
         self.nonce = fresh.number();
         let padata = |kind, bytes: &[u8]| fields(&[(1, &number(kind)), (2, &octets(bytes))]);
         let (body, proofs) = match &self.proof {
-            Proof::Keytab { keytab, timestamp_key, cookie } => {
+            Proof::Keytab { keytab, timestamp_key, cookie, .. } => {
                 keytab.check(&self.client)?;
                 let mut enctypes = self.config.for_logins.clone();
                 enctypes.retain(|enctype| !keytab.keys(&self.client, *enctype).is_empty());
@@ -148,12 +148,20 @@ impl<'a> KdcExchange<'a> {
             Ok(error) => self.preauthenticate(error),
             Err(_) => self.ticket(Field(bytes), now_ms).and_then(|ticket| self.follow(ticket)),
         };
-        step.map_err(|error| error.about(&format!("{} asked the KDC for {}", self.client, self.asked())))
+        step.map_err(|error| {
+            let mut subject = format!("{} asked the KDC for {}", self.client, self.asked());
+            // In Active Directory, the right password often gives a wrong key, because ktutil guesses another salt.
+            if let (Cause::KeyVersion, Proof::Keytab { salt: Some(salt), .. }) = (error.cause(), &self.proof)
+            {
+                subject += &format!("; a key from a password needs the salt {salt}");
+            }
+            error.about(&subject)
+        })
     }
 
     fn preauthenticate(&mut self, error: Field<'_>) -> Result<KdcStep> {
         let [_, _, _, _, _, _, code, _, _, _, _, _, methods] = error.fields()?;
-        let (PREAUTH_REQUIRED, Proof::Keytab { keytab, timestamp_key: key @ None, cookie }) =
+        let (PREAUTH_REQUIRED, Proof::Keytab { keytab, timestamp_key: key @ None, cookie, salt }) =
             (code.number()?, &mut self.proof)
         else {
             return Err(refusal(error)?);
@@ -166,7 +174,8 @@ impl<'a> KdcExchange<'a> {
                 PA_ETYPE_INFO2 => {
                     enctypes.clear();
                     for entry in Field(data.octets()?).items()? {
-                        let [enctype] = entry.fields()?;
+                        let [enctype, named] = entry.fields()?;
+                        *salt = salt.take().or(named.text().ok().map(|text| printable(text, 200)));
                         enctypes.push(Enctype(enctype.number()?));
                     }
                 }
@@ -248,8 +257,9 @@ pub(crate) fn refusal(error: Field<'_>) -> Result<Error> {
         6 | 68 => (Cause::UnknownPrincipal, "the realm does not have the client"),
         7 | 35 => (Cause::UnknownPrincipal, "the realm does not have the service"),
         11 | 37 => (Cause::ClockSkew, "the clocks differ too much"),
+        12 => (Cause::Policy, "a principal is disabled, or may not log in here or now"),
         14 => (Cause::Enctype, "there is no common AES type, and RC4 and DES are not supported"),
-        18 => (Cause::Policy, "the client is locked or disabled"),
+        18 => (Cause::Policy, "the client is locked, disabled or expired"),
         21 | 22 | 33 => (Cause::NotYetValid, "the principal or its ticket starts later"),
         24 | 31 | 41 | 44 => (Cause::KeyVersion, "the key is not the principal's current one"),
         29 => (Cause::Unavailable, "the KDC is out of service"),

@@ -2,6 +2,8 @@
 //!
 //! *Invariant:* a client's name comes only from a decrypted ticket. Checksums are compared in constant time. Keys cannot be printed.
 //! *Boundary:* time and random bytes are arguments ([`Fresh`]). Files and connections are in `kerberos-login`.
+//!
+//! `docs/decisions/0038-kerberos.md` names the test for each rule of the two RFCs.
 
 mod acceptor;
 #[cfg(test)]
@@ -25,6 +27,8 @@ pub mod testing;
 mod ticket;
 mod ticket_cache;
 mod token;
+#[cfg(test)]
+mod token_test;
 
 pub use acceptor::{Accepted, Accepting};
 pub use admission::{Service, ServiceName};

@@ -260,7 +260,7 @@ pub fn read_changed(choice: u8, change: &dyn Fn(Vec<u8>) -> Vec<u8>) -> Result<(
 }
 
 pub(crate) fn demand_for_timestamp(enctype: u32) -> Vec<u8> {
-    let types = asn1::list(&asn1::fields(&[(0, &number(enctype))]));
+    let types = asn1::list(&asn1::fields(&[(0, &number(enctype)), (1, &text("AAnn"))]));
     let methods = asn1::list(&asn1::fields(&[(1, &number(19)), (2, &octets(&types))]));
     message(kind::ERROR, &[(6, &number(25)), (12, &octets(&methods))])
 }

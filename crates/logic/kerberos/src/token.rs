@@ -15,6 +15,7 @@ pub(crate) const REQUEST: u8 = 1;
 pub(crate) const REPLY: u8 = 2;
 pub(crate) const ERROR: u8 = 3;
 pub(crate) const CHECKSUM_TYPE: u32 = 0x8003;
+const DELEGATION: u8 = 1;
 pub(crate) const MUTUAL: u8 = 2;
 pub(crate) const REPLAY_OR_SEQUENCE: u8 = 4 | 8;
 /// RFC 4752: no security layer, and so no size of a buffer.
@@ -40,6 +41,21 @@ pub(crate) fn context_checksum(flags: u8) -> Vec<u8> {
     let mut bytes = [0; 24];
     (bytes[0], bytes[20]) = (16, flags | 8 | 32);
     asn1::typed(CHECKSUM_TYPE, &bytes)
+}
+
+/// The known flags in such a checksum. Channel bindings, a delegated ticket and extensions are not used.
+pub(crate) fn context_flags(checksum: Field<'_>) -> Result<u8> {
+    let (flags, rest) = match checksum.typed() {
+        Ok((CHECKSUM_TYPE, bytes @ [16, 0, 0, 0, ..])) if bytes.len() >= 24 => (bytes[20], &bytes[24..]),
+        _ => return Err(Cause::Checksum.error("the authenticator is not made for GSSAPI")),
+    };
+    let has_ticket = match rest {
+        [1, 0, low, high, ticket @ ..] => ticket.len() >= usize::from(u16::from_le_bytes([*low, *high])),
+        _ => false,
+    };
+    Cause::Malformed
+        .unless(flags & DELEGATION == 0 || has_ticket, "the delegated ticket is missing or cut off")?;
+    Ok(flags)
 }
 
 #[derive(Clone, Copy)]
@@ -78,8 +94,8 @@ impl Context {
     }
 
     pub fn unwrapped(&self, sender: Sender, token: &[u8]) -> Result<Vec<u8>> {
-        let is_wrap = (17..=4096).contains(&token.len()) && matches!(token, [5, 4, _, 0xff, ..]);
-        Cause::Malformed.unless(is_wrap, "this is no wrap token of at most 4096 bytes")?;
+        let is_wrap = (17..=MESSAGE_BYTES_MAX).contains(&token.len()) && matches!(token, [5, 4, _, 0xff, ..]);
+        Cause::Malformed.unless(is_wrap, "this is no wrap token of at most 256 KiB")?;
         let (mut header, mut body) = (token[..16].to_vec(), token[16..].to_vec());
         let (usage, expected) = self.header(sender);
         let other_flags = header[2] ^ expected[2];

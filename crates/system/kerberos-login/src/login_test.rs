@@ -132,6 +132,20 @@ async fn a_new_keytab_is_used_and_a_broken_one_is_not() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_listener_needs_the_key_of_its_principal() {
+    let realm = Realm::new();
+    for (options, cause) in [
+        ("useTicketCache=true ticketCache=$/tkt", Cause::Configuration),
+        ("useKeyTab=true keyTab=$/none principal=*", Cause::Configuration),
+        ("useKeyTab=true keyTab=$/ann principal=kafka/h", Cause::UnknownPrincipal),
+    ] {
+        let options = realm.options(options).unwrap();
+        let acceptor = Acceptor::new(options, Arc::default(), realm.clock.clone(), Blocking::Threads);
+        assert_eq!(acceptor.unwrap_err().cause(), cause);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn mistakes_are_named_and_final() {
     for (options, words) in [
         ("principal=ann", "needs useKeyTab"),
