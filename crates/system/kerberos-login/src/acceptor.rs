@@ -1,13 +1,13 @@
 //! The keytab of a listener, which follows its file.
 
-use std::os::unix::fs::MetadataExt;
 use std::sync::{Arc, Mutex};
 
 use io::{Blocking, Clock};
 use kerberos::{Accepted, Accepting, Cause, Config, Keytab, ReplayCache, Result, Service, ServiceName};
 
+use crate::files::{self, Stamp, stamp};
 use crate::options::Options;
-use crate::{files, fresh, locked};
+use crate::{fresh, locked};
 
 /// Accepts the logins of a listener.
 #[derive(Debug)]
@@ -21,12 +21,6 @@ pub struct Acceptor {
     replays: Arc<ReplayCache>,
     clock: Clock,
     blocking: Blocking,
-}
-
-type Stamp = Option<(u64, u64, i64, i64)>;
-
-fn stamp(path: &str) -> Stamp {
-    std::fs::metadata(path).ok().map(|file| (file.ino(), file.len(), file.ctime(), file.ctime_nsec()))
 }
 
 impl Acceptor {

@@ -3,11 +3,19 @@
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
+use std::os::unix::fs::MetadataExt;
 
 use kerberos::{Cause, Error, Include, Keytab, Result, TicketCache};
 use rustix::fs::{Mode, OFlags};
 
 const BYTES_MAX: u64 = 8 << 20;
+
+/// Changes with the file.
+pub(crate) type Stamp = Option<(u64, u64, i64, i64)>;
+
+pub(crate) fn stamp(path: &str) -> Stamp {
+    std::fs::metadata(path).ok().map(|file| (file.ino(), file.len(), file.ctime(), file.ctime_nsec()))
+}
 
 fn unreadable(path: &str, error: &std::io::Error) -> Error {
     Cause::Configuration.error(&format!("cannot read {path}: {error}"))

@@ -48,7 +48,16 @@ impl Initiator {
         }
         let (service, kdcs) =
             (options.service()?, Kdcs::new(transport, options.name_servers.clone(), clock.clone()));
-        let source = Source { options, service, renewal, kdcs, clock, blocking, granting: None.into() };
+        let source = Source {
+            options,
+            service,
+            renewal,
+            kdcs,
+            clock,
+            blocking,
+            granting: None.into(),
+            refused: Mutex::default(),
+        };
         Ok(Self { source: Arc::new(source), hosts: Mutex::default() })
     }
 

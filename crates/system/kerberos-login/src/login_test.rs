@@ -132,6 +132,20 @@ async fn a_new_keytab_is_used_and_a_broken_one_is_not() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_wrong_key_is_tried_once_a_minute_and_a_new_keytab_at_once() {
+    let realm = Realm::new();
+    realm.write("ann", &[keytab("ann", 7, Enctype(18)), vec![0; 4]].concat());
+    let client = realm.client(ANN).unwrap();
+    for _ in 0..9 {
+        assert_eq!(client.start("h").await.unwrap_err().cause(), Cause::Checksum);
+        tokio::time::sleep(Duration::from_secs(10)).await;
+    }
+    assert_eq!(realm.requests.load(SeqCst), 3, "the silent KDC, and two logins");
+    realm.write("ann", &keytab("ann", 1, Enctype(18)));
+    client.start("h").await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_listener_needs_the_key_of_its_principal() {
     let realm = Realm::new();
     for (options, cause) in [

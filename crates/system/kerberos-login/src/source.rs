@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use io::{Blocking, Clock};
-use kerberos::{Cause, KdcExchange, Renewal, Result, Ticket};
+use kerberos::{Cause, Error, KdcExchange, Name, Renewal, Result, Ticket};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use crate::kdcs::Kdcs;
 use crate::options::Options;
-use crate::{files, fresh};
+use crate::{files, fresh, locked};
 
 /// How long a failure is the answer to all who ask.
 pub(crate) const FAILURE_PAUSE: Duration = Duration::from_secs(1);
@@ -22,6 +22,14 @@ pub(crate) struct Source {
     pub clock: Clock,
     pub blocking: Blocking,
     pub granting: Mutex<Option<Held>>,
+    pub refused: std::sync::Mutex<Option<Refused>>,
+}
+
+/// A keytab whose key is not the KDC's.
+pub(crate) struct Refused {
+    stamp: files::Stamp,
+    since: Instant,
+    error: Error,
 }
 
 /// What there is after an attempt to get a ticket.
@@ -110,8 +118,27 @@ impl Source {
         let is_newer =
             best.as_ref().is_ok_and(|best| current.is_none_or(|current| best.end_ms > current.end_ms));
         let (false, Some(path), Some(client)) = (is_newer, keytab.clone(), principal) else { return best };
-        let keytab = self.blocking.run(move || files::keytab(&path)).await?;
-        self.kdcs.ticket(config, KdcExchange::login(config, client, &keytab)).await
+        self.log_in_with_keytab(client, path).await
+    }
+
+    /// Active Directory counts each wrong key towards the lockout of the account, so the same file is tried again only after a pause.
+    async fn log_in_with_keytab(&self, client: &Name, path: String) -> Result<Ticket> {
+        let (stamp, keytab) = self.blocking.run(move || (files::stamp(&path), files::keytab(&path))).await;
+        let (config, keytab) = (&self.options.config, keytab?);
+        let pause = Duration::from_millis(u64::try_from(self.renewal.pause_min_ms).unwrap_or(0));
+        if let Some(refused) = &*locked(&self.refused)
+            && refused.stamp == stamp
+            && refused.since.elapsed() < pause
+        {
+            return Err(refused.error.clone());
+        }
+        let ticket = self.kdcs.ticket(config, KdcExchange::login(config, client, &keytab)).await;
+        if let Err(error) = &ticket
+            && matches!(error.cause(), Cause::KeyVersion | Cause::Checksum)
+        {
+            *locked(&self.refused) = Some(Refused { stamp, since: Instant::now(), error: error.clone() });
+        }
+        ticket
     }
 
     async fn cached(&self) -> Result<Ticket> {
