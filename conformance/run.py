@@ -78,6 +78,7 @@ SUITES = [
     "security_page",
     "kerberos",
     "kerberos_cluster",
+    "kerberos_kdcs",
     "kerberos_outage",
     "kerberos_programs",
     "certificates",

@@ -7,6 +7,7 @@ import pathlib
 import secrets
 import shutil
 import signal
+import subprocess
 import tempfile
 import time
 from collections.abc import Iterator, Mapping
@@ -67,11 +68,7 @@ class Kdc:
         with contextlib.ExitStack() as stack:
             stack.callback(brokers.discard, self.scratch)
             stack.enter_context(mock.patch.dict(os.environ, self.configure()))
-            shared = secrets.token_hex()
-            for realm in (REALM, PARTNER):
-                processes.run(["kdb5_util", "-r", realm, "-P", secrets.token_hex(), "create", "-s"])
-                self.admin("addprinc", "-pw", shared, f"krbtgt/{REALM}@{PARTNER}", realm=realm)
-            self.add(SERVICE, preauthentication=False)
+            self.create(stack)
             self.start()
             stack.callback(self.stop)
             self.cleanup = stack.pop_all()
@@ -105,10 +102,21 @@ class Kdc:
             "KAFKA_OPTS": options,
         }
 
+    def create(self, _stack: contextlib.ExitStack) -> None:
+        """Makes the database, with the service and its keytab."""
+        shared = secrets.token_hex()
+        for realm in (REALM, PARTNER):
+            processes.run(["kdb5_util", "-r", realm, "-P", secrets.token_hex(), "create", "-s"])
+            self.admin("addprinc", "-pw", shared, f"krbtgt/{REALM}@{PARTNER}", realm=realm)
+        self.add(SERVICE, preauthentication=False)
+
+    def command(self) -> list[str]:
+        return ["krb5kdc", "-n", "-r", REALM, "-r", PARTNER]
+
     def start(self, clock: Mapping[str, str] | None = None) -> None:
         with self.log.open("ab") as log:
-            command = ["krb5kdc", "-n", "-r", REALM, "-r", PARTNER]
-            self.process = processes.start(command, stdout=log, stderr=log, env={**os.environ, **(clock or {})})
+            variables = {**os.environ, **(clock or {})}
+            self.process = processes.start(self.command(), stdin=subprocess.PIPE, stdout=log, stderr=log, env=variables)
         processes.wait_until(lambda: processes.answers(self.port), 60, "the KDC listens", self.process)
 
     def stop(self) -> None:
