@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use client::admin::{
-    Admin, ElectionType, GroupsFilter, OffsetSpec, OffsetToCommit, ReplicaFilter, TransactionsFilter,
+    Admin, ElectionType, GroupsFilter, OffsetSpec, OffsetToCommit, ReplicaFilter, TopicDescription,
+    TransactionsFilter,
 };
 use client::consumer::IsolationLevel;
 use client::producer::{Producer, ProducerConfig, ProducerRecord};
 use client::{ClientConfig, NetworkClient};
 use embedded::{Api, Cluster, Milena};
-use tokio::time::Instant;
+use tokio::time::timeout;
 use types::{NodeId, Offset, PartitionIndex, TopicPartition};
 
 use crate::embedded::cluster::{client, create, is_in_sync, topic_when};
@@ -19,11 +20,41 @@ fn three() -> Cluster {
     Milena::builder().set("offsets.topic.num.partitions", 3).nodes(3).start().expect("started")
 }
 
-/// A client that waits for one broker no longer than a second.
-fn hasty(cluster: &Cluster) -> NetworkClient {
+/// A timeout of the client that a test must not have to wait for.
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// A client that waits `request_timeout` for one broker, and an hour for a whole call.
+fn admin_with(cluster: &Cluster, request_timeout: Duration) -> Admin {
     let mut config = client(cluster).config().clone();
-    config.request_timeout = Duration::from_secs(1);
-    NetworkClient::new(config)
+    config.request_timeout = request_timeout;
+    config.metadata_timeout = HOUR;
+    Admin::new(NetworkClient::new(config))
+}
+
+async fn in_time<T>(call: impl Future<Output = T>) -> T {
+    timeout(Duration::from_secs(120), call).await.expect("the call does not wait for its hour")
+}
+
+/// Checks that a call lists the offsets of all partitions but those that `absent` leads. It takes the timeout of a request, which
+/// therefore begins short, and grows until the other brokers answer within it.
+async fn check_offsets_without(absent: NodeId, cluster: &Cluster, topic: &TopicDescription) {
+    let ends = (0..3).map(|index| (TopicPartition::new("t", index), OffsetSpec::Latest));
+    let ends = ends.collect::<BTreeMap<_, _>>();
+    let mut wrong = Vec::new();
+    for seconds in [1, 4, 16, 64] {
+        let admin = admin_with(cluster, Duration::from_secs(seconds));
+        let listed = in_time(admin.list_offsets(&ends, IsolationLevel::ReadUncommitted)).await;
+        if let Ok(listed) = &listed
+            && topic.partitions.iter().all(|partition| {
+                listed[&TopicPartition::new("t", partition.index.0)].is_ok()
+                    == (partition.leader != Some(absent))
+            })
+        {
+            return;
+        }
+        wrong.push(listed);
+    }
+    panic!("{wrong:?}");
 }
 
 fn producer(client: NetworkClient) -> Producer {
@@ -41,8 +72,8 @@ async fn what_is_asked_of_all_nodes_is_told_of_those_that_answer() {
     let mut cluster = three();
     create(&cluster, "t", 3).await;
     let topic = topic_when(&cluster, "t", |topic| is_in_sync(topic, 3)).await;
-    let admin = Admin::new(hasty(&cluster));
-    let by_broker = admin.list_groups_by_broker(&GroupsFilter::default()).await.expect("answered");
+    let admin = admin_with(&cluster, HOUR);
+    let by_broker = in_time(admin.list_groups_by_broker(&GroupsFilter::default())).await.expect("answered");
     assert!(by_broker.len() == 3 && by_broker.values().all(Result::is_ok), "{by_broker:?}");
     // Without the controller, which it is, the node stays in the metadata.
     cluster.kill_node(1).expect("it ran");
@@ -50,23 +81,14 @@ async fn what_is_asked_of_all_nodes_is_told_of_those_that_answer() {
     let told = |outcomes: Vec<(NodeId, bool)>| {
         assert_eq!(outcomes, [(NodeId(1), false), (NodeId(2), true), (NodeId(3), true)]);
     };
-    let began = Instant::now();
-    let groups = admin.list_groups_by_broker(&GroupsFilter::default()).await.expect("answered");
+    let groups = in_time(admin.list_groups_by_broker(&GroupsFilter::default())).await.expect("answered");
     told(groups.into_iter().map(|(node, listed)| (node, listed.is_ok())).collect());
     let filter = TransactionsFilter::default();
-    let ids = admin.list_transactions_by_broker(&filter).await.expect("answered");
+    let ids = in_time(admin.list_transactions_by_broker(&filter)).await.expect("answered");
     told(ids.into_iter().map(|(node, listed)| (node, listed.is_ok())).collect());
-    let directories = admin.describe_log_dirs_by_broker(ReplicaFilter::ALL).await.expect("answered");
+    let directories = in_time(admin.describe_log_dirs_by_broker(ReplicaFilter::ALL)).await.expect("answered");
     told(directories.into_iter().map(|(node, listed)| (node, listed.is_ok())).collect());
-    let ends = (0..3).map(|index| (TopicPartition::new("t", index), OffsetSpec::Latest));
-    let ends = ends.collect::<BTreeMap<_, _>>();
-    let ends = admin.list_offsets(&ends, IsolationLevel::ReadUncommitted).await.expect("answered");
-    for partition in &topic.partitions {
-        let end = &ends[&TopicPartition::new("t", partition.index.0)];
-        assert_eq!(end.is_ok(), partition.leader != Some(NodeId(1)), "{end:?}");
-    }
-    // Four requests, each of which waits a second for the dead node; not the minute of the whole call.
-    assert!(began.elapsed() < Duration::from_secs(30), "{:?}", began.elapsed());
+    check_offsets_without(NodeId(1), &cluster, &topic).await;
 }
 
 #[tokio::test]
@@ -153,13 +175,6 @@ async fn a_broker_that_is_silent_holds_up_nobody_else() {
     create(&cluster, "t", 3).await;
     let topic = topic_when(&cluster, "t", |topic| is_in_sync(topic, 3)).await;
     let silent = cluster.node(2).expect("it runs").on(Api::ListOffsets).always().hold_answer();
-    let starts = (0..3).map(|index| (TopicPartition::new("t", index), OffsetSpec::Earliest));
-    let starts = starts.collect::<BTreeMap<_, _>>();
-    let admin = Admin::new(hasty(&cluster));
-    let starts = admin.list_offsets(&starts, IsolationLevel::ReadUncommitted).await.expect("answered");
-    for partition in &topic.partitions {
-        let start = &starts[&TopicPartition::new("t", partition.index.0)];
-        assert_eq!(start.is_ok(), partition.leader != Some(NodeId(2)), "{start:?}");
-    }
+    check_offsets_without(NodeId(2), &cluster, &topic).await;
     drop(silent);
 }

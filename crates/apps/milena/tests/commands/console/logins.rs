@@ -72,12 +72,15 @@ fn users_see_and_change_what_their_acls_allow_and_may_guess_five_times() {
         let page = guest.get(path).body;
         assert!(page.contains(">seen<") && !page.contains(">hidden<"), "{page}");
     }
-    for path in
-        ["/topics/hidden", "/topics/seen/records", "/topics/seen/records.jsonl", "/topics/seen/records/0/0"]
-    {
+    for path in ["/topics/hidden", "/topics/seen/records.jsonl", "/topics/seen/records/0/0"] {
         let page = guest.get(path);
         assert!(page.status == 403 && !page.body.contains("secret"), "{path}: {}", page.body);
     }
+    // If the broker's refusal takes over a second, the page comes without it, and the page's stream brings it.
+    let (page, stream) = (guest.get("/topics/seen/records"), guest.get("/topics/seen/events/search").body);
+    let is_searching = page.body.contains("data-progress=");
+    assert!((page.status == 403 || is_searching) && !page.body.contains("secret"), "{}", page.body);
+    assert!(stream.contains("TOPIC_AUTHORIZATION_FAILED") && !stream.contains("secret"), "{stream}");
     assert_eq!(guest.api("/topics/seen")["topic"]["records"], 1);
     assert_eq!((admin.api("").get("node").is_some(), guest.api("").get("node")), (true, None));
     let refused = guest.change("delete-topic", &[("topic", "seen"), ("confirm", "on")]);
