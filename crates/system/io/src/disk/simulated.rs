@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IoSlice};
+use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -128,9 +129,20 @@ struct State {
     clock: Clock,
 }
 
+/// The entries of a directory. Paths are ordered by their components, so all names below it follow its own.
+fn entries_of<'a>(
+    names: &'a BTreeMap<PathBuf, Node>,
+    directory: &'a Path,
+) -> impl Iterator<Item = (&'a PathBuf, &'a Node)> {
+    names
+        .range::<Path, _>((Bound::Excluded(directory), Bound::Unbounded))
+        .take_while(move |(name, _)| name.starts_with(directory))
+        .filter(move |(name, _)| name.parent() == Some(directory))
+}
+
 impl State {
     fn reach(&self, path: &Path) -> io::Result<()> {
-        match path.ancestors().any(|above| self.lost.contains(above)) {
+        match self.lost.iter().any(|lost| path.starts_with(lost)) {
             true => Err(io::Error::from_raw_os_error(libc::EIO)),
             false => Ok(()),
         }
@@ -404,7 +416,7 @@ impl SimulatedDisk {
         if !matches!(state.names.get(path), Some(Node::Directory)) {
             return Err(io::ErrorKind::NotFound.into());
         }
-        let entries = state.names.iter().filter(|(name, _)| name.parent() == Some(path));
+        let entries = entries_of(&state.names, path);
         let named = entries.filter_map(|(name, node)| {
             let name = name.file_name()?.to_str()?.to_owned();
             Some(DirectoryEntry { name, is_directory: matches!(node, Node::Directory) })
@@ -428,15 +440,15 @@ impl SimulatedDisk {
             state.durable_names.retain(|durable, _| !durable.starts_with(&name));
             state.durable_names.extend(below.into_iter().map(|(rest, node)| (name.join(rest), node)));
         }
-        let gone: Vec<PathBuf> =
-            state.durable_names.keys().filter(|name| name.parent() == Some(path)).cloned().collect();
+        let gone: Vec<PathBuf> = entries_of(&state.durable_names, path)
+            .filter(|(name, _)| !state.names.contains_key(*name))
+            .map(|(name, _)| name.clone())
+            .collect();
         for name in gone {
-            if !state.names.contains_key(&name) {
-                state.durable_names.retain(|durable, _| !durable.starts_with(&name));
-            }
+            state.durable_names.retain(|durable, _| !durable.starts_with(&name));
         }
-        let present: Vec<(PathBuf, Node)> = (state.names.iter())
-            .filter(|(name, _)| name.parent() == Some(path) || path.starts_with(name))
+        let present: Vec<(PathBuf, Node)> = entries_of(&state.names, path)
+            .chain(path.ancestors().filter_map(|above| state.names.get_key_value(above)))
             .map(|(name, node)| (name.clone(), node.clone()))
             .collect();
         state.durable_names.extend(present);
@@ -499,7 +511,7 @@ impl SimulatedFile {
         self.disk.writes.pass();
         let mut state = self.disk.state.lock();
         state.reach(&self.path)?;
-        if self.path.ancestors().any(|above| state.full.contains(above)) {
+        if state.full.iter().any(|full| self.path.starts_with(full)) {
             return Err(io::ErrorKind::StorageFull.into());
         }
         let mut content = self.content.lock();
@@ -507,10 +519,12 @@ impl SimulatedFile {
         content.modified_ms = state.clock.now_ms();
         for slice in slices.iter() {
             let room = state.bytes_left.map_or(slice.len(), |left| slice.len().min(left as usize));
-            if content.bytes.len() < position + room {
-                content.bytes.resize(position + room, 0);
+            if content.bytes.len() < position {
+                content.bytes.resize(position, 0);
             }
-            content.bytes[position..position + room].copy_from_slice(&slice[..room]);
+            let (over, beyond) = slice[..room].split_at(room.min(content.bytes.len() - position));
+            content.bytes[position..position + over.len()].copy_from_slice(over);
+            content.bytes.extend_from_slice(beyond);
             position += room;
             if let Some(left) = &mut state.bytes_left {
                 *left -= room as u64;
