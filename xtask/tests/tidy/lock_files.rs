@@ -67,9 +67,10 @@ fn a_lock_file_that_was_left_behind_is_seen() {
 /// incompatible with the workspace's.
 fn objections(lock: &str, workspace: &str, manifests: &BTreeMap<String, String>) -> Vec<String> {
     let mut found = Vec::new();
+    let workspace: Vec<_> = packages(workspace).collect();
     for package in packages(lock) {
         let Package { name, version, source, dependencies } = &package;
-        let same = packages(workspace).filter(|it| (it.name, it.source) == (*name, *source));
+        let same = workspace.iter().filter(|it| (it.name, it.source) == (*name, *source));
         let versions: Vec<&str> = same.map(|it| it.version).collect();
         if let [expected] = versions[..]
             && expected != *version

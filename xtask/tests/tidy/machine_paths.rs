@@ -10,6 +10,9 @@ fn no_file_names_a_path_of_one_machine() {
     let mut breaches = Vec::new();
     for path in tree::files() {
         let Some(text) = tree::text(&path) else { continue };
+        if !FOREIGN.iter().any(|top| text.contains(&format!("/{top}"))) {
+            continue;
+        }
         for (number, line) in text.lines().enumerate() {
             if FOREIGN.iter().any(|top| names_absolute(line, top)) {
                 breaches.push(format!("{path}:{}: {}", number + 1, line.trim()));

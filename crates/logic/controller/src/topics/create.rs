@@ -374,7 +374,9 @@ mod tests {
         check(&cluster, NewTopic { partitions: 10_000, ..new_topic("t") }, ErrorCode::PolicyViolation);
         check(&cluster, NewTopic { partitions: 10_001, ..new_topic("t") }, ErrorCode::PolicyViolation);
         let create = |count: usize| {
-            let topics: Vec<_> = (0..count).map(|index| new_topic(&format!("t{index}"))).collect();
+            let topic =
+                |index: usize| NewTopic { may_be_described: false, ..new_topic(&format!("t{index}")) };
+            let topics: Vec<_> = (0..count).map(topic).collect();
             cluster.controller.decide_create_topics(&topics, false, &mut no_quota, &mut cluster.random())
         };
         assert_eq!(create(5_000).expect("each is two records").records.len(), 10_000);

@@ -170,6 +170,7 @@ mod tests {
 
     use super::*;
     use crate::fixture::{Cluster, code_of, new_topic, no_quota};
+    use crate::topics::create::NewTopic;
 
     fn named(name: &str) -> TopicToDelete {
         TopicToDelete { name: Some(name.to_owned()), id: Uuid::ZERO }
@@ -246,7 +247,8 @@ mod tests {
         let mut cluster = Cluster::of(1);
         let names: Vec<_> = (0..10_001).map(|index| format!("t{index}")).collect();
         for names in names.chunks(5_000) {
-            cluster.create_topics(names.iter().map(|name| new_topic(name)).collect(), false);
+            let topics = names.iter().map(|name| NewTopic { may_be_described: false, ..new_topic(name) });
+            cluster.create_topics(topics.collect(), false);
         }
         let topics: Vec<_> = names.iter().map(|name| named(name)).collect();
         let decided =

@@ -16,9 +16,11 @@ struct Users {
 
 impl ScramCredentials for Users {
     fn credential(&self, mechanism: ScramMechanism, user: &str) -> Option<ScramCredential> {
-        let salt = base64::decode(self.salt).expect("a salt");
-        let salted = mechanism.salted_password("pencil", &salt, 4096);
-        (user == "user").then(|| mechanism.credential(salt, 4096, &salted))
+        (user == "user").then(|| {
+            let salt = base64::decode(self.salt).expect("a salt");
+            let salted = mechanism.salted_password("pencil", &salt, 4096);
+            mechanism.credential(salt, 4096, &salted)
+        })
     }
 
     fn decoy_secret(&self) -> Vec<u8> {

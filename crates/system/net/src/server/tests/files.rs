@@ -2,19 +2,27 @@
 
 use std::io::{IoSlice, Read, Write};
 use std::path::Path;
+use std::sync::LazyLock;
 
 use ::io::disk::{OpenMode, SimulatedDisk};
 use ::io::{Disk, DiskFile, FileRegion};
 
 use super::*;
 
-/// The byte at a position: a pattern without a short period.
-fn byte_at(position: usize) -> u8 {
-    ((position as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 56) as u8
-}
+/// The length after which the pattern repeats: a prime, so that it is no multiple or divisor of a buffer's size.
+const PERIOD: usize = 1_000_003;
 
+/// A part of the pattern. It is copied, because unoptimised code takes seconds to compute 100 MB.
 fn pattern(position: usize, length: usize) -> Vec<u8> {
-    (position..position + length).map(byte_at).collect()
+    static ONCE: LazyLock<Vec<u8>> = LazyLock::new(|| {
+        (0..PERIOD as u64).map(|at| (at.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 56) as u8).collect()
+    });
+    let mut bytes = Vec::with_capacity(length);
+    while bytes.len() < length {
+        let rest = &ONCE[(position + bytes.len()) % PERIOD..];
+        bytes.extend_from_slice(&rest[..rest.len().min(length - bytes.len())]);
+    }
+    bytes
 }
 
 /// A file of `length` bytes of the pattern.
