@@ -22,6 +22,8 @@
 //! | `actors` | the clients: admin, producers, consumers, members of groups, transactional producers, the audits after each start |
 //! | `trace` | what happened, with its simulated time, as text and as a digest |
 
+#![allow(unexpected_cfgs, reason = "`cargo xtask sim` sets tokio_unstable")]
+
 mod actors;
 mod cluster;
 mod groups;

@@ -2,9 +2,9 @@
 //! cluster: three brokers, of which the first or all are controllers, or with three controllers of their own.
 //!
 //! All nodes run in one runtime whose time only advances when all tasks are idle: the determinism of a seed depends on
-//! this. Tokio wakes the tasks that wait for one value in any order; so events in the same millisecond are sorted in
-//! the trace. A node that dies loses its network and its disk at once, so that tasks that have not ended yet have no
-//! visible effects.
+//! this. Tokio wakes the tasks that wait for one value in a random order, which has a seed only with `--cfg tokio_unstable`;
+//! so events in the same millisecond are sorted in the trace. A node that dies loses its network and its disk at once, so
+//! that tasks that have not ended yet have no visible effects.
 //!
 //! | file | what |
 //! |---|---|
@@ -294,7 +294,10 @@ fn run_story(
 ) -> Result<Report, Box<Failure>> {
     count_panics();
     let cluster = Rc::new(Cluster::new(seed, draw));
-    let runtime = Builder::new_current_thread()
+    let mut builder = Builder::new_current_thread();
+    #[cfg(tokio_unstable)]
+    builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes()));
+    let runtime = builder
         .enable_time()
         .start_paused(true)
         .build()
