@@ -1,16 +1,14 @@
 """Mosquitto and its clients on loopback, with a random password."""
 
 import contextlib
-import functools
 import getpass
 import pathlib
-import re
 import secrets
-import tempfile
 from collections.abc import Callable, Iterable, Iterator
 
 from harness import processes
-from harness.nodes import brokers, kafka
+from harness.nodes import brokers
+from harness.services import debian
 
 USER = "connect"
 
@@ -79,17 +77,5 @@ def libraries() -> pathlib.Path:
     return next(unpacked().glob("lib/*-linux-*"))
 
 
-@functools.cache
 def unpacked() -> pathlib.Path:
-    """`usr` of Debian's packages. They are not installed, because that starts a server for the whole machine."""
-    prefix, wanted = kafka.CACHES / "milena-mosquitto", ["mosquitto", "mosquitto-clients"]
-    if not prefix.exists():
-        plan = processes.run(["apt-get", "install", "--simulate", "--no-install-recommends", *wanted], seconds=600).decode()
-        prefix.parent.mkdir(parents=True, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=prefix.parent) as scratch:
-            names = {*wanted, *re.findall(r"(?m)^Inst (\S+)", plan)}
-            processes.run(["env", "-C", scratch, "apt-get", "download", *names], seconds=600)
-            for package in pathlib.Path(scratch).glob("*.deb"):
-                processes.run(["dpkg-deb", "--extract", package, scratch])
-            pathlib.Path(scratch, "usr").rename(prefix)
-    return prefix
+    return debian.unpacked("mosquitto", "mosquitto-clients")
