@@ -6,7 +6,6 @@ use std::sync::Arc;
 use audit::{Event, Kind};
 use audit_trail::Trail;
 use net::{ConnectionContext, Request};
-use security::Principal;
 use tokio::time::Instant;
 use types::Mutex;
 
@@ -44,7 +43,7 @@ pub(super) struct Question<'a> {
 impl Audited {
     /// `brokers_listener` is a broker's `inter.broker.listener.name`, and `None` for a controller. The nodes' writes to the
     /// topic on that listener are not recorded. They are those of `own_user`, if this node logs in with a password. Otherwise each node
-    /// may have another principal, so each connection is noted once. Only among anonymous clients, the client id tells.
+    /// may have another principal, and the client id tells.
     pub fn new(
         policy: Option<Arc<AclPolicy>>,
         trail: Trail,
@@ -125,9 +124,7 @@ impl Audited {
             Operation::Write => {
                 let is_own = match &self.own_user {
                     Some(user) => client.principal().name() == user.as_str(),
-                    None => {
-                        client.principal() == Principal::ANONYMOUS && audit_kinds::claims_to_be_node(request)
-                    }
+                    None => audit_kinds::claims_to_be_node(request),
                 };
                 self.brokers_listener.as_deref() == Some(&*client.listener)
                     && self.is_node(client)

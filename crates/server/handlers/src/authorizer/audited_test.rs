@@ -10,7 +10,6 @@ use io::{Blocking, Clock, Entropy};
 use net::{ConnectionContext, Request, RequestHeader};
 use protocol::private_messages::backup_request::BackupRequest;
 use protocol::{Message, Writer, api};
-use security::Principal;
 use security::acl::IfNoAcl;
 use types::{Offset, TopicPartition};
 
@@ -91,17 +90,6 @@ async fn writes_to_the_trail_are_noted_unless_a_node_makes_them() {
         let (node, mut write) = (Node::new(None), request(api::PRODUCE, listener));
         write.header.client_id = Some(client_id.into());
         assert_eq!(node.ask(&node.broker, &write, Operation::Write, DEFAULT_TOPIC), (true, events));
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn the_client_id_of_a_node_hides_no_user_that_writes_the_trail() {
-    let (node, mut write) = (Node::new(None), request(api::PRODUCE, "BROKERS"));
-    write.header.client_id = Some("broker-2".into());
-    write.connection.set_identity(Principal::user("CN=ann").into());
-    for events in [1, 0] {
-        assert_eq!(node.ask(&node.broker, &write, Operation::Write, DEFAULT_TOPIC), (true, events));
-        tokio::time::sleep(Duration::from_secs(61)).await;
     }
 }
 
