@@ -8,16 +8,23 @@ from harness.connect import workers
 from harness.nodes import brokers, kafka
 
 # They test packages, which can change while the programs stay the same.
-OF_PACKAGES = ["dist", "dist_shell", "compose", "streams_rust", "streams_page", "streams_operators"]
+OF_PACKAGES = ["dist", "dist_shell", "compose", "streams_page"]
+# They build programs with libraries that `milena` does not contain, or only in part.
+OF_LIBRARIES = (
+    *("client_library", "clients", "clients_secured", "diskless_clients", "share_clients", "released", "event_patterns"),
+    *("streams_rust", "streams_port", "streams_nexmark", "streams_operators"),
+)
+# The beginnings of the names of suites that start a worker of Connect.
+WITH_WORKERS = ("connect_", "bus_", "eventbridge", "console_buses", "kerberos_programs")
 ONLY_JAVA_WORKERS = ["connect_java", "connect_commands"]
 
 
 def tested(suite: str, target: str) -> list[str]:
-    """What a suite tests: Kafka's version, and the digests of Milena's programs."""
+    """What a suite tests: Kafka's version, and the digests of Milena's programs and sources."""
     programs = [brokers.Milena.binary()] if target == "milena" else []
-    if suite.startswith("connect_") and suite not in ONLY_JAVA_WORKERS:
+    if suite.startswith(WITH_WORKERS) and suite not in ONLY_JAVA_WORKERS:
         programs.append(workers.binary())
-    return [kafka.VERSION, *map(digest, programs)]
+    return [kafka.VERSION, *map(digest, programs), *([sources_digest()] if suite in OF_LIBRARIES else [])]
 
 
 def passed_before(suites: list[str], target: str, quick: bool) -> dict[str, dict]:
@@ -38,3 +45,10 @@ def digest(program: str) -> str:
     except FileNotFoundError:
         # The suites report a missing program.
         return "missing"
+
+
+@functools.cache
+def sources_digest() -> str:
+    """One digest for the crates and the versions of their libraries."""
+    files = [brokers.ROOT / "Cargo.lock", *sorted((brokers.ROOT / "crates").glob("*/*/src/**/*.rs"))]
+    return hashlib.sha256("".join(digest(str(file)) for file in files).encode()).hexdigest()

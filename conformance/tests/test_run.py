@@ -76,6 +76,18 @@ class Resume(unittest.TestCase):
     def test_a_quick_run_does_not_replace_a_full_one(self):
         self.assertEqual(self.left_out(quick=False), [])
 
+    def test_a_new_worker_routes_events_again(self):
+        run.keep("bus_routing", run.World("milena", quick=True), run.Outcome(["well"], [], 1))
+        self.assertIn("bus_routing", self.left_out())
+        self.use("harness.connect.workers.binary", "new worker")
+        self.assertNotIn("bus_routing", self.left_out())
+
+    def test_a_changed_library_is_tested_again(self):
+        run.keep("streams_port", run.World("milena", quick=True), run.Outcome(["well"], [], 1))
+        self.assertIn("streams_port", self.left_out())
+        self.enterContext(mock.patch("harness.progress.sources_digest", return_value="other"))
+        self.assertEqual(self.left_out(), ["connect_lake", "kcat"])
+
     def test_a_new_program_is_tested_again(self):
         self.use("harness.connect.workers.binary", "new worker")
         self.assertEqual(self.left_out(), ["kcat"])
