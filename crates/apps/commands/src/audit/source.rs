@@ -68,7 +68,7 @@ pub(super) async fn show_topic(
             let line = record.value.filter(|line| line.len() < LINE_BYTES_MAX).unwrap_or_default();
             if record.offset == 0 && Entry::parse(&line).is_some_and(|it| it.event.request != "started") {
                 caller
-                    .warn(format!("an earlier topic {topic} was deleted; the controller's log says by whom"));
+                    .warn(format!("{topic} lacks the start of the trail; if it was deleted, the controller's log says by whom"));
             }
             selection.add(&line, arguments);
             if selection.is_following {
