@@ -9,7 +9,7 @@ use group_coordinator::offsets::CommitOffset;
 use io::{Blocking, Clock, Entropy};
 use net::{ConnectionContext, Request, RequestHeader};
 use protocol::private_messages::backup_request::BackupRequest;
-use protocol::{Message, Writer, api};
+use protocol::{Writer, api};
 use security::acl::IfNoAcl;
 use types::{Offset, TopicPartition};
 
