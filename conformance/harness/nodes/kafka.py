@@ -29,7 +29,7 @@ CACHE = CACHES / f"milena-kafka-{VERSION}"
 # Programs in conformance/java that use Kafka's inner classes, which differ between versions: they get those of the newest.
 OF_NEWEST = ["wire", "ControllerScenarios"]
 TOOL_JVM = ["-Xmx256M", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto"]
-# With huge pages, Java needs less CPU time in a virtual machine. Where they are off, the option would add a warning to each output.
+# With huge pages, Java needs less CPU time in a virtual machine. Where they are off, the option prints a warning.
 HUGE_PAGES = pathlib.Path("/sys/kernel/mm/transparent_hugepage/enabled")
 if HUGE_PAGES.exists() and "[madvise]" in HUGE_PAGES.read_text():
     TOOL_JVM.append("-XX:+UseTransparentHugePages")
