@@ -141,7 +141,7 @@ impl Authorizer {
 
     /// Whether the node writes its audit trail to this topic.
     pub(crate) fn is_audit_topic(&self, name: &str) -> bool {
-        matches!(self, Self::Audited(audited) if audited.topic.as_deref() == Some(name))
+        matches!(self, Self::Audited(audited) if audited.guards(Resource::Topic(name)))
     }
 
     /// As [`Authorizer::allows`], where nothing is refused without it: the client only sees less, or other rights suffice. It is not

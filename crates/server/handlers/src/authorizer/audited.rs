@@ -70,7 +70,7 @@ impl Audited {
         Self {
             side: self.side,
             stands_in: true,
-            ..Self::new(self.policy.clone(), self.trail.clone(), None, None, None)
+            ..Self::new(self.policy.clone(), self.trail.clone(), self.topic.clone(), None, None)
         }
     }
 
@@ -78,7 +78,7 @@ impl Audited {
     pub(super) fn allows(&self, question: Question<'_>, detail: &dyn Fn() -> String) -> bool {
         let Question { request, operation, resource } = question;
         let client = &request.connection;
-        let is_allowed = if self.is_own_topic(resource) {
+        let is_allowed = if self.guards(resource) {
             let is_allowed = self.would_allow(client, operation, resource);
             if is_allowed && self.would_feed_itself(request, operation) {
                 return true;
@@ -106,6 +106,11 @@ impl Audited {
         } else {
             policy.allows_by_name(client, operation, resource)
         }
+    }
+
+    /// Whether it is the trail's topic, and has that topic's own rules.
+    pub(super) fn guards(&self, resource: Resource<'_>) -> bool {
+        !self.stands_in && self.is_own_topic(resource)
     }
 
     fn is_own_topic(&self, resource: Resource<'_>) -> bool {

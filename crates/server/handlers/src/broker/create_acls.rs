@@ -58,6 +58,6 @@ fn own_refusal(cluster: &ClusterImage) -> Option<String> {
     if all_know && cluster.controllers().next().is_some() { None } else { cluster.group_acl_refusal() }
 }
 
-fn is_for_group(creation: &AclCreation) -> bool {
+pub(super) fn is_for_group(creation: &AclCreation) -> bool {
     acl(creation.clone()).is_for_group()
 }

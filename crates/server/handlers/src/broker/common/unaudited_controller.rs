@@ -9,11 +9,13 @@ use metadata::{GROUP_ACLS, MetadataImage};
 use net::{CloseReason, Request};
 use protocol::api::{self, Api};
 use protocol::messages::alter_configs_request::AlterConfigsRequest;
+use protocol::messages::create_acls_request::CreateAclsRequest;
 use protocol::messages::create_partitions_request::CreatePartitionsRequest;
 use protocol::messages::create_topics_request::CreateTopicsRequest;
 use protocol::messages::incremental_alter_configs_request::IncrementalAlterConfigsRequest;
 
 use crate::authorizer::{Audited, Authorizer, Operation, Resource, audit_details};
+use crate::broker::create_acls::is_for_group;
 use crate::common::altered_resources::AlteredResources;
 use crate::controller::{alter_configs, create_topics, delete_topics, incremental_alter_configs};
 use crate::exchange::decode;
@@ -76,6 +78,10 @@ fn ask(authorizer: &Authorizer, image: &MetadataImage, request: &Request) -> Res
         api::ALTER_CLIENT_QUOTAS => {
             _ = authorizer.allows(request, Operation::AlterConfigs, Resource::Cluster)
         }
+        // The broker refuses such a request itself, and records that.
+        api::CREATE_ACLS
+            if !authorizer.would_allow(&request.connection, Operation::Alter, Resource::Cluster)
+                && decode::<CreateAclsRequest>(request)?.creations.iter().any(is_for_group) => {}
         api::CREATE_ACLS
         | api::DELETE_ACLS
         | api::ELECT_LEADERS
