@@ -1,7 +1,9 @@
 """What ACLs for groups allow and deny, on a broker with a separate controller."""
 
-from harness.checks import equal
+from harness.checks import equal, true
 from harness.nodes.group_clusters import GroupCluster
+from harness.nodes.token_clusters import wait
+from harness.security.token_sessions import TokenSession
 from harness.security.users import User
 from suites.security.parts.token_requests import HOUR
 
@@ -77,10 +79,17 @@ def other_owner(cluster: GroupCluster) -> None:
 def former_member(cluster: GroupCluster) -> None:
     """a token gets the present groups of an owner who renews it or sets its expiry"""
     cluster.guard("left")
+    port = cluster.broker(1).ports["USERS"]
     for verb in ("renew", "expire"):
         kept, lost = (cluster.issue(cluster.member("ann", "staff")) for _ in range(2))
-        cluster.set_expiry(cluster.member("ann", "staff"), verb, kept, HOUR)
-        cluster.set_expiry(cluster.member("ann", "other"), verb, lost, HOUR)
+        with TokenSession(port) as lasting, TokenSession(port) as ending:
+            lasting.log_in(kept)
+            ending.log_in(lost)
+            true(ending.is_served(), "the session is served at first")
+            cluster.set_expiry(cluster.member("ann", "staff"), verb, kept, HOUR)
+            cluster.set_expiry(cluster.member("ann", "other"), verb, lost, HOUR)
+            wait(lambda: not ending.is_served(), "the end of the session with the former groups")
+            true(lasting.is_served(), "the session with the same groups goes on")
         check_access("left", [cluster.holder(kept)], [cluster.holder(lost)])
 
 

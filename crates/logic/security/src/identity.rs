@@ -120,6 +120,15 @@ impl Groups {
         bytes
     }
 
+    /// Whether [`Self::encode`] gives these bytes. It allocates nothing.
+    pub fn is_encoded_as(&self, bytes: &[u8]) -> bool {
+        let rest = self.principals().iter().try_fold(bytes, |rest, group| {
+            let name = group.name().as_bytes();
+            rest.strip_prefix(&(name.len() as u16).to_be_bytes())?.strip_prefix(name)
+        });
+        rest.is_some_and(<[u8]>::is_empty)
+    }
+
     /// Reads what [`Self::encode`] has written; `None` for anything else.
     pub fn decode(mut bytes: &[u8]) -> Option<Self> {
         let mut names = Vec::new();
@@ -147,5 +156,16 @@ mod tests {
             assert_eq!(Groups::decode(bytes), None);
         }
         assert_eq!(Groups::new(&[&"a".repeat(NAME_BYTES_MAX), "b"]), Err(TooManyGroups));
+    }
+
+    #[test]
+    fn groups_know_only_their_own_encoding() {
+        let lists: [&[&str]; 5] = [&[], &["a"], &["b"], &["ab"], &["a", "b"]];
+        let all = lists.map(|names| Groups::new(names).unwrap());
+        for one in &all {
+            for other in &all {
+                assert_eq!(one.is_encoded_as(&other.encode()), one == other);
+            }
+        }
     }
 }

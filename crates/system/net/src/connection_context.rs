@@ -235,7 +235,7 @@ impl ConnectionContext {
         self.mechanism.get_or_init(|| name.into());
     }
 
-    /// The principal, if the client has never had groups or a delegation token. It is cheaper than [`Self::identity`].
+    /// The principal, if the client has never had groups, even unread ones, or a delegation token. It is cheaper than [`Self::identity`].
     #[inline]
     pub fn plain_user(&self) -> Option<&Principal> {
         let principal = self.principal();

@@ -23,9 +23,13 @@ impl DelegationTokensImage {
         self.tokens.get(token_id).map(Arc::as_ref)
     }
 
-    /// When a token expires, in milliseconds since 1970.
-    pub fn expires_at_ms(&self, token_id: &str) -> Option<i64> {
-        self.get(token_id).map(|token| token.expiration_timestamp.min(token.max_timestamp))
+    /// When a token expires, in milliseconds since 1970; `None` also if a session's `groups` are known, and are not the token's.
+    pub fn expires_at_ms(&self, token_id: &str, groups: Option<&Groups>) -> Option<i64> {
+        let token = self.get(token_id)?;
+        let are_stored = |groups: &Groups| {
+            group_tags::value(&token.unknown_tagged_fields).is_some_and(|bytes| groups.is_encoded_as(&bytes))
+        };
+        groups.is_none_or(are_stored).then_some(token.expiration_timestamp.min(token.max_timestamp))
     }
 
     /// As whom a token logs in. As in Kafka, that is a user, whatever the type of its owner.
@@ -33,7 +37,7 @@ impl DelegationTokensImage {
         let token = self.get(token_id)?;
         Some(Authenticated {
             principal: Principal::user(token.owner.split_once(':')?.1),
-            expires_at_ms: self.expires_at_ms(token_id),
+            expires_at_ms: self.expires_at_ms(token_id, None),
             groups: group_tags::value(&token.unknown_tagged_fields).and_then(|bytes| Groups::decode(&bytes)),
             proof: Proof::Token(token_id.to_owned()),
         })

@@ -111,12 +111,12 @@ impl AclPolicy {
         }
     }
 
-    /// Whether an ACL lets the user act as a node. A missing setting must not cut nodes off from each other.
+    /// Whether an ACL with the user's name lets it act as a node. A missing setting must not cut nodes off from each other.
     fn is_node(&self, user: Client<'_>) -> bool {
         let authorizer = self.current.load();
         let decision =
             authorizer.authorize(user, AclOperation::ClusterAction, ResourceType::Cluster, CLUSTER_NAME);
-        matches!(decision, Decision::AllowedBy(_))
+        matches!(decision, Decision::AllowedBy(acl) if acl.principal != "User:*")
     }
 
     /// Whether the client may do it, and what decides so.
@@ -222,6 +222,27 @@ impl AccessPolicy for AclPolicy {
 mod tests {
     use super::*;
     use crate::Authorizer;
+
+    #[test]
+    fn an_acl_for_everybody_makes_nobody_a_node() {
+        let mut authorizer = StandardAuthorizer::new([], IfNoAcl::Deny);
+        for (id, principal) in [(1, "User:*"), (2, "User:broker")] {
+            let acl = security::acl::Acl {
+                resource_type: ResourceType::Cluster,
+                pattern_type: PatternType::Literal,
+                resource_name: CLUSTER_NAME.to_owned(),
+                principal: principal.to_owned(),
+                host: "*".to_owned(),
+                operation: AclOperation::All,
+                permission_type: security::acl::PermissionType::Allow,
+            };
+            authorizer.insert(types::Uuid::from_bytes([id; 16]), acl);
+        }
+        let policy = AclPolicy::new(Vec::new(), IfNoAcl::Deny);
+        policy.current.store(Arc::new(authorizer));
+        assert!(policy.is_node(Client::new(&Principal::user("broker"), None)));
+        assert!(!policy.is_node(Client::new(&Principal::user("guest"), None)));
+    }
 
     #[tokio::test(start_paused = true)]
     async fn what_is_refused_is_logged_and_what_is_only_not_seen_is_not() {

@@ -82,11 +82,13 @@ impl SaslListeners {
         }
     }
 
-    /// Whether the delegation token of a connection still exists, and has not expired.
+    /// Whether the delegation token of a connection still exists, has not expired, and has the groups of the session.
     pub(crate) fn is_token_valid(&self, connection: &ConnectionContext, id: &str) -> bool {
         let Some((listeners, listener)) = self.of(connection) else { return false };
         let expires_at_ms = listener.mechanisms.iter().find_map(|mechanism| match &mechanism.checked_by {
-            CheckedBy::Scram(_, credentials) => credentials.token_expires_at_ms(id),
+            CheckedBy::Scram(_, credentials) => {
+                credentials.token_expires_at_ms(id, connection.identity().groups.as_ref())
+            }
             _ => None,
         });
         expires_at_ms.is_some_and(|at_ms| at_ms > listeners.clock.now_ms())

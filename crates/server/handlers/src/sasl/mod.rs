@@ -31,7 +31,9 @@ pub(crate) fn check(sasl: &SaslListeners, request: &Request) -> Result<(), Close
         && let Proof::Token(id) = &connection.identity().proof
         && !sasl.is_token_valid(connection, id)
     {
-        let reason = format!("the delegation token {id} of the session has expired or was removed");
+        let reason = format!(
+            "the delegation token {id} of the session has expired or was removed, or has other groups"
+        );
         return Err(CloseReason::NotAuthenticated { reason });
     }
     if authentication.is_authenticated() || key == api::API_VERSIONS {

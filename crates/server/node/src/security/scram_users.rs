@@ -5,8 +5,8 @@ use std::fmt;
 
 use arc_swap::ArcSwap;
 use metadata::{DelegationTokensImage, MetadataImage, ScramImage};
-use security::TokenSecret;
 use security::sasl::{Authenticated, ScramCredential, ScramCredentials, ScramMechanism};
+use security::{Groups, TokenSecret};
 use types::ColdCollect;
 
 /// The credentials of the newest applied metadata.
@@ -74,8 +74,8 @@ impl ScramCredentials for ScramUsers {
         self.tokens.load().owner(id)
     }
 
-    fn token_expires_at_ms(&self, id: &str) -> Option<i64> {
-        self.tokens.load().expires_at_ms(id)
+    fn token_expires_at_ms(&self, id: &str, groups: Option<&Groups>) -> Option<i64> {
+        self.tokens.load().expires_at_ms(id, groups)
     }
 
     fn decoy_secret(&self) -> Vec<u8> {

@@ -9,7 +9,7 @@ use subtle::ConstantTimeEq;
 use super::credential::{ITERATIONS, ScramCredential, ScramMechanism, random_text};
 use super::messages::{ClientFinal, ClientFirst};
 use crate::sasl::{Authenticated, DelegationTokenError, SaslError};
-use crate::{TokenSecret, base64};
+use crate::{Groups, TokenSecret, base64};
 
 /// The users of a cluster, as the node finds them in its metadata.
 pub trait ScramCredentials: Debug + Send + Sync {
@@ -35,8 +35,9 @@ pub trait ScramCredentials: Debug + Send + Sync {
         None
     }
 
-    /// When a delegation token expires; `None` for an unknown id. It is asked for each request of the token's sessions.
-    fn token_expires_at_ms(&self, _id: &str) -> Option<i64> {
+    /// When a delegation token expires; `None` for an unknown id, and if the session's groups are no longer the token's. It is asked
+    /// for each request of the token's sessions.
+    fn token_expires_at_ms(&self, _id: &str, _groups: Option<&Groups>) -> Option<i64> {
         None
     }
 }
