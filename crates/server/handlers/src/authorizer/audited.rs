@@ -99,7 +99,7 @@ impl Audited {
     ) -> bool {
         let Some(policy) = &self.policy else { return true };
         let is_allowed = policy.would_allow(client, operation, resource);
-        if !self.is_own_topic(resource) || only_reads(operation) {
+        if !self.guards(resource) || only_reads(operation) {
             is_allowed
         } else if self.is_node(client) {
             is_allowed || matches!(operation, Operation::Write | Operation::Create)
@@ -217,7 +217,7 @@ impl Audited {
         let Some(policy) = &self.policy else { return "no authorizer".to_owned() };
         match policy.rule(client, operation, resource) {
             (allows, rule) if allows == is_allowed => rule,
-            _ if !self.is_own_topic(resource) || only_reads(operation) => String::new(),
+            _ if !self.guards(resource) || only_reads(operation) => String::new(),
             (true, _) => "the audit topic needs an ACL with its name".to_owned(),
             (false, _) => self.rule(client, Operation::ClusterAction, Resource::Cluster, true),
         }
