@@ -111,7 +111,7 @@ fn a_replay_is_seen_whatever_its_clear_text_says() {
 #[test]
 fn a_recorded_login_fails_after_a_restart() {
     let (_, first) = Initiating::start(&ticket("kafka/h"), &fresh(1));
-    // The option for mutual authentication is in clear text, so whoever replays can remove it.
+    // The option for mutual authentication is in clear text, so an attacker can remove it.
     let request = token::unframed(token::REQUEST, &first).unwrap();
     let first = token::framed(token::REQUEST, &with(request.0, 2, &flags(0)));
     let replayed = |choice: Vec<u8>| {
