@@ -12,6 +12,8 @@ from typing import AnyStr
 # Titles of the cases that ended since the last `begin`.
 passed: list[str] = []
 failures: list[str] = []
+# Those of the failures that no second run makes good.
+violations: list[str] = []
 # Titles of the cases that are run again; a suite whose cases do not build on each other leaves the others out. Empty: all.
 again: set[str] = set()
 # What the titles of cases begin with while a suite repeats them under other circumstances.
@@ -24,10 +26,15 @@ class Mismatch(Exception):
     """The broker under test did something else than expected."""
 
 
+class Violation(Mismatch):
+    """A guarantee was broken, such as that acknowledged records are kept."""
+
+
 def begin(titles: Iterable[str] = ()) -> None:
     """Forgets the outcomes so far; `titles` are the cases of the next suite that are run again."""
     passed.clear()
     failures.clear()
+    violations.clear()
     again.clear()
     again.update(titles)
 
@@ -58,6 +65,8 @@ def case(title):
         where = traceback.extract_tb(failure.__traceback__)[-1]
         with counting:
             failures.append(title)
+            if isinstance(failure, Violation):
+                violations.append(title)
             print(
                 f"FAILED {title}\n       {type(failure).__name__}: {failure}\n       at {where.name}:{where.lineno}", flush=True
             )

@@ -107,6 +107,19 @@ class Disk:
         """Gives the room back."""
         (self.seen / "ballast").unlink()
 
+    def make_thin(self) -> None:
+        """Free blocks get their room in the medium only when they are written, as on a thinly provisioned volume."""
+        self.place.run(f"fallocate -l {DISK_MEGABYTES}M {MEDIUM}/disk; fstrim {self.directory}")
+
+    @contextlib.contextmanager
+    def exhausted(self) -> Iterator[None]:
+        """The medium of a thin disk has no room: writes succeed, and the syncs of new blocks fail."""
+        self.place.run(f"mount -o remount,size=$(($(df -k --output=used {MEDIUM} | tail -1) + 64))k {MEDIUM}")
+        try:
+            yield
+        finally:
+            self.place.run(f"mount -o remount,size=50% {MEDIUM}")
+
     def fail(self) -> None:
         """From here on every access is answered with EIO, and nothing more gets to the medium."""
         directory = os.open(self.seen, os.O_RDONLY)

@@ -5,7 +5,7 @@ It needs root, and Debian's iproute2 and nftables.
 """
 
 from harness import processes
-from harness.checks import case, equal
+from harness.checks import Violation, case, equal
 from harness.clients import kcat
 from harness.faults import apart, replicas
 from harness.faults.cluster_load import COMPACTED, READERS, Load, build
@@ -25,6 +25,7 @@ def run(world):
     with case("the cluster starts, and all was tried"):
         with apart.Apart(made.brokers, made.controllers, overrides=settings, journal=JOURNALLED) as cluster:
             without_its_leader(cluster)
+            after_a_failed_sync(cluster)
             under_load(cluster, world.amount(ROUNDS, 3))
 
 
@@ -43,6 +44,28 @@ def without_its_leader(cluster: apart.Apart) -> None:
         processes.wait_until(told, SECONDS, "the new leader serves them", pause=0.1)
         equal(kcat.consume(second, "left"), RECORDS, "records")
     last.start()
+    cluster.await_replicas(SECONDS)
+
+
+def after_a_failed_sync(cluster: apart.Apart) -> None:
+    """Linux keeps the pages that it could not write in its cache, as if they were written. A new process must not count them."""
+    _, follower, leader = cluster.brokers
+    disk, records = cluster.disks[follower.node_id], [b"x" * 500_000]
+    disk.make_thin()
+    cluster.create_topic("thin", [[leader.node_id, follower.node_id]], min_insync_replicas=2)
+    with disk.exhausted():
+        kcat.produce(cluster, "thin", records, "-X", "acks=1")
+        processes.wait_until(lambda: follower.said("records not synced"), SECONDS, "the sync fails", pause=0.1)
+        follower.kill()
+    follower.start()
+    processes.wait_until(lambda: cluster.end_offsets("thin", 1) == [1], SECONDS, "the record is committed", pause=0.1)
+    cluster.await_replicas(SECONDS)
+    cluster.cut_power()
+    with case("a replica whose sync has failed before a restart has the committed record on its disk"):
+        segment = lambda node: next(node.data.glob("thin-0/*.log")).read_bytes()
+        if segment(follower) != segment(leader):
+            raise Violation(f"the follower has {segment(follower).count(b'x')} of the record's {len(records[0])} bytes")
+    cluster.start()
     cluster.await_replicas(SECONDS)
 
 

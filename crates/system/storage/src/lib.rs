@@ -14,6 +14,7 @@ mod control;
 mod epochs;
 mod error;
 mod expiration;
+mod failed_syncs;
 mod files;
 mod flush;
 mod future_log;

@@ -10,7 +10,7 @@ use ::io::disk::{OpenMode, no_descriptor};
 use types::{Offset, RwLock};
 
 use crate::files::{FileKind, LogDirectory};
-use crate::{IoMode, LogError};
+use crate::{IoMode, LogError, failed_syncs};
 
 /// See the module's text. A returned open file stays usable after this has closed it or was dropped.
 #[derive(Debug)]
@@ -62,6 +62,18 @@ impl SegmentFile {
     /// Returns the open file, and creates it if it does not exist.
     pub(crate) fn get_or_create(&self) -> Result<DiskFile, LogError> {
         self.open(OpenMode::ReadWriteOrCreate)
+    }
+
+    /// Makes the content durable through `file`, which is a handle of this file.
+    pub(crate) fn sync(&self, file: &DiskFile) -> Result<(), LogError> {
+        file.sync().map_err(|error| {
+            let path = self.path();
+            // A cleaner discards the copy that it could not sync.
+            if self.directory.mark().is_empty() {
+                failed_syncs::mark(&self.directory.disk, &path);
+            }
+            LogError::io(path)(error)
+        })
     }
 
     fn open(&self, mode: OpenMode) -> Result<DiskFile, LogError> {

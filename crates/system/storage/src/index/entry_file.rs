@@ -161,7 +161,7 @@ impl<const N: usize> EntryFile<N> {
             Err(LogError::Io { source, .. }) if source.kind() == io::ErrorKind::NotFound => return Ok(()),
             file => file?,
         };
-        file.sync().map_err(LogError::io(self.path()))?;
+        self.file.sync(&file)?;
         drop(file);
         self.file.close();
         Ok(())

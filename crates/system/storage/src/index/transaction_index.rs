@@ -171,7 +171,7 @@ impl TransactionIndex {
     pub(crate) fn sync(&self) -> Result<(), LogError> {
         let mut state = self.lock();
         if let Some(file) = &state.unsynced {
-            file.sync().map_err(LogError::io(self.path()))?;
+            self.file.sync(file)?;
             state.unsynced = None;
         }
         if !state.is_name_synced {

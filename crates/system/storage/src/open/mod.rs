@@ -29,7 +29,7 @@ use crate::producer_snapshot::ProducerSnapshots;
 use crate::roll::roll_jitter_ms;
 use crate::segment::Segment;
 use crate::view::{LogEnd, View};
-use crate::{Log, LogError};
+use crate::{Log, LogError, failed_syncs};
 
 pub(crate) use leftovers::end_of_copy;
 pub(crate) use producers::{load_producers, replay, replay_segment};
@@ -100,6 +100,9 @@ impl Log {
         let directory = LogDirectory::new(disk, path, options.settings.open_files.clone());
         let being_deleted = leftovers::tidy(&directory)?;
         let files = segments::list(&directory, &being_deleted)?;
+        for marker in &files.failed_syncs {
+            failed_syncs::write_again(&directory.disk, marker).map_err(LogError::io(marker))?;
+        }
         let epochs = read_epochs(&directory)?;
         Self::of_files(directory, &files, epochs, options, on_progress)
     }

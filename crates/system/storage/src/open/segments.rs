@@ -1,16 +1,17 @@
 //! Finds the segments in a directory, and opens them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use ::io::disk::OpenMode;
 use types::Offset;
 
 use super::OpenOptions;
-use crate::LogError;
 use crate::files::{FileKind, FileName, LogDirectory};
 use crate::roll::roll_jitter_ms;
 use crate::segment::Segment;
+use crate::{LogError, failed_syncs};
 
 /// The files of a log by kind.
 #[derive(Debug, Default)]
@@ -19,6 +20,8 @@ pub(super) struct Files {
     pub(super) snapshots: BTreeSet<Offset>,
     /// The base offsets of segments whose batches are missing without a deletion.
     pub(super) without_batches: BTreeSet<Offset>,
+    /// The markers of [`failed_syncs`].
+    pub(super) failed_syncs: Vec<PathBuf>,
 }
 
 /// Lists the files; indexes without their batches are removed.
@@ -33,6 +36,9 @@ pub(super) fn list(directory: &LogDirectory, being_deleted: &BTreeSet<Offset>) -
             }
             Some(FileName { base_offset, kind, mark: "" }) => {
                 files.segments.entry(base_offset).or_default().insert(kind);
+            }
+            None if entry.name.ends_with(failed_syncs::SUFFIX) => {
+                files.failed_syncs.push(path.join(&entry.name))
             }
             _ => {}
         }

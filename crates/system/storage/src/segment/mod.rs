@@ -267,7 +267,7 @@ impl Segment {
     /// recovery creates again.
     pub(crate) fn sync(&self) -> Result<(), LogError> {
         let covered = self.size();
-        self.file(IoMode::Blocking)?.sync().map_err(LogError::io(self.path()))?;
+        self.file.sync(&self.file(IoMode::Blocking)?)?;
         let mut progress = self.progress();
         if self.size() == covered {
             progress.unsynced = None;

@@ -224,7 +224,8 @@ impl Segment {
         let surplus = file.len().map_err(LogError::io(self.path()))?.saturating_sub(size);
         if surplus > 0 {
             // Durably: if the next power failure restored the removed end, it might overlap with a newer segment.
-            file.set_len(size).and_then(|()| file.sync()).map_err(LogError::io(self.path()))?;
+            file.set_len(size).map_err(LogError::io(self.path()))?;
+            self.file.sync(&file)?;
         }
         self.set_size(size);
         Ok(surplus)
