@@ -42,7 +42,7 @@ def run(world: object) -> None:
     if scenes := chosen(*audit_scenes.SCENES):
         with audit_scenes.AuditedCluster() as cluster:
             play(scenes, cluster)
-    play([separate_controller, audit_scenes.java_controller, *audit_operations.SCENES])
+    play([separate_controller, audit_scenes.java_controller, audit_scenes.java_controller_denials, *audit_operations.SCENES])
 
 
 def separate_controller() -> None:

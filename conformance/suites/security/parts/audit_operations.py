@@ -5,7 +5,7 @@ import tempfile
 from typing import Any
 
 from harness import processes
-from harness.checks import equal, search
+from harness.checks import equal, search, true
 from harness.nodes import brokers
 
 TOPIC, KINDS = "__milena_audit", "milena.audit.kinds"
@@ -74,6 +74,10 @@ def deletion() -> None:
         warnings = lambda: processes.finish([node.binary(), "audit", "-b", node.bootstrap]).stderr.decode()
         await_text(node, "audit", "started")
         equal(warnings(), "", "warnings")
+        node.kill()
+        node.start()
+        await_text(node, "audit", "started")
+        true("was deleted" not in warnings(), "a crash is no deletion")
         processes.run([node.binary(), "kafka", "topics", "--bootstrap-server", node.bootstrap, "--delete", "--topic", TOPIC])
         ask(node, "topic", "create", "orders")
         await_text(node, "audit", "orders")

@@ -180,6 +180,29 @@ def java_controller() -> None:
             ("DeleteTopics", "orders", ""),
         ]
         equal([(it["request"], it["resource"], it.get("detail") or "") for it in events], expected, "changes")
+        cluster.tool("kafka-configs", "--alter", "--topic", TOPIC, "--add-config", "retention.ms=1000")
+        warnings = lambda: "".join(cluster.broker(1).said("a change of the audit topic"))
+        processes.wait_until(lambda: "set retention.ms" in warnings(), 60, "the broker logs a change of the topic", pause=0.1)
+
+
+def java_controller_denials() -> None:
+    """A denied ACL counts once, whether a Java controller denies it or, for a group, the broker."""
+    cluster = SecuredCluster(("milena",), overrides={"milena.audit.kinds": "admin,refused"})
+    file, password = cluster.scratch / "audit.jsonl", random_id()
+    cluster.broker(1).settings = {"milena.audit.file": file}
+    with cluster:
+        cluster.tool("kafka-configs", "--alter", "--user", "ann", "--add-config", f"SCRAM-SHA-256=[password={password}]")
+        right = ("--add", "--operation", "Describe", "--cluster", "--allow-principal")
+        # The command lists the ACLs before it adds one.
+        cluster.tool("kafka-acls", *right, "User:ann")
+        kafka.await_changes(("--bootstrap-server", cluster.bootstrap))
+        ann = protection.client(cluster.authority, "SCRAM-SHA-256", "ann", password)
+        login = ("--bootstrap-server", cluster.bootstrap, "--command-config", protection.write(cluster.scratch / "ann", ann))
+        for principal in ("User:bob", "Group:ops"):
+            kafka.finish("kafka-acls", *login, *right, principal)
+        cluster.broker(1).stop()
+        events = [it for it in map(json.loads, file.read_text().splitlines()) if it.get("request") == "CreateAcls"]
+        equal(sum(it["count"] for it in events if it["outcome"] == "refused"), 2, "denials")
 
 
 SCENES = (certificates, cluster_right, token_requests, writers, abort, reset, follow, services)

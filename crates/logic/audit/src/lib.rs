@@ -2,6 +2,7 @@
 //!
 //! *Invariant:* memory is limited in bytes, whatever clients send. An event that is dropped is counted, and a line says so.
 
+mod commit_series;
 mod event;
 mod journal;
 #[cfg(test)]
@@ -11,6 +12,7 @@ mod line;
 mod outbox;
 mod settings;
 
+pub use commit_series::CommitSeries;
 pub use event::{Event, Outcome};
 pub use journal::{Destination, Journal};
 pub use kind::{Kind, Kinds};

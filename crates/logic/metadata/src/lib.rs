@@ -25,7 +25,8 @@ pub use image::{
     AclsImage, BrokerRegistration, ClientQuotaEntity, ClientQuotasImage, ClusterImage, ConfigResource,
     ConfigResourceType, ConfigsImage, ControllerRegistration, DelegationTokensImage, Endpoint, FeaturesImage,
     LeaderRecoveryState, MetadataImage, PartitionImage, ProducerIdsImage, Provenance, QuotaEntityMatch,
-    ScramImage, SecurityProtocol, TopicChange, TopicImage, TopicsImage, VersionRange, acl_record,
+    ScramImage, SecurityProtocol, TopicChange, TopicImage, TopicsImage, VersionRange, acl_of_record,
+    acl_record,
 };
 pub use image_loader::ImageLoader;
 pub use metadata_version::MetadataVersion;

@@ -19,7 +19,7 @@ pub struct AclsImage {
 impl AclsImage {
     /// Every entry with its id.
     pub fn iter(&self) -> impl Iterator<Item = (Uuid, Acl)> {
-        self.entries.iter().map(|(id, entry)| (*id, acl(entry)))
+        self.entries.iter().map(|(id, entry)| (*id, acl_of_record(entry)))
     }
 
     /// Whether an entry is for a group of users.
@@ -42,7 +42,7 @@ impl AclsImage {
         }
         for (id, entry) in self.entries.iter_unshared(&older.entries) {
             if older.entries.get(id) != Some(entry) {
-                authorizer.insert(*id, acl(entry));
+                authorizer.insert(*id, acl_of_record(entry));
             }
         }
     }
@@ -61,7 +61,7 @@ impl AclsImage {
 }
 
 /// An ACL with words for its numbers.
-fn acl(record: &AccessControlEntryRecord) -> Acl {
+pub fn acl_of_record(record: &AccessControlEntryRecord) -> Acl {
     Acl {
         resource_type: ResourceType::from_code(record.resource_type),
         pattern_type: PatternType::from_code(record.pattern_type),

@@ -20,7 +20,7 @@ use types::Offset;
 
 use crate::{MetadataRecord, MetadataVersion, ReplayError};
 
-pub use acls::{AclsImage, acl_record};
+pub use acls::{AclsImage, acl_of_record, acl_record};
 pub use client_quotas::{ClientQuotaEntity, ClientQuotasImage, QuotaEntityMatch};
 pub use cluster::ClusterImage;
 pub use configs::{ConfigResource, ConfigResourceType, ConfigsImage};

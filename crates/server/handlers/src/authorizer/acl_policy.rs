@@ -116,7 +116,8 @@ impl AclPolicy {
         let authorizer = self.current.load();
         let decision =
             authorizer.authorize(user, AclOperation::ClusterAction, ResourceType::Cluster, CLUSTER_NAME);
-        matches!(decision, Decision::AllowedBy(acl) if acl.principal != "User:*")
+        let Decision::AllowedBy(acl) = decision else { return false };
+        acl.principal.parse().is_ok_and(|it: Principal| it != *Principal::EVERYBODY)
     }
 
     /// Whether the client may do it, and what decides so.

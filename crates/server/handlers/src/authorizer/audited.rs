@@ -1,9 +1,9 @@
 //! An authorizer that records its decisions in the audit trail, and guards the trail's topic.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use audit::{Event, Kind};
+use audit::{CommitSeries, Event, Kind};
 use audit_trail::Trail;
 use net::{ConnectionContext, Request};
 use tokio::time::Instant;
@@ -28,8 +28,8 @@ pub struct Audited {
     own_user: Option<String>,
     /// The connections and APIs that have used the topic. Each is noted once, or a follower of the trail would never see it end.
     clients: Mutex<BTreeSet<(u64, i16)>>,
-    /// The latest commit without a membership, by the fingerprint of its connection, group and topic.
-    pub(super) commits: Mutex<BTreeMap<u64, Instant>>,
+    pub(super) commits: Mutex<CommitSeries>,
+    pub(super) created_at: Instant,
 }
 
 /// What a handler asks.
@@ -62,6 +62,7 @@ impl Audited {
             own_user,
             clients: Mutex::default(),
             commits: Mutex::default(),
+            created_at: Instant::now(),
         }
     }
 

@@ -12,7 +12,7 @@ use protocol::messages::create_acls_response::CreateAclsResponse;
 use types::ErrorCode;
 
 use super::common::forwarding;
-use crate::authorizer::{Authorizer, Operation};
+use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::common::controlled;
 use crate::controller::common::refuse;
 use crate::controller::create_acls::{acl, result};
@@ -58,6 +58,13 @@ fn own_refusal(cluster: &ClusterImage) -> Option<String> {
     if all_know && cluster.controllers().next().is_some() { None } else { cluster.group_acl_refusal() }
 }
 
-pub(super) fn is_for_group(creation: &AclCreation) -> bool {
+/// Whether [`handle`] denies the request for lack of the right, so that a controller of Apache Kafka never sees it.
+pub(super) fn is_denied_here(authorizer: &Authorizer, request: &Request) -> bool {
+    !authorizer.would_allow(&request.connection, Operation::Alter, Resource::Cluster)
+        && exchange::decode(request)
+            .is_ok_and(|body: CreateAclsRequest| body.creations.iter().any(is_for_group))
+}
+
+fn is_for_group(creation: &AclCreation) -> bool {
     acl(creation.clone()).is_for_group()
 }

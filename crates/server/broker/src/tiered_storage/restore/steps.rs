@@ -2,7 +2,7 @@
 //! all else again.
 
 use backup::{Source, restored_records};
-use metadata::{MetadataImage, MetadataRecord, OWN_FEATURES, TIERING_FEATURE};
+use metadata::{MetadataImage, MetadataRecord, OWN_FEATURES, TIERING_FEATURE, acl_of_record};
 use protocol::private_messages::catalog::Catalog;
 use protocol::private_messages::marker::Marker;
 use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
@@ -227,7 +227,7 @@ impl Restore<'_> {
             }
         }
         let is_for_group = |record: &MetadataRecord| match record {
-            MetadataRecord::AccessControlEntry(acl) => acl.principal.starts_with("Group:"),
+            MetadataRecord::AccessControlEntry(entry) => acl_of_record(entry).is_for_group(),
             _ => false,
         };
         if records.iter().any(is_for_group) && !self.image().cluster.uses_groups() {

@@ -9,13 +9,12 @@ use metadata::{GROUP_ACLS, MetadataImage};
 use net::{CloseReason, Request};
 use protocol::api::{self, Api};
 use protocol::messages::alter_configs_request::AlterConfigsRequest;
-use protocol::messages::create_acls_request::CreateAclsRequest;
 use protocol::messages::create_partitions_request::CreatePartitionsRequest;
 use protocol::messages::create_topics_request::CreateTopicsRequest;
 use protocol::messages::incremental_alter_configs_request::IncrementalAlterConfigsRequest;
 
 use crate::authorizer::{Audited, Authorizer, Operation, Resource, audit_details};
-use crate::broker::create_acls::is_for_group;
+use crate::broker::create_acls;
 use crate::common::altered_resources::AlteredResources;
 use crate::controller::{alter_configs, create_topics, delete_topics, incremental_alter_configs};
 use crate::exchange::decode;
@@ -37,8 +36,9 @@ pub(crate) fn record(broker: &Broker, audited: &Audited, request: &Request) {
     }
 }
 
+/// Returns whether the API has a rule here.
 #[cold]
-fn ask(authorizer: &Authorizer, image: &MetadataImage, request: &Request) -> Result<(), CloseReason> {
+fn ask(authorizer: &Authorizer, image: &MetadataImage, request: &Request) -> Result<bool, CloseReason> {
     match request.header.api_key {
         api::CREATE_TOPICS => {
             let body: CreateTopicsRequest = decode(request)?;
@@ -79,9 +79,7 @@ fn ask(authorizer: &Authorizer, image: &MetadataImage, request: &Request) -> Res
             _ = authorizer.allows(request, Operation::AlterConfigs, Resource::Cluster)
         }
         // The broker refuses such a request itself, and records that.
-        api::CREATE_ACLS
-            if !authorizer.would_allow(&request.connection, Operation::Alter, Resource::Cluster)
-                && decode::<CreateAclsRequest>(request)?.creations.iter().any(is_for_group) => {}
+        api::CREATE_ACLS if create_acls::is_denied_here(authorizer, request) => {}
         api::CREATE_ACLS
         | api::DELETE_ACLS
         | api::ELECT_LEADERS
@@ -92,10 +90,13 @@ fn ask(authorizer: &Authorizer, image: &MetadataImage, request: &Request) -> Res
         | api::REMOVE_RAFT_VOTER
         | api::UNREGISTER_BROKER
         | api::UNREGISTER_CONTROLLER => _ = authorizer.allows(request, Operation::Alter, Resource::Cluster),
-        // The others only read, or are about delegation tokens, on which ACLs alone do not decide.
-        _ => {}
+        // These only read, or come from nodes.
+        api::DESCRIBE_QUORUM | api::LIST_PARTITION_REASSIGNMENTS | api::ALLOCATE_PRODUCER_IDS => {}
+        // ACLs alone do not decide on tokens.
+        api::CREATE_DELEGATION_TOKEN | api::RENEW_DELEGATION_TOKEN | api::EXPIRE_DELEGATION_TOKEN => {}
+        _ => return Ok(false),
     }
-    Ok(())
+    Ok(true)
 }
 
 fn ask_for_settings(
@@ -109,5 +110,28 @@ fn ask_for_settings(
     // Loggers are not forwarded.
     if !altered.is_log(0) {
         let _ = altered.check(0, authorizer, request, changes);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use net::{ConnectionContext, RequestHeader};
+
+    use super::*;
+    use crate::routes::{Side, advertised};
+
+    #[test]
+    fn exactly_the_forwarded_apis_have_a_rule() {
+        for (api, api_version) in advertised(Side::Broker) {
+            let request = Request {
+                header: RequestHeader { api_key: api.key, api_version, correlation_id: 0, client_id: None },
+                body: Default::default(),
+                connection: Arc::new(ConnectionContext::new(0, "CLIENTS".into(), None, None)),
+                received_at: tokio::time::Instant::now(),
+            };
+            // A rule that reads the empty body fails.
+            let has_rule = ask(&Authorizer::AllowAll, &MetadataImage::default(), &request).unwrap_or(true);
+            assert_eq!(has_rule, api.forwarded, "{}", api.name);
+        }
     }
 }
