@@ -3,8 +3,8 @@
 
     run.py [--target milena|oracle] [--quick | --ci] [--jobs N] [--resume] [SUITE...]
 
-A suite with a case that failed runs once more, alone and after all others; the case counts as failed when it fails again. Ends
-with 0 only when no case did.
+A suite with a case that failed runs once more, alone and after all others; the case counts as failed when it fails again. A
+record that was lost, doubled or moved counts the first time. Ends with 0 only when no case has failed.
 
 `--target oracle` runs the suites in which Kafka can take Milena's place, and prints why it skips the others.
 """
@@ -17,7 +17,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 import suites
@@ -193,6 +193,8 @@ class Outcome(NamedTuple):
     passed: list[str]
     failed: list[str]
     seconds: float
+    # Those of `failed` that broke a guarantee.
+    violated: Sequence[str] = ()
 
 
 def against_kafka(names: list[str], are_named: bool) -> list[str]:
@@ -218,7 +220,7 @@ def run_suite(name: str, world: World, again: Iterable[str] = ()) -> Outcome:
     started = time.monotonic()
     with checks.case(to_its_end(name)):
         suites.load(name).run(world)
-    return Outcome(list(checks.passed), list(checks.failures), time.monotonic() - started)
+    return Outcome(list(checks.passed), list(checks.failures), time.monotonic() - started, list(checks.violations))
 
 
 def run_beside(names: list[str], world: World, jobs: int) -> dict[str, Outcome]:
@@ -264,17 +266,18 @@ def outcome_apart(name: str, file: pathlib.Path) -> Outcome:
 
 
 def run_again(name: str, world: World, first: Outcome) -> Outcome:
-    """Runs the failed cases of a suite once more; a case that did not pass then has failed."""
+    """Runs the failed cases of a suite once more; a case has failed if it did not pass then, or broke a guarantee."""
     was_cut_short = to_its_end(name) in first.failed
     second = run_suite(name, world, () if was_cut_short else first.failed)
-    failed = [title for title in first.failed if title not in second.passed]
-    lucky = [title for title in first.failed if title in second.passed]
+    lucky = [title for title in first.failed if title in second.passed and title not in first.violated]
+    failed = [title for title in first.failed if title not in lucky] + [it for it in first.passed if it in second.violated]
+    passed = [title for title in first.passed if title not in failed] + lucky
     for title in lucky:
         print(f"FAILED ONCE, passed when it ran again: {title}", flush=True)
     # A failure can keep the first run from reaching later cases.
     reached = {*first.passed, *first.failed}
     new = lambda titles: [title for title in titles if title not in reached]
-    return Outcome(first.passed + lucky + new(second.passed), failed + new(second.failed), first.seconds + second.seconds)
+    return Outcome(passed + new(second.passed), failed + new(second.failed), first.seconds + second.seconds)
 
 
 def keep(name: str, world: World, outcome: Outcome) -> None:

@@ -98,11 +98,12 @@ def free_port():
     """A port of the loopback address that nobody listens on.
 
     Below the ports that the kernel lends to outgoing connections: a connection to a port of those, while its node is
-    down, can be given that very port as its own and then speaks with itself. No port is given twice: each of the networks
-    that a suite makes has its own, and all are reached from one.
+    down, can be given that very port as its own and then speaks with itself. Also below those that Milena chooses for a
+    controller without a configured port. No port is given twice: each of the networks that a suite makes has its own, and all
+    are reached from one.
     """
     while True:
-        port = random.randrange(15_000, 32_000)
+        port = random.randrange(10_000, 20_000)
         if port in given_ports:
             continue
         with socket.socket() as probe:

@@ -49,6 +49,7 @@ def digest(program: str) -> str:
 
 @functools.cache
 def sources_digest() -> str:
-    """One digest for the crates and the versions of their libraries."""
-    files = [brokers.ROOT / "Cargo.lock", *sorted((brokers.ROOT / "crates").glob("*/*/src/**/*.rs"))]
+    """One digest for the crates, their examples and manifests, and the versions of their libraries."""
+    patterns = ("Cargo.*", "crates/*/*/Cargo.toml", "crates/*/*/build.rs", "crates/*/*/src/**/*", "crates/*/*/examples/**/*")
+    files = sorted(file for pattern in patterns for file in brokers.ROOT.glob(pattern) if file.is_file())
     return hashlib.sha256("".join(digest(str(file)) for file in files).encode()).hexdigest()

@@ -20,6 +20,8 @@ def suite(*rounds):
         for title, passes in (outcomes or {"begun": True}).items():
             if checks.is_asked_for(title):
                 with checks.case(title):
+                    if passes is checks.Violation:
+                        raise checks.Violation("a lost write")
                     checks.true(passes, "as told")
         if outcomes is None:
             raise OSError("the suite broke off")
@@ -37,6 +39,10 @@ class RunAgain(unittest.TestCase):
         outcome = self.outcome(fake)
         self.assertEqual(outcome.failed, ["broken"])
         self.assertEqual(sorted(outcome.passed), ["fake: the suite ran to its end", "unlucky", "well"])
+
+    def test_a_broken_guarantee_counts_in_either_run(self):
+        self.assertEqual(self.outcome(suite({"kept": checks.Violation}, {"kept": True})).failed, ["kept"])
+        self.assertEqual(self.outcome(suite(None, {"begun": checks.Violation})).failed, ["begun"])
 
     def test_a_suite_that_broke_off_runs_whole(self):
         fake = suite(None, {"begun": True, "later": True})

@@ -27,7 +27,7 @@ from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from harness.checks import Mismatch
+from harness.checks import Violation
 
 
 class Outcome(enum.Enum):
@@ -95,7 +95,7 @@ def check(sent: Iterable[Sent], read: Iterable[Polled | Restarted], auditor: str
     if anomalies:
         counts = Counter(anomaly.kind for anomaly in anomalies)
         some = {kind: [anomaly.detail for anomaly in anomalies if anomaly.kind == kind][:3] for kind in counts}
-        raise Mismatch("\n       ".join(f"{counts[kind]} × {kind}: {'; '.join(details)}" for kind, details in some.items()))
+        raise Violation("\n       ".join(f"{counts[kind]} × {kind}: {'; '.join(details)}" for kind, details in some.items()))
 
 
 class History:

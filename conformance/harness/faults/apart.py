@@ -63,6 +63,9 @@ class Apart(Cluster):
 
     def cut_power(self) -> None:
         """The power fails for all nodes at once: their disks have what was synced, and perhaps more. No node runs after this."""
+        # While ext4 shuts down, fdatasync can report success for data that is lost. No node may live to see that answer.
+        for node in self.nodes:
+            node.process.kill()
         for disk in self.disks.values():
             disk.fail()
         for node in self.nodes:

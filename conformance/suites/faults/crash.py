@@ -9,7 +9,7 @@ import subprocess
 from typing import Any
 
 from harness import processes
-from harness.checks import case, equal, true
+from harness.checks import Violation, case, equal, true
 from harness.clients import kcat
 from harness.clients.feeder import Feeder
 from harness.nodes import kafka
@@ -90,7 +90,8 @@ def kept(node, producer):
         partition, offset, number = map(int, line.split())
         log[partition, offset] = number
     lost = [(p, o, n) for p, o, n in producer.lines() if log.get((p, o)) != n]
-    equal(lost[:10], [], f"{len(lost)} acknowledged records that are not there (partition, offset, number)")
+    if lost:
+        raise Violation(f"{len(lost)} acknowledged records are not there (partition, offset, number): {lost[:10]}")
     true(producer.sent > 0, "records were sent")
 
 

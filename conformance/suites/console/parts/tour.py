@@ -119,5 +119,7 @@ def is_complete(tab: Tab, described: dict, confirmed: set[str]) -> None:
         answered = (urllib.parse.unquote(address.partition("?")[0]) for _, address, status in tab.answers if status == 200)
         seen = {address.removeprefix(urllib.parse.unquote(tab.base)) for address in answered}
         seen = {path for path in seen if not path.startswith("/change/")} | {f"/change/{name}" for name in confirmed}
+        # The suite console-audit has a cluster with a trail.
+        below.remove("/audit")
         is_seen = lambda template: any(re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", template), path) for path in seen)
         equal([template for template in below if not is_seen(template)], [], "not visited")
