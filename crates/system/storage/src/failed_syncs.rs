@@ -10,6 +10,8 @@ use std::path::Path;
 use ::io::Disk;
 use ::io::disk::OpenMode;
 
+use crate::LogError;
+
 /// What the name of a marker adds to that of its file.
 pub(crate) const SUFFIX: &str = ".unsynced";
 
@@ -25,21 +27,27 @@ pub(crate) fn mark(disk: &Disk, path: &Path) {
     }
 }
 
-/// Overwrites a marker's file with its own content, so that the next sync writes all of it or fails again. Removes the marker.
+/// Overwrites a marker's file with its own content, durably, and removes the marker. After an error, the marker stays.
 #[cold]
-pub(crate) fn write_again(disk: &Disk, marker: &Path) -> io::Result<()> {
+pub(crate) fn write_again(disk: &Disk, marker: &Path) -> Result<(), LogError> {
     let path = marker.with_extension("");
-    match disk.open(&path, OpenMode::ReadWrite) {
+    match overwrite(disk, &path) {
         // Its segment was deleted.
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        file => {
-            tracing::warn!(path = %path.display(), "writing a file again, because its last sync has failed");
-            let (file, mut chunk) = (file?, vec![0; CHUNK_BYTES]);
-            for position in (0..file.len()?).step_by(CHUNK_BYTES) {
-                let length = file.read_at(&mut chunk, position)?;
-                file.append(&mut [IoSlice::new(&chunk[..length])], position)?;
-            }
-        }
+        written => written.map_err(LogError::io(&path))?,
     }
-    disk.remove_file(marker)
+    disk.remove_file(marker).map_err(LogError::io(marker))
+}
+
+fn overwrite(disk: &Disk, path: &Path) -> io::Result<()> {
+    let (file, modified_ms) = (disk.open(path, OpenMode::ReadWrite)?, disk.modified_ms(path)?);
+    tracing::warn!(path = %path.display(), "writing a file again, because its last sync has failed");
+    let mut chunk = vec![0; CHUNK_BYTES];
+    for position in (0..file.len()?).step_by(CHUNK_BYTES) {
+        let length = file.read_at(&mut chunk, position)?;
+        file.append(&mut [IoSlice::new(&chunk[..length])], position)?;
+    }
+    // Retention uses it for batches without timestamps. Only the file's owner may set it; a later time only delays the deletion.
+    let _ = file.set_modified_ms(modified_ms);
+    file.sync()
 }

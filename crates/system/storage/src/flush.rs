@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use types::{ColdCollect, Offset};
 
-use crate::{Log, LogError};
+use crate::{Log, LogError, failed_syncs};
 
 /// After this many appended bytes, a flush writes a producer snapshot: with the recovery point, this limits the replay
 /// of a restart.
@@ -108,6 +108,9 @@ impl Log {
             {
                 // It was deleted with its topic in the meantime.
                 Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                    if !::io::disk::is_no_descriptor(&error) {
+                        failed_syncs::mark(&self.directory.disk, path);
+                    }
                     return Err(LogError::io(path)(error));
                 }
                 _ => {}

@@ -101,7 +101,7 @@ impl Log {
         let being_deleted = leftovers::tidy(&directory)?;
         let files = segments::list(&directory, &being_deleted)?;
         for marker in &files.failed_syncs {
-            failed_syncs::write_again(&directory.disk, marker).map_err(LogError::io(marker))?;
+            failed_syncs::write_again(&directory.disk, marker)?;
         }
         let epochs = read_epochs(&directory)?;
         Self::of_files(directory, &files, epochs, options, on_progress)
@@ -212,7 +212,8 @@ impl Log {
             producers::finish_recovered(&mut state, end)?;
         }
         if is_recovered.is_some() {
-            let first = segments.partition_point(|segment| segment.base_offset <= recovery_point);
+            // Also the segment that ends at the recovery point: it may have been completed after its last sync.
+            let first = segments.partition_point(|segment| segment.base_offset < recovery_point);
             let completed = first.saturating_sub(1)..segments.len() - 1;
             state.unsynced_indexes = segments.get(completed).unwrap_or_default().to_vec();
         }
