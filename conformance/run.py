@@ -4,7 +4,7 @@
     run.py [--target milena|oracle] [--quick | --ci] [--jobs N] [--resume] [SUITE...]
 
 A suite with a case that failed runs once more, alone and after all others; the case counts as failed when it fails again. A
-record that was lost, doubled or moved counts the first time. Ends with 0 only when no case has failed.
+`checks.Violation`, such as a lost record, counts the first time. Ends with 0 only when no case has failed.
 
 `--target oracle` runs the suites in which Kafka can take Milena's place, and prints why it skips the others.
 """

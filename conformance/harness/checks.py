@@ -82,6 +82,14 @@ def equal(found, expected, what):
         raise Mismatch(f"{what}:\n       found    {shorten(found, expected)}\n       expected {shorten(expected, found)}")
 
 
+def guaranteed(found: object, expected: object, what: str) -> None:
+    """As `equal`, for a difference that breaks a guarantee."""
+    try:
+        equal(found, expected, what)
+    except Mismatch as mismatch:
+        raise Violation(*mismatch.args) from None
+
+
 def true(condition, what):
     """Fails unless the condition holds."""
     if not condition:

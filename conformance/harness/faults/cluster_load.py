@@ -144,6 +144,8 @@ class Load:
         with case(f"{MOVED}: every acknowledged record is where it was acknowledged, once and in order"):
             anomalies.check(recorded(self.mover), self.audit(MOVED), AUDITOR)
         with case(f"{FED}: every record that librdkafka sent is there once, each key's in order"):
+            # Only then has the feeder got an acknowledgement for each number.
+            equal(self.feeder.process.poll(), 0, "the feeder's exit code")
             sent = [Sent(f"{FED}, key {number % KEYS}", FED, number) for number in range(self.feeder.sent)]
             copies = written_again.copies_in(self.cluster, FED)
             read = [poll for poll in self.audit(FED) if (poll.partition, poll.offset) not in copies]
@@ -153,9 +155,10 @@ class Load:
             read = self.audit(RECORDED)
             ends = dict(collections.Counter(poll.partition for poll in read))
             for reader in self.readers:
-                equal(reader.committed(), ends, f"where {reader.name} has read to")
                 read.extend(reader.history(lambda report: numbers.get(report["value"], report["value"])))
             anomalies.check(recorded(self.recorder), read, AUDITOR)
+            for reader in self.readers:
+                equal(reader.committed(), ends, f"where {reader.name} has read to")
         source = [tuple(line.decode().split()) for line in kcat.consume(self.cluster, FED, format="%p %o %s\\n")]
         for pipeline in self.pipelines:
             with case(f"{pipeline.name}: every record is in the output exactly once, and no aborted one is seen"):

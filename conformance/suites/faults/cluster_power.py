@@ -5,7 +5,7 @@ It needs root, and Debian's iproute2 and nftables.
 """
 
 from harness import processes
-from harness.checks import Violation, case, equal
+from harness.checks import Violation, case, guaranteed
 from harness.clients import kcat
 from harness.faults import apart, replicas
 from harness.faults.cluster_load import COMPACTED, READERS, Load, build
@@ -42,7 +42,7 @@ def without_its_leader(cluster: apart.Apart) -> None:
         # A new leader knows soon after its election up to where it may serve.
         told = lambda: cluster.end_offsets("left", 1) == [len(RECORDS)]
         processes.wait_until(told, SECONDS, "the new leader serves them", pause=0.1)
-        equal(kcat.consume(second, "left"), RECORDS, "records")
+        guaranteed(kcat.consume(second, "left"), RECORDS, "records")
     last.start()
     cluster.await_replicas(SECONDS)
 

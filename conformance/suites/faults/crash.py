@@ -9,7 +9,7 @@ import subprocess
 from typing import Any
 
 from harness import processes
-from harness.checks import Violation, case, equal, true
+from harness.checks import case, equal, guaranteed, true
 from harness.clients import kcat
 from harness.clients.feeder import Feeder
 from harness.nodes import kafka
@@ -90,8 +90,7 @@ def kept(node, producer):
         partition, offset, number = map(int, line.split())
         log[partition, offset] = number
     lost = [(p, o, n) for p, o, n in producer.lines() if log.get((p, o)) != n]
-    if lost:
-        raise Violation(f"{len(lost)} acknowledged records are not there (partition, offset, number): {lost[:10]}")
+    guaranteed(lost[:10], [], f"{len(lost)} acknowledged records that are not there (partition, offset, number)")
     true(producer.sent > 0, "records were sent")
 
 
@@ -102,7 +101,7 @@ def dense(node, topic):
         partition, offset = map(int, line.split())
         offsets[partition].append(offset)
     for partition, found in offsets.items():
-        equal(found, list(range(len(found))), f"offsets of partition {partition}")
+        guaranteed(found, list(range(len(found))), f"offsets of partition {partition}")
 
 
 def in_order(node, topic, numbers, copies=frozenset()):
@@ -114,6 +113,6 @@ def in_order(node, topic, numbers, copies=frozenset()):
             continue
         by_place[words[0], words[1] if len(words) == 3 else b""].append(int(words[-1]))
     for place, found in by_place.items():
-        equal(found, sorted(set(found)), f"numbers of {place}, once each and ascending")
+        guaranteed(found, sorted(set(found)), f"numbers of {place}, once each and ascending")
     found = sorted(number for numbers_found in by_place.values() for number in numbers_found)
-    equal(found, list(numbers), "all numbers")
+    guaranteed(found, list(numbers), "all numbers")

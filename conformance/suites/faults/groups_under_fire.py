@@ -8,7 +8,7 @@ import collections
 import time
 
 from harness import processes
-from harness.checks import Mismatch, case, equal, true
+from harness.checks import Mismatch, case, equal, guaranteed, true
 from harness.clients import wire
 from harness.clients.feeder import Feeder
 from harness.clients.libraries import CLIENTS
@@ -51,9 +51,9 @@ def run(world):
                 raise Mismatch(f"{overdue}: {fleet.state(wanted)}") from None
             print(f"       {sum(ends)} records, whole and at lag 0 after {time.monotonic() - began:.1f} s", flush=True)
         with case("no acknowledged commit was lost by a kill"):
-            equal(lost[:10], [], f"{len(lost)} offsets behind their acknowledged commits")
+            guaranteed(lost[:10], [], f"{len(lost)} offsets behind their acknowledged commits")
         with case("no committed offset fell back"):
-            equal(fleet.fallen_back[:10], [], f"{len(fleet.fallen_back)} commits below an earlier one")
+            guaranteed(fleet.fallen_back[:10], [], f"{len(fleet.fallen_back)} commits below an earlier one")
         with case("every group saw each record"):
             fleet.saw(wanted)
         fleet.close()
