@@ -84,6 +84,8 @@ def wait_until(condition, seconds, what, alive=None, pause=0.002):
 
 
 given_ports: set[int] = set()
+# By default, a node of Milena serves metrics this far above its first port. Every second block of this size is left to them.
+METRICS_DISTANCE = 312
 
 
 @functools.cache
@@ -104,7 +106,7 @@ def free_port():
     """
     while True:
         port = random.randrange(10_000, 20_000)
-        if port in given_ports:
+        if port in given_ports or port // METRICS_DISTANCE % 2:
             continue
         with socket.socket() as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
