@@ -4,9 +4,17 @@ Each node has a disk of its own, which forgets what was not synced.
 It needs root, and Debian's iproute2 and nftables.
 """
 
+import contextlib
+import itertools
+import struct
+import threading
+
 from harness import processes
 from harness.checks import Violation, case, guaranteed
 from harness.clients import kcat
+from harness.clients.by_hand import PRODUCE, batch
+from harness.clients.raw_client import RawClient, text
+from harness.commands.sample_files import sized
 from harness.faults import apart, replicas
 from harness.faults.cluster_load import COMPACTED, READERS, Load, build
 from harness.faults.networks import JOURNALLED
@@ -15,6 +23,7 @@ from harness.nodes.clusters import compositions
 MILENA_ONLY = "Kafka does not sync records before it acknowledges them"
 ROUNDS = 20
 SECONDS = 120
+WRITERS = 6
 RECORDS = [b"%d" % number for number in range(1000)]
 
 
@@ -26,6 +35,9 @@ def run(world):
         with apart.Apart(made.brokers, made.controllers, overrides=settings, journal=JOURNALLED) as cluster:
             without_its_leader(cluster)
             after_a_failed_sync(cluster)
+            with case("the power fails during syncs, and each acknowledged record is on the disks of both replicas"):
+                for number in range(world.amount(ROUNDS, 3)):
+                    during_syncs(cluster, f"syncs-{number}")
             under_load(cluster, world.amount(ROUNDS, 3))
 
 
@@ -67,6 +79,35 @@ def after_a_failed_sync(cluster: apart.Apart) -> None:
             raise Violation(f"the follower has {segment(follower).count(b'x')} of the record's {len(records[0])} bytes")
     cluster.start()
     cluster.await_replicas(SECONDS)
+
+
+def during_syncs(cluster: apart.Apart, topic: str) -> None:
+    """Writers without a pause keep syncs under way. The disks are read before a restart could copy what one of them lacks."""
+    leader, _, follower = cluster.brokers
+    cluster.create_topic(topic, [[leader.node_id, follower.node_id]] * WRITERS, min_insync_replicas=2)
+    acknowledged: list[tuple[int, bytes]] = []
+
+    def write(partition: int) -> None:
+        with contextlib.suppress(OSError), RawClient(leader.port) as client:
+            place = struct.pack(">i", 1) + text(topic) + struct.pack(">ii", 1, partition)
+            for number in itertools.count():
+                value = b"<record %d>" % number
+                answer = client.ask(PRODUCE, 7, struct.pack(">hhi", -1, -1, 30_000) + place + sized(batch(value)))
+                if answer.startswith(place + b"\0\0"):
+                    acknowledged.append((partition, value))
+
+    writers = [threading.Thread(target=write, args=[partition], daemon=True) for partition in range(WRITERS)]
+    for writer in writers:
+        writer.start()
+    processes.wait_until(lambda: len(acknowledged) > 200, SECONDS, "records are acknowledged")
+    cluster.cut_power()
+    for writer in writers:
+        writer.join()
+    read = lambda node, partition: b"".join(file.read_bytes() for file in node.data.glob(f"{topic}-{partition}/*.log"))
+    lost = [(node.name, at, value) for node in (leader, follower) for at, value in acknowledged if value not in read(node, at)]
+    cluster.start()
+    cluster.await_replicas(SECONDS)
+    guaranteed(lost, [], "acknowledged records that a disk lacks")
 
 
 def under_load(cluster: apart.Apart, rounds: int) -> None:
