@@ -20,12 +20,12 @@ def batch(value: bytes, producer: int = -1, epoch: int = -1, sequence: int = -1)
 
 
 class Partition(RawClient):
-    """A connection to a broker, for the first partition of a topic. Each result begins with the error code."""
+    """A connection to a broker, for one partition of a topic. Each result begins with the error code."""
 
-    def __init__(self, node: Member, topic: str, has_zone: bool = True):
+    def __init__(self, node: Member, topic: str, has_zone: bool = True, index: int = 0):
         super().__init__(node.port, client_id(node.node_id if has_zone else None))
         # Requests and responses name the partition in the same way.
-        self.place = struct.pack(">i", 1) + text(topic) + struct.pack(">ii", 1, 0)
+        self.place = struct.pack(">i", 1) + text(topic) + struct.pack(">ii", 1, index)
 
     def produce(self, *batches: bytes) -> list[tuple[int, int]]:
         """The base offsets. Each batch has a request, and all requests are in flight together."""

@@ -6,15 +6,12 @@ It needs root, and Debian's iproute2 and nftables.
 
 import contextlib
 import itertools
-import struct
 import threading
 
 from harness import processes
 from harness.checks import Violation, case, guaranteed
 from harness.clients import kcat
-from harness.clients.by_hand import PRODUCE, batch
-from harness.clients.raw_client import RawClient, text
-from harness.commands.sample_files import sized
+from harness.clients.by_hand import Partition, batch
 from harness.faults import apart, replicas
 from harness.faults.cluster_load import COMPACTED, READERS, Load, build
 from harness.faults.networks import JOURNALLED
@@ -88,12 +85,11 @@ def during_syncs(cluster: apart.Apart, topic: str) -> None:
     acknowledged: list[tuple[int, bytes]] = []
 
     def write(partition: int) -> None:
-        with contextlib.suppress(OSError), RawClient(leader.port) as client:
-            place = struct.pack(">i", 1) + text(topic) + struct.pack(">ii", 1, partition)
+        with contextlib.suppress(OSError), Partition(leader, topic, has_zone=False, index=partition) as client:
             for number in itertools.count():
                 value = b"<record %d>" % number
-                answer = client.ask(PRODUCE, 7, struct.pack(">hhi", -1, -1, 30_000) + place + sized(batch(value)))
-                if answer.startswith(place + b"\0\0"):
+                [(error, _offset)] = client.produce(batch(value))
+                if error == 0:
                     acknowledged.append((partition, value))
 
     writers = [threading.Thread(target=write, args=[partition], daemon=True) for partition in range(WRITERS)]
@@ -105,9 +101,12 @@ def during_syncs(cluster: apart.Apart, topic: str) -> None:
         writer.join()
     read = lambda node, partition: b"".join(file.read_bytes() for file in node.data.glob(f"{topic}-{partition}/*.log"))
     lost = [(node.name, at, value) for node in (leader, follower) for at, value in acknowledged if value not in read(node, at)]
-    cluster.start()
-    cluster.await_replicas(SECONDS)
-    guaranteed(lost, [], "acknowledged records that a disk lacks")
+    try:
+        cluster.start()
+        cluster.await_replicas(SECONDS)
+    finally:
+        # A failed restart must not hide a loss.
+        guaranteed(lost, [], "acknowledged records that a disk lacks")
 
 
 def under_load(cluster: apart.Apart, rounds: int) -> None:
