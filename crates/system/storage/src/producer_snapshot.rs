@@ -151,6 +151,13 @@ impl ProducerSnapshots {
         unsynced.map(|(offset, _)| (*offset, self.path(*offset))).collect()
     }
 
+    /// Has the next flush sync the file at `offset`, if there is one.
+    pub(crate) fn mark_unsynced(&mut self, offset: Offset) {
+        if let Some(durability) = self.files.get_mut(&offset) {
+            *durability = Durability::Unsynced;
+        }
+    }
+
     pub(crate) fn mark_synced(&mut self, offset: Offset) {
         if let Some(durability) = self.files.get_mut(&offset) {
             *durability = Durability::Synced;

@@ -9,7 +9,7 @@ use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 use super::fixture::*;
 use crate::{AppendContext, AppendError, AppendOrigin, Log, LogError, OffsetQuery, ReadRequest, ReadUpTo};
 
-fn simulated_disk(place: &Place) -> SimulatedDisk {
+pub(super) fn simulated_disk(place: &Place) -> SimulatedDisk {
     let Disk::Simulated(disk) = &place.disk else { panic!("the place is simulated") };
     disk.clone()
 }
@@ -297,32 +297,4 @@ fn a_full_disk_is_emptied_by_retention_and_by_deleting_records() {
     disk.set_bytes_left(None);
     assert_eq!(log.delete_old_segments(i64::MAX).expect("deleted"), 1);
     assert_eq!(append(&log, 1).first_offset, Offset(20));
-}
-
-#[test]
-fn a_file_whose_sync_failed_is_written_again_when_its_log_opens() {
-    let place = simulated();
-    let disk = simulated_disk(&place);
-    let files = |suffix| contents(&place.disk, &place.path, &[suffix]);
-    let log = place.open();
-    for _ in 0..5 {
-        append(&log, 5_000);
-    }
-    disk.set_syncs_left(Some(0));
-    assert!(log.flush().is_err());
-    disk.set_syncs_left(None);
-    drop(log);
-    let before = files(".log");
-    assert_eq!(files(".log.unsynced").len(), 1);
-    // The marker stays until the last byte is written.
-    disk.set_bytes_left(Some(before[0].1.len() as u64 - 1));
-    assert!(Log::open(place.disk.clone(), place.path.clone(), place.options.clone(), &mut |_| {}).is_err());
-    assert_eq!(files(".unsynced").len(), 1);
-    disk.set_bytes_left(None);
-    place
-        .disk
-        .replace(&place.file("00000000000000099999.log.unsynced"), b"")
-        .expect("the marker of a deleted segment");
-    assert_eq!(place.recover(Offset(0)).log_end_offset(), Offset(25_000));
-    assert!(files(".log") == before && files(".unsynced").is_empty());
 }

@@ -4,6 +4,7 @@ mod append;
 mod cleaning;
 mod cleaning_lives;
 mod crashes;
+mod failed_syncs;
 mod faults;
 mod fixture;
 mod following;

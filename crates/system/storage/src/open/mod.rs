@@ -29,7 +29,7 @@ use crate::producer_snapshot::ProducerSnapshots;
 use crate::roll::roll_jitter_ms;
 use crate::segment::Segment;
 use crate::view::{LogEnd, View};
-use crate::{Log, LogError, failed_syncs};
+use crate::{Log, LogError};
 
 pub(crate) use leftovers::end_of_copy;
 pub(crate) use producers::{load_producers, replay, replay_segment};
@@ -100,9 +100,6 @@ impl Log {
         let directory = LogDirectory::new(disk, path, options.settings.open_files.clone());
         let being_deleted = leftovers::tidy(&directory)?;
         let files = segments::list(&directory, &being_deleted)?;
-        for marker in &files.failed_syncs {
-            failed_syncs::write_again(&directory.disk, marker)?;
-        }
         let epochs = read_epochs(&directory)?;
         Self::of_files(directory, &files, epochs, options, on_progress)
     }
@@ -138,6 +135,9 @@ impl Log {
             has_failed: false,
         };
         let mut segments = segments::open(&directory, files, &options)?;
+        // Only a program that ignores markers stops cleanly beside one, and its recovery point includes the unwritten pages.
+        let synced_end = if options.had_clean_shutdown { Offset(0) } else { options.recovery_point };
+        files.failed_syncs.iter().try_for_each(|it| it.write_again(&directory, &segments, synced_end))?;
         let is_compacted = options.config.cleanup_policy.compact;
         let missing_segments = missing::missing_segments(files, &segments, is_compacted)?;
         let mut is_recovered = None;
@@ -216,6 +216,10 @@ impl Log {
             let first = segments.partition_point(|segment| segment.base_offset < recovery_point);
             let completed = first.saturating_sub(1)..segments.len() - 1;
             state.unsynced_indexes = segments.get(completed).unwrap_or_default().to_vec();
+            if bases.contains(&recovery_point) {
+                // The snapshot of that roll. The recovery has written later ones again.
+                state.snapshots.mark_unsynced(recovery_point);
+            }
         }
         state.unflushed_since_ms = (recovery_point < end).then_some(options.now_ms);
         if recovery_point < end {

@@ -1,17 +1,17 @@
 //! Finds the segments in a directory, and opens them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use ::io::disk::OpenMode;
 use types::Offset;
 
 use super::OpenOptions;
+use crate::LogError;
+use crate::failed_syncs::Marker;
 use crate::files::{FileKind, FileName, LogDirectory};
 use crate::roll::roll_jitter_ms;
 use crate::segment::Segment;
-use crate::{LogError, failed_syncs};
 
 /// The files of a log by kind.
 #[derive(Debug, Default)]
@@ -20,15 +20,15 @@ pub(super) struct Files {
     pub(super) snapshots: BTreeSet<Offset>,
     /// The base offsets of segments whose batches are missing without a deletion.
     pub(super) without_batches: BTreeSet<Offset>,
-    /// The markers of [`failed_syncs`].
-    pub(super) failed_syncs: Vec<PathBuf>,
+    pub(super) failed_syncs: Vec<Marker>,
 }
 
 /// Lists the files; indexes without their batches are removed.
 pub(super) fn list(directory: &LogDirectory, being_deleted: &BTreeSet<Offset>) -> Result<Files, LogError> {
     let path = directory.path();
     let entries = directory.disk.read_directory(&path).map_err(LogError::io(&*path))?;
-    let mut files = Files::default();
+    let mut files =
+        Files { failed_syncs: entries.iter().filter_map(Marker::parse).collect(), ..Files::default() };
     for entry in entries.iter().filter(|entry| !entry.is_directory) {
         match FileName::parse(&entry.name) {
             Some(FileName { base_offset, kind: FileKind::ProducerSnapshot, mark: "" }) => {
@@ -36,9 +36,6 @@ pub(super) fn list(directory: &LogDirectory, being_deleted: &BTreeSet<Offset>) -
             }
             Some(FileName { base_offset, kind, mark: "" }) => {
                 files.segments.entry(base_offset).or_default().insert(kind);
-            }
-            None if entry.name.ends_with(failed_syncs::SUFFIX) => {
-                files.failed_syncs.push(path.join(&entry.name))
             }
             _ => {}
         }

@@ -42,6 +42,11 @@ impl Segment {
         Ok(self.trusted(recovery_point)?.map(|trusted| trusted.first_offset))
     }
 
+    /// The position of the batch at [`Segment::check_start`], in bytes.
+    pub(crate) fn check_position(&self, recovery_point: Offset) -> Result<u64, LogError> {
+        Ok(self.trusted(recovery_point)?.map_or(0, |trusted| trusted.position))
+    }
+
     fn trusted(&self, recovery_point: Offset) -> Result<Option<Trusted>, LogError> {
         // The last segment's indexes are not durable; after a power failure they may be wrong.
         self.offset_index.truncate_unless_ascending()?;

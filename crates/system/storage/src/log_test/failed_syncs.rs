@@ -1,0 +1,110 @@
+//! Opening a log after a sync has failed.
+
+use std::collections::BTreeSet;
+
+use types::Offset;
+
+use super::faults::simulated_disk;
+use super::fixture::*;
+use crate::{Log, OpenOptions};
+
+const MARKER: &str = "00000000000000000000.log.unsynced";
+
+fn markers(place: &Place) -> BTreeSet<String> {
+    let entries = place.disk.read_directory(&place.path).expect("listed");
+    entries.into_iter().map(|entry| entry.name).filter(|name| name.ends_with(".unsynced")).collect()
+}
+
+fn fail_to_flush(place: &Place, log: Log) {
+    simulated_disk(place).set_syncs_left(Some(0));
+    assert!(log.flush().is_err());
+    simulated_disk(place).set_syncs_left(None);
+    assert_eq!(markers(place), [MARKER.to_owned()].into());
+}
+
+/// Whether the log opens on a disk that takes only so many bytes. The marker stays until the last byte is written.
+fn opens_with(place: &Place, bytes: u64, had_clean_shutdown: bool, recovery_point: Offset) -> bool {
+    simulated_disk(place).set_bytes_left(Some(bytes));
+    let options = OpenOptions { had_clean_shutdown, recovery_point, ..place.options.clone() };
+    let opens = Log::open(place.disk.clone(), place.path.clone(), options, &mut |_| {}).is_ok();
+    assert_eq!(markers(place).is_empty(), opens);
+    opens
+}
+
+#[test]
+fn batches_are_written_again_from_the_recovery_point_on() {
+    let place = simulated();
+    let batches = || contents(&place.disk, &place.path, &[".log"]).remove(0).1;
+    let log = place.open();
+    (0..5).for_each(|_| _ = append(&log, 5_000));
+    log.flush().expect("flushed");
+    (0..5).for_each(|_| _ = append(&log, 5_000));
+    fail_to_flush(&place, log);
+    let before = batches();
+    let (all, synced_end) = (before.len() as u64, Offset(25_000));
+    assert!(!opens_with(&place, all - 1, false, Offset(0)));
+    assert!(!opens_with(&place, all - 1, true, synced_end), "Apache Kafka may have moved the recovery point");
+    assert!(!opens_with(&place, all / 2 - 1, false, synced_end));
+    assert!(opens_with(&place, all * 2 / 3, false, synced_end));
+    assert!(batches() == before);
+}
+
+#[test]
+fn a_marker_needs_no_file_descriptor() {
+    let place = simulated();
+    let log = place.open();
+    append(&log, 5_000);
+    simulated_disk(&place).set_opens_left(Some(0));
+    fail_to_flush(&place, log);
+    simulated_disk(&place).set_opens_left(None);
+    assert!(!opens_with(&place, 5_000, false, Offset(0)));
+    assert!(opens_with(&place, u64::MAX, false, Offset(0)));
+}
+
+#[test]
+fn the_start_removes_nothing_but_markers() {
+    let place = simulated();
+    append(&place.open(), 1);
+    let [note, copy, directory] = ["notes.unsynced", MARKER, "00000000000000000000.index.unsynced"];
+    place.disk.replace(&place.file(note), b"").expect("written");
+    place.disk.replace(&place.file(copy), b"a copy").expect("written");
+    place.disk.create_directory(&place.file(directory).join("copies")).expect("created");
+    place.disk.replace(&place.file("00000000000000099999.log.unsynced"), b"").expect("of a deleted segment");
+    assert_eq!(place.recover(Offset(0)).log_end_offset(), Offset(1));
+    assert_eq!(markers(&place), [note, copy, directory].map(str::to_owned).into());
+}
+
+/// The roll writes indexes and a snapshot at the recovery point. A restart must not take them for synced.
+#[test]
+fn each_file_of_a_flush_gets_a_marker_also_after_a_restart() {
+    for restarts in [false, true] {
+        let mut marked = BTreeSet::new();
+        for syncs in 0.. {
+            let place = simulated();
+            let mut log = place.open();
+            (0..2).for_each(|_| _ = append(&log, 5_000));
+            log.flush().expect("flushed");
+            log.roll(NOW_MS).expect("rolled");
+            if restarts {
+                drop(log);
+                log = place.recover(Offset(10_000));
+            }
+            append(&log, 1);
+            simulated_disk(&place).set_syncs_left(Some(syncs));
+            if log.flush().is_ok() {
+                break;
+            }
+            drop(log);
+            simulated_disk(&place).set_syncs_left(None);
+            marked.extend(markers(&place));
+            assert_eq!(place.recover(Offset(10_000)).log_end_offset(), Offset(10_001));
+            assert!(markers(&place).is_empty());
+        }
+        for (offset, kind) in [(0, "index"), (0, "timeindex"), (10_000, "log"), (10_000, "snapshot")] {
+            assert!(
+                marked.contains(&format!("{offset:020}.{kind}.unsynced")),
+                "{restarts} {kind}: {marked:?}"
+            );
+        }
+    }
+}
