@@ -495,3 +495,11 @@ fn a_leader_has_an_epoch_and_keeps_the_last_one() {
         assert_eq!(leadership.leads(), leads, "{epoch}");
     }
 }
+
+#[test]
+fn a_retired_follower_still_counts_only_synced_records() {
+    let mut stage = Stage::new();
+    stage.play("metadata leader=2 epoch=0 version=0 replicas=2,1 isr=2,1");
+    stage.leadership.retire(None);
+    assert_eq!(stage.leadership.replicated_end(ReplicaDurability::Synced, Offset(1), Offset(3)), Offset(1));
+}

@@ -46,16 +46,11 @@ pub(crate) enum FollowError {
 
 impl Partition {
     /// The partition's log as its follower knows it.
-    pub fn local_log(&self) -> LocalLog {
+    pub(crate) fn local_log(&self) -> LocalLog {
         let offsets = self.log.offsets();
-        let replicated_end = match &*self.leadership() {
-            // It no longer knows that there are other replicas, and its fetcher may still send one request.
-            leadership if leadership.is_retired() => self.log.recovery_point().min(offsets.log_end),
-            leadership => self.replicated_end(leadership, offsets.log_end),
-        };
         LocalLog {
             log_start: offsets.log_start,
-            replicated_end,
+            replicated_end: self.replicated_end(&self.leadership(), offsets.log_end),
             log_end: offsets.log_end,
             high_watermark: offsets.high_watermark,
             last_epoch: self.log.latest_epoch(),

@@ -15,8 +15,7 @@ impl Partition {
         if self.log.config().flush_messages == 1 {
             return self.log.recovery_point().min(log_end);
         }
-        let replicas = leadership.replicas().len();
-        self.context.durability.replicated_end(replicas, self.log.recovery_point(), log_end)
+        leadership.replicated_end(self.context.durability, self.log.recovery_point(), log_end)
     }
 
     /// Whether the log of this leader has records that are not committed because it does not have them synced itself.
