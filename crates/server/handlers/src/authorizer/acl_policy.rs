@@ -117,7 +117,7 @@ impl AclPolicy {
         let decision =
             authorizer.authorize(user, AclOperation::ClusterAction, ResourceType::Cluster, CLUSTER_NAME);
         let Decision::AllowedBy(acl) = decision else { return false };
-        acl.principal.parse().is_ok_and(|it: Principal| it != *Principal::EVERYBODY)
+        acl.principal.split_once(':') != Some((Principal::EVERYBODY.kind(), Principal::EVERYBODY.name()))
     }
 
     /// Whether the client may do it, and what decides so.

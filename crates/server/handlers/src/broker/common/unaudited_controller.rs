@@ -19,6 +19,8 @@ use crate::common::altered_resources::AlteredResources;
 use crate::controller::{alter_configs, create_topics, delete_topics, incremental_alter_configs};
 use crate::exchange::decode;
 
+const NO_RULE: &str = "not a forwarded API";
+
 /// Records a request if it is a change for such a controller. During an election, any controller may get it.
 pub(crate) fn record(broker: &Broker, audited: &Audited, request: &Request) {
     if !Api::by_key(request.header.api_key).is_some_and(|api| api.forwarded) {
@@ -36,9 +38,9 @@ pub(crate) fn record(broker: &Broker, audited: &Audited, request: &Request) {
     }
 }
 
-/// Returns whether the API has a rule here.
+/// Fails for a malformed request, and for an API without a rule here.
 #[cold]
-fn ask(authorizer: &Authorizer, image: &MetadataImage, request: &Request) -> Result<bool, CloseReason> {
+fn ask(authorizer: &Authorizer, image: &MetadataImage, request: &Request) -> Result<(), CloseReason> {
     match request.header.api_key {
         api::CREATE_TOPICS => {
             let body: CreateTopicsRequest = decode(request)?;
@@ -94,9 +96,9 @@ fn ask(authorizer: &Authorizer, image: &MetadataImage, request: &Request) -> Res
         api::DESCRIBE_QUORUM | api::LIST_PARTITION_REASSIGNMENTS | api::ALLOCATE_PRODUCER_IDS => {}
         // ACLs alone do not decide on tokens.
         api::CREATE_DELEGATION_TOKEN | api::RENEW_DELEGATION_TOKEN | api::EXPIRE_DELEGATION_TOKEN => {}
-        _ => return Ok(false),
+        _ => return Err(CloseReason::refused(NO_RULE)),
     }
-    Ok(true)
+    Ok(())
 }
 
 fn ask_for_settings(
@@ -129,8 +131,9 @@ mod tests {
                 connection: Arc::new(ConnectionContext::new(0, "CLIENTS".into(), None, None)),
                 received_at: tokio::time::Instant::now(),
             };
-            // A rule that reads the empty body fails.
-            let has_rule = ask(&Authorizer::AllowAll, &MetadataImage::default(), &request).unwrap_or(true);
+            // A rule that reads the empty body fails, too.
+            let asked = ask(&Authorizer::AllowAll, &MetadataImage::default(), &request);
+            let has_rule = !asked.is_err_and(|error| error.to_string() == NO_RULE);
             assert_eq!(has_rule, api.forwarded, "{}", api.name);
         }
     }
