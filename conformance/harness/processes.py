@@ -84,7 +84,7 @@ def wait_until(condition, seconds, what, alive=None, pause=0.002):
 
 
 given_ports: set[int] = set()
-# By default, a node of Milena serves metrics this far above its first port. Every second block of this size is left to them.
+# By default, metrics are this far above a node's first port (docs/metrics.md). Every second block of this size is left to them.
 METRICS_DISTANCE = 312
 
 
