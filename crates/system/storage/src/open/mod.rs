@@ -4,6 +4,7 @@
 //! checking bytes does not make them durable (KAFKA-10101).
 
 mod leftovers;
+mod marked_files;
 mod missing;
 mod producers;
 mod recovery;

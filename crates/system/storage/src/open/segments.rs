@@ -7,8 +7,8 @@ use ::io::disk::OpenMode;
 use types::Offset;
 
 use super::OpenOptions;
+use super::marked_files::Marker;
 use crate::LogError;
-use crate::failed_syncs::Marker;
 use crate::files::{FileKind, FileName, LogDirectory};
 use crate::roll::roll_jitter_ms;
 use crate::segment::Segment;
