@@ -9,7 +9,7 @@ use crate::broker::{Act, Broker};
 use client::admin::{Admin, GroupsFilter};
 use client::producer::{Producer, ProducerConfig, ProducerRecord};
 use client::{AutoCreate, ClientConfig, ClientError, MetadataRecovery, NetworkClient};
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use types::{ErrorCode, NodeId};
@@ -86,6 +86,18 @@ async fn a_broker_that_is_left_out_is_not_waited_for() {
     let listed = admin.list_groups_by_broker(&GroupsFilter::default()).await.expect("one answers");
     assert_eq!(listed, BTreeMap::from([(NodeId(1), Ok(Vec::new()))]));
     assert_eq!(taken.load(Ordering::SeqCst), 0);
+}
+
+#[tokio::test]
+async fn a_dead_broker_that_late_metadata_names_again_fails_no_list() {
+    let refusing = TcpSocket::new_v4().expect("a socket");
+    refusing.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
+    let broker = Broker::start().await;
+    broker.state().another_node = Some(refusing.local_addr().expect("bound").to_string());
+    broker.state().names_another_node = [true, false, true, false].into();
+    let admin = Admin::new(NetworkClient::new(ClientConfig::new(vec![broker.address.clone()], "test")));
+    assert_eq!(admin.list_groups().await, Ok(Vec::new()));
+    assert_eq!(broker.state().metadata_asked, 4, "the remaining broker is asked again");
 }
 
 #[tokio::test]

@@ -16,6 +16,14 @@ use crate::network_client::AutoCreate;
 /// any case. A broker that restarts should open its port within this time.
 pub(crate) const RESTART_TIME: Duration = Duration::from_secs(1);
 
+/// The result of one broker, when all are asked.
+struct MemberAnswer {
+    node: NodeId,
+    answer: Result<AnyResponse, ClientError>,
+    /// The retries ended because the metadata no longer named the broker.
+    has_left: bool,
+}
+
 /// The broker that a request is sent to.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Target {
@@ -107,6 +115,7 @@ impl Admin {
         verdict: Verdict<'_>,
     ) -> Result<Outcomes<NodeId, AnyResponse>, ClientError> {
         let api = request.request_type().api;
+        let mut retries = self.retry_timer();
         loop {
             self.client.refresh(&[], AutoCreate::Forbidden).await?;
             let known = self.client.snapshot();
@@ -116,11 +125,13 @@ impl Admin {
             let answers =
                 concurrently(nodes.iter().map(|node| asking.ask_member(*node, request, time_limit, verdict)))
                     .await;
-            let is_silent = |answer: &Result<_, ClientError>| {
-                answer.as_ref().is_err_and(ClientError::is_about_connection)
-            };
-            let silent: Vec<NodeId> =
-                answers.iter().filter(|(_, answer)| is_silent(answer)).map(|(node, _)| *node).collect();
+            // Not checked again: the next metadata may come from a broker that has not learnt of the change yet.
+            if answers.iter().any(|it| it.has_left) && retries.back_off().await {
+                continue;
+            }
+            let is_silent =
+                |it: &&MemberAnswer| it.answer.as_ref().is_err_and(ClientError::is_about_connection);
+            let silent: Vec<NodeId> = answers.iter().filter(is_silent).map(|it| it.node).collect();
             if !silent.is_empty() {
                 self.refresh_nodes().await;
             }
@@ -128,7 +139,7 @@ impl Admin {
             // If a broker has left the cluster, all others are asked again. This ends, because each round has
             // fewer brokers.
             if silent.iter().all(|node| known.nodes.contains_key(node)) {
-                let answers = answers.into_iter().map(|(node, answer)| {
+                let answers = answers.into_iter().map(|MemberAnswer { node, answer, .. }| {
                     let told = answer.map(|answer| whole(api, verdict(&answer)).map(|()| answer));
                     (node, told)
                 });
@@ -144,7 +155,7 @@ impl Admin {
         request: &dyn AnyCall,
         unreached_for: Duration,
         verdict: Verdict<'_>,
-    ) -> (NodeId, Result<AnyResponse, ClientError>) {
+    ) -> MemberAnswer {
         let mut retries = self.retry_timer();
         let began = Instant::now();
         loop {
@@ -153,11 +164,11 @@ impl Admin {
             let is_late =
                 matches!(answer, Err(ClientError::Unreachable { .. })) && began.elapsed() >= unreached_for;
             if is_late || self.is_final(&answer, verdict) || !retries.back_off().await {
-                return (node, answer);
+                return MemberAnswer { node, answer, has_left: false };
             }
             self.refresh_nodes().await;
             if answer.is_err() && !self.client.snapshot().nodes.contains_key(&node) {
-                return (node, answer);
+                return MemberAnswer { node, answer, has_left: true };
             }
         }
     }

@@ -100,6 +100,8 @@ pub struct State {
     pub metadata_asked: usize,
     /// The address of another node that the metadata names, before this one.
     pub another_node: Option<String>,
+    /// Whether the next Metadata answers name that node; none left: they do.
+    pub names_another_node: VecDeque<bool>,
     /// The first offset there is; what lies before was deleted.
     pub log_start: i64,
     /// The fetch session that is opened for who asks; 0: none.
@@ -251,7 +253,8 @@ impl Broker {
             let (host, port) = (host.to_owned(), port.parse().expect("a port"));
             MetadataResponseBroker { node_id, host, port, ..MetadataResponseBroker::default() }
         };
-        let another = state.another_node.as_deref().map(|address| node(0, address));
+        let is_named = state.names_another_node.pop_front().unwrap_or(true);
+        let another = state.another_node.as_deref().filter(|_| is_named).map(|address| node(0, address));
         if std::mem::take(&mut state.wants_rebootstrap) {
             let error_code = ErrorCode::RebootstrapRequired.code();
             return MetadataResponse { error_code, ..MetadataResponse::default() };
