@@ -94,10 +94,10 @@ async fn a_dead_broker_that_late_metadata_names_again_fails_no_list() {
     refusing.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
     let broker = Broker::start().await;
     broker.state().another_node = Some(refusing.local_addr().expect("bound").to_string());
-    broker.state().names_another_node = [true, false, true, false].into();
+    broker.state().names_another_node = [true, false, true, false, false].into();
     let admin = Admin::new(NetworkClient::new(ClientConfig::new(vec![broker.address.clone()], "test")));
     assert_eq!(admin.list_groups().await, Ok(Vec::new()));
-    assert_eq!(broker.state().metadata_asked, 4, "the remaining broker is asked again");
+    assert_eq!(broker.state().metadata_asked, 5, "the remaining broker is asked again");
 }
 
 #[tokio::test]
