@@ -95,16 +95,25 @@ def after_a_failed_sync_of_metadata(cluster: apart.Apart) -> None:
     cluster.create_topic("large", [[cluster.others(failing)[0].node_id]])
     with failed_sync(cluster, failing, METADATA):
         for value in values:
-            moves.milena(cluster, "config", "set", "topic", "large", f"leader.replication.throttled.replicas={value}")
+            commit_setting(cluster, value)
     # Without another voter, a commit needs this one.
     cluster.others(failing)[1].stop()
-    moves.milena(cluster, "config", "set", "topic", "large", "leader.replication.throttled.replicas=*")
+    commit_setting(cluster, "*")
     cluster.cut_power()
     with case("a controller whose sync has failed before a restart has the committed metadata on its disk"):
         log = batches(failing, METADATA)
         guaranteed([value[:3] for value in values if value.encode() not in log], [], "settings that the disk lacks")
     cluster.start()
     cluster.await_replicas(SECONDS)
+
+
+def commit_setting(cluster: apart.Apart, value: str) -> None:
+    """Repeats the command, because a node that stops answers NOT_CONTROLLER."""
+    line, environment = moves.command(
+        cluster, "config", "set", "topic", "large", f"leader.replication.throttled.replicas={value}"
+    )
+    is_set = lambda: processes.finish(line, seconds=SECONDS, environment=environment).returncode == 0
+    processes.wait_until(is_set, SECONDS, "the setting is committed", pause=0.1)
 
 
 @contextlib.contextmanager
