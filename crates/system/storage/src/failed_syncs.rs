@@ -4,21 +4,36 @@
 //! and its first sync would succeed without writing them. So a failed sync leaves an empty marker beside the file. The marker is not
 //! synced: it only has to last as long as the cache.
 
+use std::io;
 use std::path::Path;
 
 use ::io::Disk;
 use ::io::disk::OpenMode;
+use types::Offset;
 
-/// What the name of a marker adds to that of its file.
+/// How the name of a marker ends: it is `FILE.unsynced`, or `FILE.OFFSET.unsynced` if the batches below that offset were durable.
 pub(crate) const EXTENSION: &str = "unsynced";
 
 /// Leaves the marker of a file: an empty file, which needs no block, or else a directory, which needs no file descriptor.
+///
+/// The name keeps the recovery point, because Apache Kafka ignores the marker and may move the checkpointed one past the lost pages.
 #[cold]
-pub(crate) fn mark(disk: &Disk, path: &Path) {
-    let marker = path.with_added_extension(EXTENSION);
-    if let Err(error) = disk.open(&marker, OpenMode::ReadWriteOrCreate)
-        && disk.make_directory(&marker).is_err()
-    {
-        tracing::warn!(path = %path.display(), %error, "failed sync not recorded: mount the disk again before the node restarts");
+pub(crate) fn mark(disk: &Disk, path: &Path, recovery_point: Option<Offset>) {
+    let offset = recovery_point.map(|it| format!("{it}.")).unwrap_or_default();
+    let marker = path.with_added_extension(offset + EXTENSION);
+    if let Err(error) = create_empty(disk, &marker) {
+        tracing::warn!(marker = %marker.display(), %error, "failed sync not recorded: mount the disk again before the node restarts");
     }
+}
+
+/// Fails if an entry with content has the name, because the start ignores such an entry.
+fn create_empty(disk: &Disk, marker: &Path) -> io::Result<()> {
+    let has_content = match disk.open(marker, OpenMode::ReadWriteOrCreate) {
+        Ok(file) => !file.is_empty()?,
+        Err(error) => {
+            disk.make_directory(marker).map_err(|_| error)?;
+            disk.read_directory(marker).is_ok_and(|entries| !entries.is_empty())
+        }
+    };
+    if has_content { Err(io::ErrorKind::AlreadyExists.into()) } else { Ok(()) }
 }

@@ -67,7 +67,7 @@ impl Log {
             || segments.iter().any(|segment| segment.base_offset >= view.recovery_point);
         let synced = segments
             .iter()
-            .try_for_each(|segment| segment.sync())
+            .try_for_each(|segment| segment.sync(view.recovery_point))
             .and_then(|()| completed.iter().try_for_each(|segment| segment.sync_indexes()))
             .and_then(|()| self.sync_snapshots(&unsynced))
             .and_then(|()| if has_new_names { self.sync_directory() } else { Ok(()) });
@@ -109,7 +109,7 @@ impl Log {
                 // It was deleted with its topic in the meantime.
                 Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
                     if !::io::disk::is_no_descriptor(&error) {
-                        failed_syncs::mark(&self.directory.disk, path);
+                        failed_syncs::mark(&self.directory.disk, path, None);
                     }
                     return Err(LogError::io(path)(error));
                 }

@@ -88,7 +88,7 @@ impl Log {
             // A power failure may leave the new file without the end of an old one. A recovery cannot tell this from the gaps of
             // compaction.
             let unsynced = view.range(view.recovery_point, view.end.offset);
-            let synced = unsynced.iter().try_for_each(|segment| segment.sync());
+            let synced = unsynced.iter().try_for_each(|segment| segment.sync(view.recovery_point));
             synced.inspect_err(|error| state.has_failed |= !error.is_no_descriptor())?;
         }
         let reflected_until = state.producers.end_offset();

@@ -64,13 +64,13 @@ impl SegmentFile {
         self.open(OpenMode::ReadWriteOrCreate)
     }
 
-    /// Makes the content durable through `file`, which is a handle of this file.
-    pub(crate) fn sync(&self, file: &DiskFile) -> Result<(), LogError> {
+    /// Makes the content durable through `file`, which is a handle of this file. `recovery_point` is for [`failed_syncs::mark`].
+    pub(crate) fn sync(&self, file: &DiskFile, recovery_point: Option<Offset>) -> Result<(), LogError> {
         file.sync().map_err(|error| {
             let path = self.path();
             // A cleaner discards the copy that it could not sync.
             if self.directory.mark().is_empty() {
-                failed_syncs::mark(&self.directory.disk, &path);
+                failed_syncs::mark(&self.directory.disk, &path, recovery_point);
             }
             LogError::io(path)(error)
         })

@@ -75,7 +75,7 @@ impl Log {
         self.remove_segments(state, &removed, now_ms.saturating_add(delay_ms))?;
         active.truncate_to(offset, now_ms)?;
         // The removed records may have been durable: after a power failure they must not reappear below later appends.
-        active.sync()?;
+        active.sync(next.recovery_point)?;
         self.sync_directory()?;
         self.change_epochs(state, offset, |epochs| epochs.truncate_from_end(offset));
         load_producers(state, &next.segments, offset, now_ms, self.settings.producer_id_expiration.ms())?;
@@ -139,7 +139,7 @@ impl Log {
         let delay_ms = self.config.load().file_delete_delay_ms;
         self.remove_segments(state, &removed, now_ms.saturating_add(delay_ms))?;
         first.truncate_to(offset, now_ms)?;
-        first.sync()?;
+        first.sync(first.base_offset)?;
         self.change_epochs(state, Offset(0), |epochs| {
             epochs.clear();
             true

@@ -85,7 +85,7 @@ impl Replacement {
         check: impl FnOnce(&mut State) -> Result<(), CleanError>,
     ) -> Result<u64, CleanError> {
         self.segment.become_inactive()?;
-        self.segment.sync()?;
+        self.segment.sync(self.segment.base_offset)?;
         self.segment.sync_indexes()?;
         if let Some(last) = sources.last() {
             self.segment.set_modified_ms(last.modified_ms()?)?;

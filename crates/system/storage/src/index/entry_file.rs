@@ -161,7 +161,7 @@ impl<const N: usize> EntryFile<N> {
             Err(LogError::Io { source, .. }) if source.kind() == io::ErrorKind::NotFound => return Ok(()),
             file => file?,
         };
-        self.file.sync(&file)?;
+        self.file.sync(&file, None)?;
         drop(file);
         self.file.close();
         Ok(())

@@ -171,7 +171,7 @@ impl TransactionIndex {
     pub(crate) fn sync(&self) -> Result<(), LogError> {
         let mut state = self.lock();
         if let Some(file) = &state.unsynced {
-            self.file.sync(file)?;
+            self.file.sync(file, None)?;
             state.unsynced = None;
         }
         if !state.is_name_synced {

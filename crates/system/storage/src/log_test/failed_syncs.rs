@@ -4,11 +4,8 @@ use std::collections::BTreeSet;
 
 use types::Offset;
 
-use super::faults::simulated_disk;
 use super::fixture::*;
 use crate::{Log, OpenOptions};
-
-const MARKER: &str = "00000000000000000000.log.unsynced";
 
 fn markers(place: &Place) -> BTreeSet<String> {
     let entries = place.disk.read_directory(&place.path).expect("listed");
@@ -19,7 +16,10 @@ fn fail_to_flush(place: &Place, log: Log) {
     simulated_disk(place).set_syncs_left(Some(0));
     assert!(log.flush().is_err());
     simulated_disk(place).set_syncs_left(None);
-    assert_eq!(markers(place), [MARKER.to_owned()].into());
+    assert_eq!(
+        markers(place),
+        [format!("00000000000000000000.log.{}.unsynced", log.recovery_point())].into()
+    );
 }
 
 /// Whether the log opens on a disk that takes only so many bytes. The marker stays until the last byte is written.
@@ -32,7 +32,7 @@ fn opens_with(place: &Place, bytes: u64, had_clean_shutdown: bool, recovery_poin
 }
 
 #[test]
-fn batches_are_written_again_from_the_recovery_point_on() {
+fn batches_are_written_again_from_the_recovery_point_of_the_failed_sync() {
     let place = simulated();
     let batches = || contents(&place.disk, &place.path, &[".log"]).remove(0).1;
     let log = place.open();
@@ -41,11 +41,12 @@ fn batches_are_written_again_from_the_recovery_point_on() {
     (0..5).for_each(|_| _ = append(&log, 5_000));
     fail_to_flush(&place, log);
     let before = batches();
-    let (all, synced_end) = (before.len() as u64, Offset(25_000));
-    assert!(!opens_with(&place, all - 1, false, Offset(0)));
-    assert!(!opens_with(&place, all - 1, true, synced_end), "Apache Kafka may have moved the recovery point");
-    assert!(!opens_with(&place, all / 2 - 1, false, synced_end));
-    assert!(opens_with(&place, all * 2 / 3, false, synced_end));
+    let all = before.len() as u64;
+    // Apache Kafka may have run since, and moved the checkpoint to the end.
+    for (had_clean_shutdown, checkpoint) in [(false, 25_000), (false, 50_000), (true, 50_000)] {
+        assert!(!opens_with(&place, all / 2 - 1, had_clean_shutdown, Offset(checkpoint)));
+    }
+    assert!(opens_with(&place, all * 2 / 3, false, Offset(0)));
     assert!(batches() == before);
 }
 
@@ -62,15 +63,18 @@ fn a_marker_needs_no_file_descriptor() {
 }
 
 #[test]
-fn the_start_removes_nothing_but_markers() {
+fn only_empty_entries_of_a_file_of_the_log_are_markers() {
     let place = simulated();
-    append(&place.open(), 1);
-    let [note, copy, directory] = ["notes.unsynced", MARKER, "00000000000000000000.index.unsynced"];
+    append(&place.open(), 5_000);
+    let [note, copy, directory] =
+        ["notes.unsynced", "00000000000000000000.log.unsynced", "00000000000000000000.index.unsynced"];
     place.disk.replace(&place.file(note), b"").expect("written");
     place.disk.replace(&place.file(copy), b"a copy").expect("written");
     place.disk.create_directory(&place.file(directory).join("copies")).expect("created");
     place.disk.replace(&place.file("00000000000000099999.log.unsynced"), b"").expect("of a deleted segment");
-    assert_eq!(place.recover(Offset(0)).log_end_offset(), Offset(1));
+    // Too few to write the batches again.
+    simulated_disk(&place).set_bytes_left(Some(5_000));
+    assert_eq!(place.recover(Offset(0)).log_end_offset(), Offset(5_000));
     assert_eq!(markers(&place), [note, copy, directory].map(str::to_owned).into());
 }
 
@@ -100,7 +104,7 @@ fn each_file_of_a_flush_gets_a_marker_also_after_a_restart() {
             assert_eq!(place.recover(Offset(10_000)).log_end_offset(), Offset(10_001));
             assert!(markers(&place).is_empty());
         }
-        for (offset, kind) in [(0, "index"), (0, "timeindex"), (10_000, "log"), (10_000, "snapshot")] {
+        for (offset, kind) in [(0, "index"), (0, "timeindex"), (10_000, "log.10000"), (10_000, "snapshot")] {
             assert!(
                 marked.contains(&format!("{offset:020}.{kind}.unsynced")),
                 "{restarts} {kind}: {marked:?}"

@@ -1,18 +1,11 @@
 //! Disks that are full or broken.
 
-use ::io::Disk;
-use ::io::disk::SimulatedDisk;
 use record::control_batch::{self, MarkerOwner};
 use record::{BatchOptions, ControlRecordType};
 use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use super::fixture::*;
 use crate::{AppendContext, AppendError, AppendOrigin, Log, LogError, OffsetQuery, ReadRequest, ReadUpTo};
-
-pub(super) fn simulated_disk(place: &Place) -> SimulatedDisk {
-    let Disk::Simulated(disk) = &place.disk else { panic!("the place is simulated") };
-    disk.clone()
-}
 
 #[test]
 fn a_batch_that_did_not_fit_is_cut_back() {

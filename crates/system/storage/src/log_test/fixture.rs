@@ -42,6 +42,11 @@ pub(super) fn simulated() -> Place {
     Place::on(Disk::Simulated(SimulatedDisk::default()))
 }
 
+pub(super) fn simulated_disk(place: &Place) -> SimulatedDisk {
+    let Disk::Simulated(disk) = &place.disk else { panic!("the place is simulated") };
+    disk.clone()
+}
+
 fn options() -> OpenOptions {
     let config = TopicConfig { index_interval_bytes: 200, ..TopicConfig::default() };
     // Nearly every file is opened repeatedly.

@@ -18,47 +18,56 @@ const CHUNK_BYTES: usize = 1 << 20;
 /// An entry of a log's directory that has the name of a marker.
 #[derive(Debug)]
 pub(super) struct Marker {
-    file: FileName,
+    name: String,
     is_directory: bool,
+    file: FileName,
+    /// The log's recovery point when the sync failed; `None` for the whole file.
+    recovery_point: Option<Offset>,
 }
 
 impl Marker {
     pub(super) fn parse(entry: &DirectoryEntry) -> Option<Self> {
-        let file = FileName::parse(entry.name.strip_suffix(EXTENSION)?.strip_suffix('.')?)?;
-        Some(Self { file, is_directory: entry.is_directory })
+        let stem = entry.name.strip_suffix(EXTENSION)?.strip_suffix('.')?;
+        let (before, last) = stem.rsplit_once('.')?;
+        let recovery_point = last.parse().ok().map(Offset);
+        let file = FileName::parse(if recovery_point.is_some() { before } else { stem })?;
+        Some(Self { name: entry.name.clone(), is_directory: entry.is_directory, file, recovery_point })
     }
 
     /// Overwrites the marked file with its own content, durably, and removes the marker. After an error, the marker stays.
     ///
-    /// Batches are written from where a recovery checks them: a bad sector below `recovery_point` must not keep the log closed.
+    /// Batches are written from where a recovery would check them: a bad sector below the recovery point must not keep the log closed.
     #[cold]
     pub(super) fn write_again(
         &self,
         directory: &LogDirectory,
         segments: &[Arc<Segment>],
-        recovery_point: Offset,
     ) -> Result<(), LogError> {
+        let (disk, marker) = (&directory.disk, directory.path().join(&self.name));
+        // An entry with content belongs to somebody else.
+        if !self.is_empty(disk, &marker).map_err(LogError::io(&marker))? {
+            return Ok(());
+        }
         let FileName { base_offset, kind, mark } = self.file;
-        let start = match segments.iter().find(|it| kind == FileKind::Log && it.base_offset == base_offset) {
-            Some(segment) => segment.check_position(recovery_point)?,
+        let segment = segments.iter().find(|it| kind == FileKind::Log && it.base_offset == base_offset);
+        let start = match segment.zip(self.recovery_point) {
+            Some((segment, recovery_point)) => segment.check_position(recovery_point)?,
             None => 0,
         };
         let path = directory.file(base_offset, kind, mark);
-        match overwrite(&directory.disk, &path, start) {
+        match overwrite(disk, &path, start) {
             // Its segment was deleted.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             written => written.map_err(LogError::io(&path))?,
         }
-        let marker = path.with_added_extension(EXTENSION);
-        self.remove_if_empty(&directory.disk, &marker).map_err(LogError::io(&marker))
+        let remove = if self.is_directory { Disk::remove_empty_directory } else { Disk::remove_file };
+        remove(disk, &marker).map_err(LogError::io(&marker))
     }
 
-    /// Content was put there by somebody else.
-    fn remove_if_empty(&self, disk: &Disk, marker: &Path) -> io::Result<()> {
+    fn is_empty(&self, disk: &Disk, marker: &Path) -> io::Result<bool> {
         match self.is_directory {
-            true if disk.read_directory(marker)?.is_empty() => disk.remove_empty_directory(marker),
-            false if disk.open(marker, OpenMode::Read)?.is_empty()? => disk.remove_file(marker),
-            _ => Ok(()),
+            true => Ok(disk.read_directory(marker)?.is_empty()),
+            false => disk.open(marker, OpenMode::Read)?.is_empty(),
         }
     }
 }

@@ -136,9 +136,7 @@ impl Log {
             has_failed: false,
         };
         let mut segments = segments::open(&directory, files, &options)?;
-        // Only a program that ignores markers stops cleanly beside one, and its recovery point includes the unwritten pages.
-        let synced_end = if options.had_clean_shutdown { Offset(0) } else { options.recovery_point };
-        files.failed_syncs.iter().try_for_each(|it| it.write_again(&directory, &segments, synced_end))?;
+        files.failed_syncs.iter().try_for_each(|it| it.write_again(&directory, &segments))?;
         let is_compacted = options.config.cleanup_policy.compact;
         let missing_segments = missing::missing_segments(files, &segments, is_compacted)?;
         let mut is_recovered = None;

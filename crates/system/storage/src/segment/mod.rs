@@ -264,10 +264,10 @@ impl Segment {
 
     /// Makes batches and aborted transactions durable; their names need the directory to be synced. The offset and the
     /// time index are only written to the page cache, as far as there is space: a crash may lose entries, which
-    /// recovery creates again.
-    pub(crate) fn sync(&self) -> Result<(), LogError> {
+    /// recovery creates again. The batches below `recovery_point` are durable already.
+    pub(crate) fn sync(&self, recovery_point: Offset) -> Result<(), LogError> {
         let covered = self.size();
-        self.file.sync(&self.file(IoMode::Blocking)?)?;
+        self.file.sync(&self.file(IoMode::Blocking)?, Some(recovery_point))?;
         let mut progress = self.progress();
         if self.size() == covered {
             progress.unsynced = None;

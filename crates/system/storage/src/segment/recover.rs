@@ -114,7 +114,7 @@ impl Segment {
             }
             last_offset = Some(header.last_offset);
         }
-        let truncated_bytes = self.cut(reached.position)?;
+        let truncated_bytes = self.cut(reached.position, recovery_point)?;
         self.time_index.maybe_append(reached.max_timestamp)?;
         self.offset_index.write_out()?;
         self.time_index.write_out()?;
@@ -224,13 +224,13 @@ impl Segment {
         Ok(())
     }
 
-    fn cut(&self, size: u64) -> Result<u64, LogError> {
+    fn cut(&self, size: u64, recovery_point: Offset) -> Result<u64, LogError> {
         let file = self.file(IoMode::Blocking)?;
         let surplus = file.len().map_err(LogError::io(self.path()))?.saturating_sub(size);
         if surplus > 0 {
             // Durably: if the next power failure restored the removed end, it might overlap with a newer segment.
             file.set_len(size).map_err(LogError::io(self.path()))?;
-            self.file.sync(&file)?;
+            self.file.sync(&file, Some(recovery_point))?;
         }
         self.set_size(size);
         Ok(surplus)
