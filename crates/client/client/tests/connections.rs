@@ -101,6 +101,19 @@ async fn a_dead_broker_that_late_metadata_names_again_fails_no_list() {
 }
 
 #[tokio::test]
+async fn a_list_fails_if_a_dead_broker_leaves_and_returns_without_end() {
+    let refusing = TcpSocket::new_v4().expect("a socket");
+    refusing.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
+    let broker = Broker::start().await;
+    broker.state().another_node = Some(refusing.local_addr().expect("bound").to_string());
+    broker.state().names_another_node = [true, false].repeat(1_000).into();
+    let mut config = ClientConfig::new(vec![broker.address.clone()], "test");
+    config.metadata_timeout = Duration::from_millis(300);
+    let listed = Admin::new(NetworkClient::new(config)).list_groups().await;
+    assert!(listed.is_err() && !broker.state().names_another_node.is_empty(), "{listed:?}");
+}
+
+#[tokio::test]
 async fn a_client_begins_anew_where_a_broker_wants_it() {
     let (broker, other) = (Broker::start().await, Broker::start().await);
     broker.state().another_node = Some(other.address.clone());

@@ -1,5 +1,6 @@
 //! Tests of the public interface. They are one program, because each program is linked with all crates below it.
 
+mod admin;
 mod broker;
 mod connections;
 mod consumer;

@@ -114,7 +114,9 @@ impl Admin {
             ..Default::default()
         });
         let request = CreateAclsRequest { creations: creations.collect(), ..Default::default() };
-        let answer = self.ask(Target::Any, &request, |_| 0).await?;
+        let answer = self
+            .ask(Target::Any, &request, |answer| answer.results.first().map_or(0, |it| it.error_code))
+            .await?;
         let outcomes = acls.iter().zip(answer.results).map(|(acl, result)| {
             let subject = format!("an ACL of {}", acl.principal);
             (acl.clone(), outcome(&subject, result.error_code, result.error_message, "ALTER"))
@@ -131,7 +133,9 @@ impl Admin {
     pub async fn delete_acls(&self, filter: &AclFilter) -> Result<Vec<Acl>, ClientError> {
         let filter = with_filter!(DeleteAclsFilter, filter);
         let request = DeleteAclsRequest { filters: vec![filter], ..Default::default() };
-        let answer = self.ask(Target::Any, &request, |_| 0).await?;
+        let answer = self
+            .ask(Target::Any, &request, |answer| answer.filter_results.first().map_or(0, |it| it.error_code))
+            .await?;
         let mut removed = Vec::new();
         for result in answer.filter_results {
             outcome("the ACLs", result.error_code, result.error_message, "ALTER")?;

@@ -20,7 +20,7 @@ pub(crate) const RESTART_TIME: Duration = Duration::from_secs(1);
 struct MemberAnswer {
     node: NodeId,
     answer: Result<AnyResponse, ClientError>,
-    /// The retries ended because the metadata no longer named the broker.
+    /// The metadata no longer named the broker. Later metadata may name it again, from a broker that is behind.
     has_left: bool,
 }
 
@@ -39,7 +39,8 @@ pub(super) type Verdict<'a> = &'a (dyn Fn(&AnyResponse) -> i16 + Sync);
 
 impl Admin {
     /// Sends a request and retries it after transient errors. `verdict` returns the error code of the
-    /// response that decides whether to retry.
+    /// response that decides whether to retry. An error of the whole request, such as NOT_CONTROLLER, is in each
+    /// of its results.
     pub(crate) async fn ask<R: Call>(
         &self,
         whom: Target,
@@ -115,7 +116,8 @@ impl Admin {
         verdict: Verdict<'_>,
     ) -> Result<Outcomes<NodeId, AnyResponse>, ClientError> {
         let api = request.request_type().api;
-        let mut retries = self.retry_timer();
+        // Starts when a broker has left, because waiting for that broker may have taken the time of all retries.
+        let mut retries = None;
         loop {
             self.client.refresh(&[], AutoCreate::Forbidden).await?;
             let known = self.client.snapshot();
@@ -125,20 +127,9 @@ impl Admin {
             let answers =
                 concurrently(nodes.iter().map(|node| asking.ask_member(*node, request, time_limit, verdict)))
                     .await;
-            // Not checked again: the next metadata may come from a broker that has not learnt of the change yet.
-            if answers.iter().any(|it| it.has_left) && retries.back_off().await {
-                continue;
-            }
-            let is_silent =
-                |it: &&MemberAnswer| it.answer.as_ref().is_err_and(ClientError::is_about_connection);
-            let silent: Vec<NodeId> = answers.iter().filter(is_silent).map(|it| it.node).collect();
-            if !silent.is_empty() {
-                self.refresh_nodes().await;
-            }
-            let known = self.client.snapshot();
-            // If a broker has left the cluster, all others are asked again. This ends, because each round has
-            // fewer brokers.
-            if silent.iter().all(|node| known.nodes.contains_key(node)) {
+            if !answers.iter().any(|it| it.has_left)
+                || !retries.get_or_insert_with(|| self.retry_timer()).back_off().await
+            {
                 let answers = answers.into_iter().map(|MemberAnswer { node, answer, .. }| {
                     let told = answer.map(|answer| whole(api, verdict(&answer)).map(|()| answer));
                     (node, told)
@@ -163,12 +154,14 @@ impl Admin {
                 self.exchange_once(Target::Node(node), request, request.request_type().max_version).await;
             let is_late =
                 matches!(answer, Err(ClientError::Unreachable { .. })) && began.elapsed() >= unreached_for;
-            if is_late || self.is_final(&answer, verdict) || !retries.back_off().await {
+            let is_last = is_late || self.is_final(&answer, verdict) || !retries.back_off().await;
+            if is_last && !answer.as_ref().is_err_and(ClientError::is_about_connection) {
                 return MemberAnswer { node, answer, has_left: false };
             }
             self.refresh_nodes().await;
-            if answer.is_err() && !self.client.snapshot().nodes.contains_key(&node) {
-                return MemberAnswer { node, answer, has_left: true };
+            let has_left = answer.is_err() && !self.client.snapshot().nodes.contains_key(&node);
+            if is_last || has_left {
+                return MemberAnswer { node, answer, has_left };
             }
         }
     }

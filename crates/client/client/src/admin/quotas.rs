@@ -152,7 +152,9 @@ impl Admin {
             validate_only: effect.is_validate_only(),
             ..AlterClientQuotasRequest::default()
         };
-        let answer = self.ask(Target::Any, &request, |_| 0).await?;
+        let answer = self
+            .ask(Target::Any, &request, |answer| answer.entries.first().map_or(0, |it| it.error_code))
+            .await?;
         let outcomes = answer.entries.into_iter().map(|entry| {
             let entity: QuotaEntity =
                 entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name)).cold_collect();

@@ -127,7 +127,9 @@ impl Admin {
                     add(&mut request, user, change)?;
                 }
             }
-            let answer = self.ask(Target::Any, &request, |_| 0).await?;
+            let answer = self
+                .ask(Target::Any, &request, |answer| answer.results.first().map_or(0, |it| it.error_code))
+                .await?;
             outcomes.extend(answer.results.into_iter().map(|result| {
                 let subject = format!("user {}", result.user);
                 (result.user, outcome(&subject, result.error_code, result.error_message, "DESCRIBE"))

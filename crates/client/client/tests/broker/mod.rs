@@ -3,6 +3,8 @@
 
 #![allow(dead_code, reason = "each test program uses a part of it")]
 
+mod changes;
+
 use std::collections::VecDeque;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
@@ -121,6 +123,8 @@ pub struct State {
     pub transaction: Vec<String>,
     /// What the next EndTxn requests are answered.
     pub on_end_txn: VecDeque<ErrorCode>,
+    /// What the next requests of [`changes::APIS`] are answered.
+    pub on_change: VecDeque<ErrorCode>,
 }
 
 #[derive(Clone)]
@@ -231,6 +235,10 @@ impl Broker {
             PRODUCE => self.produce(&decode(reader, version)).map(|answer| encode(&answer, version)),
             FETCH => self.fetch(&decode(reader, version)).await.map(|answer| encode(&answer, version)),
             LIST_OFFSETS => Some(encode(&self.list_offsets(&decode(reader, version)), version)),
+            api if changes::APIS.contains(&api) => {
+                let code = self.state().on_change.pop_front().expect("the test expects the request");
+                Some(changes::answer(api, version, code))
+            }
             // As Apache Kafka does where it does not know the key.
             private::WHY => None,
             other => panic!("this broker does not serve API {other}"),
@@ -512,7 +520,7 @@ fn api_versions(transaction_version: i16) -> ApiVersionsResponse {
         finalized_features: finalized.into_iter().collect(),
         api_keys: APIS
             .iter()
-            .filter(|api| served.contains(&api.key))
+            .filter(|api| served.contains(&api.key) || changes::APIS.contains(&api.key))
             .map(|api| ApiVersion {
                 api_key: api.key,
                 min_version: api.min_version,

@@ -6,7 +6,8 @@ use protocol::messages::incremental_alter_configs_request::{
     AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest,
 };
 
-use super::ConfigResource;
+use super::{ConfigResource, ResourceType};
+use crate::admin::ask::Target;
 use crate::admin::concurrently::{concurrently, each};
 use crate::admin::{Admin, Effect, Outcomes, outcome};
 use crate::error::ClientError;
@@ -109,7 +110,13 @@ impl Admin {
             validate_only: effect.is_validate_only(),
             ..IncrementalAlterConfigsRequest::default()
         };
-        let answer = self.ask(resource.whom(), &request, |_| 0).await?;
+        let whom = match resource.resource_type {
+            // Controllers do not forward, and only the active one writes (KIP-919).
+            ResourceType::Broker if self.client.config().asks_controllers => Target::Any,
+            _ => resource.whom(),
+        };
+        let answer =
+            self.ask(whom, &request, |answer| answer.responses.first().map_or(0, |it| it.error_code)).await?;
         let result = answer.responses.into_iter().next().ok_or_else(|| ClientError::Malformed {
             api: "IncrementalAlterConfigs",
             reason: format!("no answer for {resource}"),

@@ -77,10 +77,9 @@ impl Admin {
             validate_only: effect.is_validate_only(),
             ..CreateTopicsRequest::default()
         };
-        let first_error = |answer: &protocol::messages::create_topics_response::CreateTopicsResponse| {
-            answer.topics.first().map_or(0, |topic| topic.error_code)
-        };
-        let answer = self.ask(Target::Any, &request, first_error).await?;
+        let answer = self
+            .ask(Target::Any, &request, |answer| answer.topics.first().map_or(0, |it| it.error_code))
+            .await?;
         let outcomes = answer.topics.into_iter().map(|topic| {
             let created = outcome(&topic.name, topic.error_code, topic.error_message, "CREATE").map(|()| {
                 CreatedTopic {

@@ -85,7 +85,9 @@ impl Admin {
             validate_only: effect.is_validate_only(),
             ..CreatePartitionsRequest::default()
         };
-        let answer = self.ask(Target::Any, &request, |_| 0).await?;
+        let answer = self
+            .ask(Target::Any, &request, |answer| answer.results.first().map_or(0, |it| it.error_code))
+            .await?;
         let outcomes = answer.results.into_iter().map(|topic| {
             let grown = outcome(&topic.name, topic.error_code, topic.error_message, "ALTER");
             (topic.name, grown)

@@ -24,7 +24,9 @@ impl Admin {
             timeout_ms: self.timeout_ms(),
             ..DeleteTopicsRequest::default()
         };
-        let answer = self.ask(Target::Any, &request, |_| 0).await?;
+        let answer = self
+            .ask(Target::Any, &request, |answer| answer.responses.first().map_or(0, |it| it.error_code))
+            .await?;
         let outcomes = answer.responses.into_iter().map(|topic| {
             let name = topic.name.unwrap_or_default();
             let deleted = outcome(&name, topic.error_code, topic.error_message, "DELETE");
