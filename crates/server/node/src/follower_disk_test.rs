@@ -31,6 +31,16 @@ async fn a_follower_tells_its_leader_of_records_after_it_has_synced_them() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_retired_replica_tells_only_of_synced_records() {
+    let setup = Setup { replicas: [FOLLOWER, LEADER], ..Setup::default() };
+    let node = start_with(&SimulatedDisk::default(), &Leader::new(), setup).await;
+    let copy = partition(&node);
+    copy.append(batch(0, 3), 1, None, NOW_MS).expect("it leads");
+    copy.retire(None);
+    assert_eq!((copy.local_log().replicated_end, copy.local_log().log_end), (Offset(0), Offset(3)));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_follower_that_counts_written_records_does_not_sync_them() {
     let leader = Leader::new();
     let disk = SimulatedDisk::default();

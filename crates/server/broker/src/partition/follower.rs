@@ -46,7 +46,7 @@ pub(crate) enum FollowError {
 
 impl Partition {
     /// The partition's log as its follower knows it.
-    pub(crate) fn local_log(&self) -> LocalLog {
+    pub fn local_log(&self) -> LocalLog {
         let offsets = self.log.offsets();
         LocalLog {
             log_start: offsets.log_start,

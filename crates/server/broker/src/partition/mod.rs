@@ -259,7 +259,7 @@ impl Partition {
 
     /// Ends the partition's life here: its topic was deleted, or the replica is elsewhere, and that is led by `led_by`. Those
     /// who wait for it get the error of [`Self::check_epoch`]. A write may be under way still: see [`Self::await_writes`].
-    pub(crate) fn retire(&self, led_by: Option<(NodeId, LeaderEpoch)>) {
+    pub fn retire(&self, led_by: Option<(NodeId, LeaderEpoch)>) {
         self.leadership_mut().retire(led_by);
     }
 
