@@ -12,7 +12,6 @@ use crate::acl::principal;
 
 pub(super) const NAME: &str = "_schemas";
 const CHECK: &str = "schemas";
-const EVERYBODY: &str = "User:*";
 
 /// There is no finding for a cluster without an authorizer, or for a user who may not read ACLs.
 pub(super) async fn check(admin: &Admin) -> Option<Finding> {
@@ -42,8 +41,8 @@ fn other_writers(acls: &[Acl]) -> Option<Finding> {
     allowed.dedup_by(|first, second| first.principal == second.principal);
     let help = match allowed.len() {
         // A denial for everybody would also stop the registry.
-        _ if allowed.iter().any(|acl| acl.principal == EVERYBODY) => {
-            format!("replace the ACL of {EVERYBODY} by narrower ones: milena acl list")
+        _ if allowed.iter().any(|acl| acl.is_for_everybody()) => {
+            "replace the ACL of User:* by narrower ones: milena acl list".to_owned()
         }
         _ if allowed.iter().any(|acl| principal::group_of(acl).is_some()) => {
             format!("let only the registry's user write {NAME}, and no group of users: milena acl list")
@@ -60,7 +59,7 @@ fn other_writers(acls: &[Acl]) -> Option<Finding> {
 }
 
 fn cancels(deny: &Acl, allow: &Acl) -> bool {
-    (deny.principal == allow.principal || deny.principal == EVERYBODY)
+    (deny.principal == allow.principal || deny.is_for_everybody())
         && (deny.host == allow.host || deny.host == WILDCARD)
 }
 

@@ -2,6 +2,7 @@
 
 use super::address_range::AddressRange;
 use super::words::{AclOperation, CLUSTER_NAME, PatternType, PermissionType, ResourceType};
+use crate::Principal;
 
 /// An access control entry: who may or may not do what to which resources, from where.
 ///
@@ -54,6 +55,11 @@ pub enum InvalidAcl {
 }
 
 impl Acl {
+    /// Whether its principal is the wildcard, `User:*`.
+    pub fn is_for_everybody(&self) -> bool {
+        self.principal.split_once(':') == Some((Principal::EVERYBODY.kind(), Principal::EVERYBODY.name()))
+    }
+
     /// Checks an ACL that is to be created. Older ACLs in the log may not meet these rules, and are kept.
     ///
     /// # Errors

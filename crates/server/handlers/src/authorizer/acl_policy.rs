@@ -116,8 +116,7 @@ impl AclPolicy {
         let authorizer = self.current.load();
         let decision =
             authorizer.authorize(user, AclOperation::ClusterAction, ResourceType::Cluster, CLUSTER_NAME);
-        let Decision::AllowedBy(acl) = decision else { return false };
-        acl.principal.split_once(':') != Some((Principal::EVERYBODY.kind(), Principal::EVERYBODY.name()))
+        matches!(decision, Decision::AllowedBy(acl) if !acl.is_for_everybody())
     }
 
     /// Whether the client may do it, and what decides so.
