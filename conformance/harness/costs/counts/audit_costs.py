@@ -21,6 +21,7 @@ from harness.commands.sample_files import sized
 from harness.costs.counts.instructions import WITH_ACLS, add_acls
 from harness.nodes import brokers
 
+OFFSET_COMMIT = 8
 KINDS = {"off": "", "off again": "", "on": "all"}
 NODES_OF_EACH = 10
 ROUNDS = 40
@@ -29,11 +30,14 @@ LOADS = [(1, 1000, 200), (100, 10, 20)]
 
 
 def send(client: RawClient, api: str, partitions: int, size: int, requests: int) -> None:
-    """Writes a record to each partition, or reads the first of each."""
+    """Writes a record to each partition, reads the first of each, or commits an offset for each without a membership."""
     topic, one = struct.pack(">i", 1) + text("load") + struct.pack(">i", partitions), batch(b"x" * size)
     if api == "Produce":
         entries = b"".join(struct.pack(">i", index) + sized(one) for index in range(partitions))
         request = client.request(PRODUCE, 7, struct.pack(">hhi", -1, -1, 30_000) + topic + entries)
+    elif api == "OffsetCommit":
+        entries = b"".join(struct.pack(">iqh", index, 1, 0) for index in range(partitions))
+        request = client.request(OFFSET_COMMIT, 2, text("load") + struct.pack(">ihq", -1, 0, -1) + topic + entries)
     else:
         entries = b"".join(struct.pack(">iqi", index, 0, 1 << 20) for index in range(partitions))
         request = client.request(FETCH, 4, struct.pack(">iiiib", -1, 3000, 1, 1 << 20, 0) + topic + entries)
@@ -41,6 +45,8 @@ def send(client: RawClient, api: str, partitions: int, size: int, requests: int)
         answer = client.exchange(request)
         if api == "Produce":
             equal(set(struct.iter_unpack(">4xh24x", answer[len(topic) : -4])), {(0,)}, "errors")
+        elif api == "OffsetCommit":
+            equal(set(struct.iter_unpack(">4xh", answer[len(topic) :])), {(0,)}, "errors")
         else:
             true(answer.count(b"x" * size) == partitions, "each partition has its record")
 
@@ -55,6 +61,8 @@ def rounds(api: str, partitions: int, size: int, requests: int) -> list[dict[str
             client = stack.enter_context(RawClient(node.port))
             wire.create_topic(node.port, "load", partitions, {})
             send(client, "Produce", partitions, size, 1)
+            if api == "OffsetCommit":
+                wire.commit_offset(node.port, "load", "load", 0, 0)
             nodes.append((name, node.pid, client))
         spent = [dict.fromkeys(KINDS, 0.0) for _ in range(ROUNDS)]
         for seconds in spent:
@@ -68,7 +76,7 @@ def rounds(api: str, partitions: int, size: int, requests: int) -> list[dict[str
 
 def main() -> None:
     print("| request | off | off again ÷ off | on ÷ off |\n|---|---:|---:|---:|")
-    for (partitions, size, requests), api in itertools.product(LOADS, ("Produce", "Fetch")):
+    for (partitions, size, requests), api in [*itertools.product(LOADS, ("Produce", "Fetch")), ((1, 0, 200), "OffsetCommit")]:
         spent = rounds(api, partitions, size, requests)
         off_us = statistics.median(it["off"] for it in spent) / NODES_OF_EACH / requests * 1e6
         ratios = [statistics.median(it[name] / it["off"] for it in spent) for name in ("off again", "on")]
