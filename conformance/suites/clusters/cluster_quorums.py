@@ -16,7 +16,7 @@ from harness import processes
 from harness.checks import case, equal, titled, true
 from harness.clients import maven
 from harness.faults.cluster_load import spread
-from harness.nodes import kafka
+from harness.nodes import brokers, kafka
 from harness.nodes.clusters import Cluster, Member
 from suites.faults.crash import Recorder, in_order, kept
 
@@ -73,6 +73,10 @@ def play(cluster):
         processes.wait_until(lambda: caught_up(cluster), 30, "no controller lags", pause=0.2)
     with case("every controller is registered"):
         processes.wait_until(lambda: registered(cluster), 30, "every controller is registered", pause=0.2)
+    if cluster.brokers[0].kind == "milena":
+        with case("Milena's kafka-configs changes a setting of each node through the active controller"):
+            for node in cluster.nodes:
+                configure(cluster, node)
     with case("every topic is there"):
         listed = kafka.tool("kafka-topics", "--bootstrap-server", cluster.bootstrap, "--list").split()
         equal([topic for topic in topics if topic not in listed], [], "topics that are missing")
@@ -130,6 +134,16 @@ def registered(cluster) -> bool:
     tool = ("kafka-cluster", "list-endpoints", "--bootstrap-controller")
     told = [kafka.tool(*tool, f"127.0.0.1:{port}") for port in ports]
     return all(str(port) in text for text in told for port in ports)
+
+
+def configure(cluster: Cluster, node: Member) -> None:
+    """Changes a node's setting with `--bootstrap-controller`, and waits until that node reports the value."""
+    entity, setting = ("--entity-type", "brokers", "--entity-name", str(node.node_id)), "max.connections=900"
+    tool = [brokers.Milena.binary(), "kafka", "configs", *entity]
+    processes.run([*tool, "--bootstrap-controller", cluster.controllers[0].bootstrap, "--alter", "--add-config", setting])
+    server = "--bootstrap-server" if node in cluster.brokers else "--bootstrap-controller"
+    has_it = lambda: setting in kafka.tool("kafka-configs", *entity, server, node.bootstrap, "--describe")
+    processes.wait_until(has_it, 30, f"{node.name} has the setting", pause=0.2)
 
 
 def newest_snapshot(controller: Member) -> pathlib.Path:

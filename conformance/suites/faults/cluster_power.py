@@ -7,24 +7,20 @@ It needs root, and Debian's iproute2 and nftables.
 import contextlib
 import itertools
 import threading
-from collections.abc import Iterator
 
 from harness import processes
-from harness.checks import Violation, case, guaranteed
+from harness.checks import case, guaranteed
 from harness.clients import kcat
 from harness.clients.by_hand import Partition, batch
-from harness.faults import apart, replicas
+from harness.faults import apart, failed_syncs, replicas
 from harness.faults.cluster_load import COMPACTED, READERS, Load, build
 from harness.faults.networks import JOURNALLED
-from harness.nodes import moves
-from harness.nodes.clusters import Member, compositions
+from harness.nodes.clusters import compositions
 
 MILENA_ONLY = "Kafka does not sync records before it acknowledges them"
 ROUNDS = 20
 SECONDS = 120
 WRITERS = 6
-METADATA = "__cluster_metadata-0"
-LARGE = b"x" * 500_000
 RECORDS = [b"%d" % number for number in range(1000)]
 
 
@@ -35,14 +31,15 @@ def run(world):
     with case("the cluster starts, and all was tried"):
         with apart.Apart(made.brokers, made.controllers, overrides=settings, journal=JOURNALLED) as cluster:
             without_its_leader(cluster)
-            for role in ("follower", "leader"):
-                after_a_failed_sync(cluster, role)
+            failed_syncs.of_follower(cluster)
+            failed_syncs.of_leader(cluster)
+            failed_syncs.before_kafka(cluster)
             with case("the power fails during syncs, and each acknowledged record is on the disks of both replicas"):
                 for number in range(world.amount(ROUNDS, 3)):
                     during_syncs(cluster, f"syncs-{number}")
             under_load(cluster, world.amount(ROUNDS, 3))
         with apart.Apart(made.brokers, [], journal=JOURNALLED, combined=3) as cluster:
-            after_a_failed_sync_of_metadata(cluster)
+            failed_syncs.of_controller(cluster)
 
 
 def without_its_leader(cluster: apart.Apart) -> None:
@@ -61,75 +58,6 @@ def without_its_leader(cluster: apart.Apart) -> None:
         guaranteed(kcat.consume(second, "left"), RECORDS, "records")
     last.start()
     cluster.await_replicas(SECONDS)
-
-
-def after_a_failed_sync(cluster: apart.Apart, role: str) -> None:
-    """Linux keeps the pages that it could not write in its cache, as if they were written. A new process must not count them."""
-    _, failing, other = cluster.brokers
-    topic, ids = f"thin-{role}", [failing.node_id, other.node_id]
-    cluster.create_topic(topic, [ids if role == "leader" else ids[::-1]], min_insync_replicas=2)
-    # Enough for entries in the index, below the recovery point that the stop writes down.
-    kcat.produce(cluster, topic, RECORDS, "-X", "acks=all", "-X", "batch.num.messages=10")
-    failing.stop()
-    failing.start()
-    cluster.await_replicas(SECONDS)
-    moves.milena(cluster, "partition", "elect", f"{topic}-0")
-    cluster.await_partitions(topic, lambda it: it.leader == it.replicas[0], SECONDS, "led by the first replica")
-    with failed_sync(cluster, failing, f"{topic}-0"):
-        kcat.produce(cluster, topic, [LARGE], "-X", "acks=1")
-    cluster.await_replicas(SECONDS)
-    kcat.produce(cluster, topic, [b"last"], "-X", "acks=all")
-    cluster.cut_power()
-    with case(f"a {role} whose sync has failed before a restart has the committed records on its disk"):
-        own, others = (batches(node, f"{topic}-0") for node in (failing, other))
-        if own != others:
-            raise Violation(f"the {role} has {own.count(b'x')} of {others.count(b'x')} bytes of the large record")
-    cluster.start()
-    cluster.await_replicas(SECONDS)
-
-
-def after_a_failed_sync_of_metadata(cluster: apart.Apart) -> None:
-    """The same for the active controller and the metadata log."""
-    failing = cluster.broker(moves.milena(cluster, "cluster", "quorum")["leader"])
-    values = [",".join([f"{number}:1"] * 7000) for number in range(8)]
-    cluster.create_topic("large", [[cluster.others(failing)[0].node_id]])
-    with failed_sync(cluster, failing, METADATA):
-        for value in values:
-            commit_setting(cluster, value)
-    # Without another voter, a commit needs this one.
-    cluster.others(failing)[1].stop()
-    commit_setting(cluster, "*")
-    cluster.cut_power()
-    with case("a controller whose sync has failed before a restart has the committed metadata on its disk"):
-        log = batches(failing, METADATA)
-        guaranteed([value[:3] for value in values if value.encode() not in log], [], "settings that the disk lacks")
-    cluster.start()
-    cluster.await_replicas(SECONDS)
-
-
-def commit_setting(cluster: apart.Apart, value: str) -> None:
-    """Repeats the command, because a node that stops answers NOT_CONTROLLER."""
-    line, environment = moves.command(
-        cluster, "config", "set", "topic", "large", f"leader.replication.throttled.replicas={value}"
-    )
-    is_set = lambda: processes.finish(line, seconds=SECONDS, environment=environment).returncode == 0
-    processes.wait_until(is_set, SECONDS, "the setting is committed", pause=0.1)
-
-
-@contextlib.contextmanager
-def failed_sync(cluster: apart.Apart, node: Member, partition: str) -> Iterator[None]:
-    """A node cannot sync what is written to a partition in the block. It starts again, without a new mount of its disk."""
-    disk = cluster.disks[node.node_id]
-    disk.make_thin()
-    with disk.exhausted():
-        yield
-        processes.wait_until(lambda: any(node.data.glob(f"{partition}/*.unsynced")), SECONDS, "the sync fails", pause=0.1)
-        node.kill()
-    node.start()
-
-
-def batches(node: Member, partition: str) -> bytes:
-    return b"".join(file.read_bytes() for file in sorted(node.data.glob(f"{partition}/*.log")))
 
 
 def during_syncs(cluster: apart.Apart, topic: str) -> None:
@@ -153,7 +81,7 @@ def during_syncs(cluster: apart.Apart, topic: str) -> None:
     cluster.cut_power()
     for writer in writers:
         writer.join()
-    read = lambda node, partition: batches(node, f"{topic}-{partition}")
+    read = lambda node, partition: node.batches(f"{topic}-{partition}")
     lost = [(node.name, at, value) for node in (leader, follower) for at, value in acknowledged if value not in read(node, at)]
     try:
         cluster.start()

@@ -1,0 +1,117 @@
+"""A sync fails, the node starts again without a new mount of its disk, and then the power fails.
+
+Linux keeps the pages that it could not write in its cache, as if they were written. A new process must not count them.
+"""
+
+import contextlib
+from collections.abc import Iterator
+
+from harness import processes
+from harness.checks import case, guaranteed, true
+from harness.clients import kcat
+from harness.faults.apart import Apart
+from harness.nodes import moves
+from harness.nodes.clusters import Member
+
+SECONDS = 120
+METADATA = "__cluster_metadata-0"
+LARGE = b"x" * 500_000
+SMALL = [b"%d" % number for number in range(1000)]
+
+
+def of_follower(cluster: Apart) -> None:
+    _, failing, leader = cluster.brokers
+    create(cluster, "follower", [leader, failing])
+    with failed_sync(cluster, failing, "follower-0"):
+        kcat.produce(cluster, "follower", [LARGE], "-X", "acks=1")
+    check_disk(cluster, failing, "follower", "a follower whose sync has failed")
+
+
+def of_leader(cluster: Apart) -> None:
+    """The follower is away. If it took over, the leader would cut the record off, and copy it anew."""
+    _, failing, follower = cluster.brokers
+    create(cluster, "leader", [failing, follower])
+    follower.stop()
+    with failed_sync(cluster, failing, "leader-0"):
+        kcat.produce(cluster, "leader", [LARGE], "-X", "acks=1")
+    failing.start()
+    cluster.await_partitions("leader", lambda it: it.leader == failing.node_id, SECONDS, "led by the same broker")
+    check_disk(cluster, failing, "leader", "a leader whose sync has failed")
+
+
+def before_kafka(cluster: Apart) -> None:
+    """Kafka ignores the marker, moves the recovery point past the lost pages, and is killed."""
+    _, failing, leader = cluster.brokers
+    create(cluster, "kafka", [leader, failing])
+    with failed_sync(cluster, failing, "kafka-0"):
+        kcat.produce(cluster, "kafka", [LARGE], "-X", "acks=1")
+    # The form that a node without a free file descriptor leaves.
+    for marker in list(failing.data.glob("kafka-0/*.unsynced")):
+        marker.unlink()
+        marker.mkdir()
+    failing.kind, failing.settings = "oracle", {"log.flush.interval.messages": 1, "log.flush.offset.checkpoint.interval.ms": 200}
+    failing.start()
+    write_small(cluster, "kafka")
+    checkpoint, entry = failing.data / "recovery-point-offset-checkpoint", f"kafka 0 {2 * len(SMALL) + 1}"
+    processes.wait_until(lambda: entry in checkpoint.read_text(), SECONDS, "Kafka moves the recovery point", pause=0.1)
+    failing.kill()
+    failing.kind, failing.settings = "milena", {}
+    check_disk(cluster, failing, "kafka", "a follower whose sync has failed before Kafka used its directory")
+
+
+def of_controller(cluster: Apart) -> None:
+    """Needs three voters."""
+    failing = cluster.broker(moves.milena(cluster, "cluster", "quorum")["leader"])
+    values = [",".join([f"{number}:1"] * 7000) for number in range(8)]
+    cluster.create_topic("large", [[cluster.others(failing)[0].node_id]])
+    with failed_sync(cluster, failing, METADATA):
+        for value in values:
+            commit_setting(cluster, value)
+    failing.start()
+    # Without another voter, a commit needs this one.
+    cluster.others(failing)[1].stop()
+    commit_setting(cluster, "*")
+    cluster.cut_power()
+    with case("a controller whose sync has failed has the committed metadata on its disk"):
+        log = failing.batches(METADATA)
+        guaranteed([value[:3] for value in values if value.encode() not in log], [], "settings that the disk lacks")
+    cluster.start().await_replicas(SECONDS)
+
+
+def commit_setting(cluster: Apart, value: str) -> None:
+    moves.milena(cluster, "config", "set", "topic", "large", f"leader.replication.throttled.replicas={value}")
+
+
+def create(cluster: Apart, topic: str, replicas: list[Member]) -> None:
+    cluster.create_topic(topic, [[it.node_id for it in replicas]], min_insync_replicas=1)
+    write_small(cluster, topic)
+
+
+def write_small(cluster: Apart, topic: str) -> None:
+    """Commits enough batches on both replicas for entries in the index."""
+    cluster.await_replicas(SECONDS)
+    kcat.produce(cluster, topic, SMALL, "-X", "acks=all", "-X", "batch.num.messages=10")
+
+
+@contextlib.contextmanager
+def failed_sync(cluster: Apart, node: Member, partition: str) -> Iterator[None]:
+    """A node cannot sync what is written to a partition in the block, and is killed."""
+    disk = cluster.disks[node.node_id]
+    disk.make_thin()
+    with disk.exhausted():
+        yield
+        processes.wait_until(lambda: any(node.data.glob(f"{partition}/*.unsynced")), SECONDS, "the sync fails", pause=0.1)
+        node.kill()
+
+
+def check_disk(cluster: Apart, node: Member, topic: str, who: str) -> None:
+    """Starts the stopped brokers, commits more, and reads the node's disk after a power cut."""
+    cluster.start_some([it for it in cluster.brokers if not it.runs])
+    write_small(cluster, topic)
+    is_committed = LARGE in kcat.consume(cluster, topic)
+    cluster.cut_power()
+    with case(f"{who} has the committed records on its disk"):
+        true(is_committed, "the large record is committed")
+        own, others = (it.batches(f"{topic}-0") for it in (node, cluster.brokers[-1]))
+        guaranteed(LARGE in own and own == others, True, "whether both disks have the same batches, with the large record")
+    cluster.start().await_replicas(SECONDS)
