@@ -5,6 +5,7 @@ Linux keeps the pages that it could not write in its cache, as if they were writ
 
 import contextlib
 from collections.abc import Iterator
+from typing import Literal
 
 from harness import processes
 from harness.checks import case, guaranteed, true
@@ -59,27 +60,28 @@ def before_kafka(cluster: Apart) -> None:
     check_disk(cluster, failing, "kafka", "a follower whose sync has failed before Kafka used its directory")
 
 
-def of_controller(cluster: Apart) -> None:
-    """Needs three voters."""
-    failing = cluster.broker(moves.milena(cluster, "cluster", "quorum")["leader"])
-    values = [",".join([f"{number}:1"] * 7000) for number in range(8)]
-    cluster.create_topic("large", [[cluster.others(failing)[0].node_id]])
+def of_controller(cluster: Apart, role: Literal["standby", "active"]) -> None:
+    """Needs three voters. Only the standby has to write its records again: the active controller may cut them off instead."""
+    active = cluster.broker(moves.milena(cluster, "cluster", "quorum")["leader"])
+    failing, numbers = (active, range(8)) if role == "active" else (cluster.others(active)[0], range(8, 16))
+    values = [",".join([f"{number}:1"] * 6000) for number in numbers]
+    cluster.create_topic(role, [[cluster.others(failing)[0].node_id]])
     with failed_sync(cluster, failing, METADATA):
         for value in values:
-            commit_setting(cluster, value)
+            commit_setting(cluster, role, value)
     failing.start()
     # Without another voter, a commit needs this one.
     cluster.others(failing)[1].stop()
-    commit_setting(cluster, "*")
+    commit_setting(cluster, role, "*")
     cluster.cut_power()
-    with case("a controller whose sync has failed has the committed metadata on its disk"):
+    with case(f"the {role} controller whose sync has failed has the committed metadata on its disk"):
         log = failing.batches(METADATA)
         guaranteed([value[:3] for value in values if value.encode() not in log], [], "settings that the disk lacks")
     cluster.start().await_replicas(SECONDS)
 
 
-def commit_setting(cluster: Apart, value: str) -> None:
-    moves.milena(cluster, "config", "set", "topic", "large", f"leader.replication.throttled.replicas={value}")
+def commit_setting(cluster: Apart, topic: str, value: str) -> None:
+    moves.milena(cluster, "config", "set", "topic", topic, f"leader.replication.throttled.replicas={value}")
 
 
 def create(cluster: Apart, topic: str, replicas: list[Member]) -> None:

@@ -39,7 +39,8 @@ def run(world):
                     during_syncs(cluster, f"syncs-{number}")
             under_load(cluster, world.amount(ROUNDS, 3))
         with apart.Apart(made.brokers, [], journal=JOURNALLED, combined=3) as cluster:
-            failed_syncs.of_controller(cluster)
+            failed_syncs.of_controller(cluster, "standby")
+            failed_syncs.of_controller(cluster, "active")
 
 
 def without_its_leader(cluster: apart.Apart) -> None:
