@@ -7,6 +7,7 @@ A second set of nodes without the trail shows the noise.
 """
 
 import contextlib
+import functools
 import itertools
 import random
 import statistics
@@ -19,9 +20,9 @@ from harness.clients.by_hand import FETCH, PRODUCE, batch
 from harness.clients.raw_client import RawClient, text
 from harness.commands.sample_files import sized
 from harness.costs.counts.instructions import WITH_ACLS, add_acls
+from harness.costs.group_load import FIND_COORDINATOR, OFFSET_COMMIT
 from harness.nodes import brokers
 
-OFFSET_COMMIT = 8
 KINDS = {"off": "", "off again": "", "on": "all"}
 NODES_OF_EACH = 10
 ROUNDS = 40
@@ -51,6 +52,16 @@ def send(client: RawClient, api: str, partitions: int, size: int, requests: int)
             true(answer.count(b"x" * size) == partitions, "each partition has its record")
 
 
+def takes_commits(port: int) -> bool:
+    """The search for the coordinator creates the topic of offsets."""
+    wire.ask(port, FIND_COORDINATOR, 0, text("load"))
+    try:
+        wire.commit_offset(port, "load", "load", 0, 0)
+    except ConnectionError:
+        return False
+    return True
+
+
 def rounds(api: str, partitions: int, size: int, requests: int) -> list[dict[str, float]]:
     """For each round, the CPU time of each set of nodes, in seconds."""
     with contextlib.ExitStack() as stack:
@@ -62,7 +73,7 @@ def rounds(api: str, partitions: int, size: int, requests: int) -> list[dict[str
             wire.create_topic(node.port, "load", partitions, {})
             send(client, "Produce", partitions, size, 1)
             if api == "OffsetCommit":
-                wire.commit_offset(node.port, "load", "load", 0, 0)
+                processes.wait_until(functools.partial(takes_commits, node.port), 30, "the coordinator has loaded")
             nodes.append((name, node.pid, client))
         spent = [dict.fromkeys(KINDS, 0.0) for _ in range(ROUNDS)]
         for seconds in spent:
