@@ -15,7 +15,7 @@ from harness.nodes import moves
 from harness.nodes.clusters import Member
 
 SECONDS = 120
-METADATA = "__cluster_metadata-0"
+METADATA = "__cluster_metadata"
 LARGE = b"x" * 500_000
 SMALL = [b"%d" % number for number in range(1000)]
 
@@ -23,7 +23,7 @@ SMALL = [b"%d" % number for number in range(1000)]
 def of_follower(cluster: Apart) -> None:
     _, failing, leader = cluster.brokers
     create(cluster, "follower", [leader, failing])
-    with failed_sync(cluster, failing, "follower-0"):
+    with failed_sync(cluster, failing, "follower"):
         kcat.produce(cluster, "follower", [LARGE], "-X", "acks=1")
     check_disk(cluster, failing, "follower", "a follower whose sync has failed")
 
@@ -31,9 +31,9 @@ def of_follower(cluster: Apart) -> None:
 def of_leader(cluster: Apart) -> None:
     """The follower is away. If it took over, the leader would cut the record off, and copy it anew."""
     _, failing, follower = cluster.brokers
-    create(cluster, "leader", [failing, follower])
+    create(cluster, "leader", [failing, follower], min_insync_replicas=1)
     follower.stop()
-    with failed_sync(cluster, failing, "leader-0"):
+    with failed_sync(cluster, failing, "leader"):
         kcat.produce(cluster, "leader", [LARGE], "-X", "acks=1")
     failing.start()
     cluster.await_partitions("leader", lambda it: it.leader == failing.node_id, SECONDS, "led by the same broker")
@@ -44,10 +44,10 @@ def before_kafka(cluster: Apart) -> None:
     """Kafka ignores the marker, moves the recovery point past the lost pages, and is killed."""
     _, failing, leader = cluster.brokers
     create(cluster, "kafka", [leader, failing])
-    with failed_sync(cluster, failing, "kafka-0"):
+    with failed_sync(cluster, failing, "kafka"):
         kcat.produce(cluster, "kafka", [LARGE], "-X", "acks=1")
     # The form that a node without a free file descriptor leaves.
-    for marker in list(failing.data.glob("kafka-0/*.unsynced")):
+    for marker in list(failing.log_of("kafka", 0).glob("*.unsynced")):
         marker.unlink()
         marker.mkdir()
     failing.kind, failing.settings = "oracle", {"log.flush.interval.messages": 1, "log.flush.offset.checkpoint.interval.ms": 200}
@@ -75,7 +75,7 @@ def of_controller(cluster: Apart, role: Literal["standby", "active"]) -> None:
     commit_setting(cluster, role, "*")
     cluster.cut_power()
     with case(f"the {role} controller whose sync has failed has the committed metadata on its disk"):
-        log = failing.batches(METADATA)
+        log = failing.batches(METADATA, 0)
         guaranteed([value[:3] for value in values if value.encode() not in log], [], "settings that the disk lacks")
     cluster.start().await_replicas(SECONDS)
 
@@ -84,8 +84,8 @@ def commit_setting(cluster: Apart, topic: str, value: str) -> None:
     moves.milena(cluster, "config", "set", "topic", topic, f"leader.replication.throttled.replicas={value}")
 
 
-def create(cluster: Apart, topic: str, replicas: list[Member]) -> None:
-    cluster.create_topic(topic, [[it.node_id for it in replicas]], min_insync_replicas=1)
+def create(cluster: Apart, topic: str, replicas: list[Member], min_insync_replicas: int = 2) -> None:
+    cluster.create_topic(topic, [[it.node_id for it in replicas]], min_insync_replicas=min_insync_replicas)
     write_small(cluster, topic)
 
 
@@ -96,13 +96,13 @@ def write_small(cluster: Apart, topic: str) -> None:
 
 
 @contextlib.contextmanager
-def failed_sync(cluster: Apart, node: Member, partition: str) -> Iterator[None]:
-    """A node cannot sync what is written to a partition in the block, and is killed."""
+def failed_sync(cluster: Apart, node: Member, topic: str) -> Iterator[None]:
+    """A node cannot sync what is written to the first partition in the block, and is killed."""
     disk = cluster.disks[node.node_id]
     disk.make_thin()
     with disk.exhausted():
         yield
-        processes.wait_until(lambda: any(node.data.glob(f"{partition}/*.unsynced")), SECONDS, "the sync fails", pause=0.1)
+        processes.wait_until(lambda: any(node.log_of(topic, 0).glob("*.unsynced")), SECONDS, "the sync fails", pause=0.1)
         node.kill()
 
 
@@ -114,6 +114,6 @@ def check_disk(cluster: Apart, node: Member, topic: str, who: str) -> None:
     cluster.cut_power()
     with case(f"{who} has the committed records on its disk"):
         true(is_committed, "the large record is committed")
-        own, others = (it.batches(f"{topic}-0") for it in (node, cluster.brokers[-1]))
+        own, others = (it.batches(topic, 0) for it in (node, cluster.brokers[-1]))
         guaranteed(LARGE in own and own == others, True, "whether both disks have the same batches, with the large record")
     cluster.start().await_replicas(SECONDS)

@@ -105,9 +105,9 @@ class Member(brokers.Node):
         paths = [pathlib.Path(path, f"{topic}-{index}") for path in str(self.settings.get("log.dirs", self.data)).split(",")]
         return next((path for path in paths if path.exists()), self.data / f"{topic}-{index}")
 
-    def batches(self, partition: str) -> bytes:
-        """The content of a replica's segments, such as those of `orders-0`."""
-        return b"".join(file.read_bytes() for file in sorted(self.data.glob(f"{partition}/*.log")))
+    def batches(self, topic: str, index: int) -> bytes:
+        """The content of a replica's segments."""
+        return b"".join(file.read_bytes() for file in sorted(self.log_of(topic, index).glob("*.log")))
 
     def spawn(self, command: Sequence[str]) -> None:
         """Starts its process, in its place."""

@@ -82,8 +82,7 @@ def during_syncs(cluster: apart.Apart, topic: str) -> None:
     cluster.cut_power()
     for writer in writers:
         writer.join()
-    read = lambda node, partition: node.batches(f"{topic}-{partition}")
-    lost = [(node.name, at, value) for node in (leader, follower) for at, value in acknowledged if value not in read(node, at)]
+    lost = [(node.name, at, value) for node in (leader, follower) for at, value in acknowledged if value not in node.batches(topic, at)]
     try:
         cluster.start()
         cluster.await_replicas(SECONDS)
