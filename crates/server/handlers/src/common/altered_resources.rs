@@ -143,7 +143,8 @@ impl AlteredResources {
         self.outcomes[place] = outcome.err().unwrap_or((ErrorCode::None, None));
     }
 
-    /// Sets the controller's outcomes for the resources at these places, in their order.
+    /// Sets the controller's outcomes for the resources at these places, in their order. A refusal of the whole request is the outcome of
+    /// every resource, as in Apache Kafka.
     pub(crate) fn set_outcomes(
         &mut self,
         places: &[usize],
@@ -155,7 +156,7 @@ impl AlteredResources {
                     self.outcomes[*place] = controlled::verdict(&outcome);
                 }
             }
-            Err(refusal) => self.refuse(places, &refusal),
+            Err((error, message)) => self.outcomes.fill((error, Some(message))),
         }
     }
 

@@ -37,7 +37,7 @@ pub(crate) async fn handle(
         authorizer.would_allow(&request.connection, Operation::DescribeConfigs, Resource::Topic(name))
     };
     let names: Vec<String> = body.topics.iter().map(|topic| topic.name.clone()).collect();
-    let (allowed, denied): (Vec<_>, Vec<_>) = body
+    let (allowed, mut denied): (Vec<_>, Vec<_>) = body
         .topics
         .into_iter()
         .partition(|topic| may_create(authorizer, request, &topic.name, validate_only));
@@ -64,7 +64,11 @@ pub(crate) async fn handle(
                 response.topics.push(topic_result);
             }
         }
-        Err(refusal) => refuse_all(&mut response, names, refusal),
+        Err(refusal) => {
+            // As in Apache Kafka, every topic gets this error.
+            denied.clear();
+            refuse_all(&mut response, names, refusal);
+        }
     }
     for topic in denied {
         let mut topic_result = CreatableTopicResult { name: topic.name, ..Default::default() };
