@@ -37,3 +37,13 @@ fn create_empty(disk: &Disk, marker: &Path) -> io::Result<()> {
     };
     if has_content { Err(io::ErrorKind::AlreadyExists.into()) } else { Ok(()) }
 }
+
+#[test]
+fn an_entry_with_content_is_not_taken_for_the_marker() {
+    let disk = Disk::Simulated(::io::disk::SimulatedDisk::default());
+    disk.create_directory(Path::new("/log/directory/entry")).expect("created");
+    disk.replace(Path::new("/log/file"), b"content").expect("written");
+    for (name, is_recorded) in [("file", false), ("directory", false), ("new", true), ("new", true)] {
+        assert_eq!(create_empty(&disk, &Path::new("/log").join(name)).is_ok(), is_recorded, "{name}");
+    }
+}

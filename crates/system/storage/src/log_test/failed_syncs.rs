@@ -1,7 +1,9 @@
 //! Opening a log after a sync has failed.
 
 use std::collections::BTreeSet;
+use std::io::IoSlice;
 
+use io::disk::OpenMode;
 use types::Offset;
 
 use super::fixture::*;
@@ -20,6 +22,11 @@ fn fail_to_flush(place: &Place, log: Log) {
         markers(place),
         [format!("00000000000000000000.log.{}.unsynced", log.recovery_point())].into()
     );
+}
+
+fn lose_page(place: &Place, position: u64) {
+    let file = place.disk.open(&place.file("00000000000000000000.log"), OpenMode::ReadWrite).expect("opened");
+    file.append(&mut [IoSlice::new(&[0; 4096])], position).expect("written");
 }
 
 /// Whether the log opens on a disk that takes only so many bytes. The marker stays until the last byte is written.
@@ -48,6 +55,40 @@ fn batches_are_written_again_from_the_recovery_point_of_the_failed_sync() {
     }
     assert!(opens_with(&place, all * 2 / 3, false, Offset(0)));
     assert!(batches() == before);
+}
+
+#[test]
+fn lost_pages_are_cut_off_above_the_checkpoint_and_keep_the_log_closed_below_it() {
+    for checkpoint in [5_000, 10_000] {
+        let place = simulated();
+        let batches = || contents(&place.disk, &place.path, &[".log"]).remove(0).1;
+        let log = place.open();
+        append(&log, 5_000);
+        log.flush().expect("flushed");
+        (0..3).for_each(|_| _ = append(&log, 5_000));
+        fail_to_flush(&place, log);
+        let in_third_batch = batches().len() as u64 * 5 / 8;
+        lose_page(&place, in_third_batch);
+        let before = batches();
+        assert!(!opens_with(&place, u64::MAX, false, Offset(15_000)));
+        assert!(!opens_with(&place, u64::MAX, true, Offset(0)));
+        assert!(batches() == before);
+        assert_eq!(place.recover(Offset(checkpoint)).log_end_offset(), Offset(10_000));
+    }
+}
+
+#[test]
+fn damage_from_before_the_failed_sync_does_not_keep_the_log_closed() {
+    for had_clean_shutdown in [false, true] {
+        let place = simulated();
+        let log = place.open();
+        append(&log, 5_000);
+        log.flush().expect("flushed");
+        (0..2).for_each(|_| _ = append(&log, 5_000));
+        fail_to_flush(&place, log);
+        lose_page(&place, 4096);
+        assert!(opens_with(&place, u64::MAX, had_clean_shutdown, Offset(15_000)));
+    }
 }
 
 #[test]

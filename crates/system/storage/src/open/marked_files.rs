@@ -8,12 +8,14 @@ use ::io::Disk;
 use ::io::disk::{DirectoryEntry, OpenMode};
 use types::Offset;
 
-use crate::LogError;
 use crate::failed_syncs::EXTENSION;
 use crate::files::{FileKind, FileName, LogDirectory};
 use crate::segment::Segment;
+use crate::{LogError, OpenOptions};
 
 const CHUNK_BYTES: usize = 1 << 20;
+const LOST_BATCHES: &str = "a failed sync has lost batches that were later checkpointed as durable; \
+    replace this replica. Without the marker *.unsynced, the log opens with the damage, or loses all records from there on";
 
 /// An entry of a log's directory that has the name of a marker.
 #[derive(Debug)]
@@ -42,6 +44,7 @@ impl Marker {
         &self,
         directory: &LogDirectory,
         segments: &[Arc<Segment>],
+        options: &OpenOptions,
     ) -> Result<(), LogError> {
         let (disk, marker) = (&directory.disk, directory.path().join(&self.name));
         // An entry with content belongs to somebody else.
@@ -60,6 +63,9 @@ impl Marker {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             written => written.map_err(LogError::io(&path))?,
         }
+        if let Some((segment, recovery_point)) = segment.zip(self.recovery_point) {
+            check_skipped_batches(segment, start, recovery_point, options)?;
+        }
         let remove = if self.is_directory { Disk::remove_empty_directory } else { Disk::remove_file };
         remove(disk, &marker).map_err(LogError::io(&marker))
     }
@@ -72,12 +78,37 @@ impl Marker {
     }
 }
 
+/// Checks the batches that the recovery skips, because Apache Kafka has moved the checkpoint past them. Lost pages that have left the
+/// cache read as zeros. The log is not truncated there: that would delete all records that Kafka has acknowledged since.
+fn check_skipped_batches(
+    segment: &Segment,
+    start: u64,
+    durable_end: Offset,
+    options: &OpenOptions,
+) -> Result<(), LogError> {
+    let skipped_end = if options.had_clean_shutdown { Offset(i64::MAX) } else { options.recovery_point };
+    if durable_end < skipped_end
+        && let Some(position) = segment.first_damage(start, durable_end..skipped_end)?
+    {
+        return Err(LogError::corrupt(segment.path(), position, LOST_BATCHES));
+    }
+    Ok(())
+}
+
+/// Some kernels refuse to read a lost page that has left the cache. It is not replaced with zeros, because it may begin with durable bytes.
+fn with_remedy(error: io::Error) -> io::Error {
+    io::Error::new(
+        error.kind(),
+        format!("{error}; its last sync has failed: stop the node, and mount the disk again or reboot"),
+    )
+}
+
 fn overwrite(disk: &Disk, path: &Path, start: u64) -> io::Result<()> {
     let (file, modified_ms) = (disk.open(path, OpenMode::ReadWrite)?, disk.modified_ms(path)?);
     tracing::warn!(path = %path.display(), "writing a file again, because its last sync has failed");
     let mut chunk = vec![0; CHUNK_BYTES];
     for position in (start..file.len()?).step_by(CHUNK_BYTES) {
-        let length = file.read_at(&mut chunk, position)?;
+        let length = file.read_at(&mut chunk, position).map_err(with_remedy)?;
         file.append(&mut [IoSlice::new(&chunk[..length])], position)?;
     }
     // Retention uses it for batches without timestamps. Only the file's owner may set it; a later time only delays the deletion.

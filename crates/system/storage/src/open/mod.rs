@@ -90,7 +90,7 @@ impl Log {
     ///
     /// # Errors
     /// If the disk fails, or `leader-epoch-checkpoint` is malformed. Damaged segments and indexes are not errors: they
-    /// are truncated and rebuilt.
+    /// are truncated and rebuilt. The exception is damage from a failed sync that lies below the recovery point.
     pub fn open(
         disk: Disk,
         path: PathBuf,
@@ -136,7 +136,7 @@ impl Log {
             has_failed: false,
         };
         let mut segments = segments::open(&directory, files, &options)?;
-        files.failed_syncs.iter().try_for_each(|it| it.write_again(&directory, &segments))?;
+        files.failed_syncs.iter().try_for_each(|it| it.write_again(&directory, &segments, &options))?;
         let is_compacted = options.config.cleanup_policy.compact;
         let missing_segments = missing::missing_segments(files, &segments, is_compacted)?;
         let mut is_recovered = None;

@@ -1,5 +1,7 @@
 //! Checks a segment after an unclean stop: every batch's checksum, and new indexes.
 
+use std::ops::Range;
+
 use bytes::Bytes;
 use replication::producer_state::EndTransactionMarker;
 use types::Offset;
@@ -45,6 +47,27 @@ impl Segment {
     /// The position of the batch at [`Segment::check_start`], in bytes.
     pub(crate) fn check_position(&self, recovery_point: Offset) -> Result<u64, LogError> {
         Ok(self.trusted(recovery_point)?.map_or(0, |trusted| trusted.position))
+    }
+
+    /// The position of the first damaged batch from `position` on that has some of `offsets`, or whose header cannot be read.
+    pub(crate) fn first_damage(
+        &self,
+        mut position: u64,
+        offsets: Range<Offset>,
+    ) -> Result<Option<u64>, LogError> {
+        let (mut scan, mut next_offset) = (self.scan(position, CHECK_BYTES), self.base_offset);
+        while position < self.size() && next_offset < offsets.end {
+            let header = match scan.next() {
+                Ok(Some(batch)) if batch.header.last_offset < offsets.start || scan.is_intact(&batch)? => {
+                    batch.header
+                }
+                Ok(_) | Err(LogError::Corrupt { .. }) => return Ok(Some(position)),
+                Err(error) => return Err(error),
+            };
+            position += header.size;
+            next_offset = header.last_offset.plus(1);
+        }
+        Ok(None)
     }
 
     fn trusted(&self, recovery_point: Offset) -> Result<Option<Trusted>, LogError> {
