@@ -88,7 +88,9 @@ impl AlteredResources {
             ConfigResourceType::BrokerLogger => {
                 Err(invalid("loggers are altered one by one, by IncrementalAlterConfigs".to_owned()))
             }
-            ConfigResourceType::Other(id) => Err(invalid(format!("unknown resource type {id}"))),
+            ConfigResourceType::Other(id) => {
+                Err((ErrorCode::UnsupportedVersion, Some(format!("unknown resource type {id}"))))
+            }
             _ => Ok(ConfigResource { resource_type, name: name.clone() }),
         }
     }
