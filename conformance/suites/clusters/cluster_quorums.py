@@ -14,7 +14,7 @@ import time
 
 from harness import processes
 from harness.checks import case, equal, titled, true
-from harness.clients import maven
+from harness.clients import maven, refusals
 from harness.faults.cluster_load import spread
 from harness.nodes import brokers, kafka
 from harness.nodes.clusters import Cluster, Member
@@ -73,6 +73,10 @@ def play(cluster):
         processes.wait_until(lambda: caught_up(cluster), 30, "no controller lags", pause=0.2)
     with case("every controller is registered"):
         processes.wait_until(lambda: registered(cluster), 30, "every controller is registered", pause=0.2)
+    with case("a standby controller answers NOT_CONTROLLER for each resource, also for an invalid one"):
+        answers = {refusals.alter_configs(each.controller_port) for each in cluster.controllers}
+        of_active = (refusals.UNSUPPORTED_VERSION, refusals.UNKNOWN_TOPIC)
+        equal(answers - {of_active}, {(refusals.NOT_CONTROLLER,) * 2}, "error codes")
     if cluster.brokers[0].kind == "milena":
         with case("Milena's kafka-configs changes a setting of each node through the active controller"):
             for node in cluster.nodes:

@@ -8,7 +8,9 @@ of the suite `wire`. The program also fetches as a follower, which only brokers 
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import processes
-from harness.nodes import kafka, listeners
+from harness.checks import case, equal
+from harness.clients import refusals
+from harness.nodes import brokers, kafka, listeners
 from suites.protocol import share_groups, wire
 
 INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
@@ -25,6 +27,17 @@ def run(world):
             for told in (found, expected)
         )
         wire.judge(f"rights of {listener}", ours, theirs, [*wire.DIFFERENCES, ("refusals-with-reasons", of_share_groups)])
+    with case("a topic without the right to create it has one result when the whole request is refused"):
+        equal(refused_topics(world.Node), refused_topics(world.Oracle), "results")
+
+
+def refused_topics(kind: type[brokers.Node]) -> list[tuple[bytes, int]]:
+    """Only the topic `b` may be created."""
+    authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+    with kind(overrides={"authorizer.class.name": authorizer, "allow.everyone.if.no.acl.found": "true"}) as node:
+        for rule in ("--topic a --operation Read", "--cluster --operation ClusterAction"):
+            kafka.tool("kafka-acls", "--bootstrap-server", node.bootstrap, "--add", "--allow-principal", "User:*", *rule.split())
+        return refusals.create_topics(node.port)
 
 
 def answers(Kind):
