@@ -4,6 +4,7 @@ Linux keeps the pages that it could not write in its cache, as if they were writ
 """
 
 import contextlib
+import shutil
 from collections.abc import Iterator
 from typing import Literal
 
@@ -21,10 +22,7 @@ SMALL = [b"%d" % number for number in range(1000)]
 
 
 def of_follower(cluster: Apart) -> None:
-    _, failing, leader = cluster.brokers
-    create(cluster, "follower", [leader, failing])
-    with failed_sync(cluster, failing, "follower"):
-        kcat.produce(cluster, "follower", [LARGE], "-X", "acks=1")
+    failing = failed_follower(cluster, "follower")
     check_disk(cluster, failing, "follower", "a follower whose sync has failed")
 
 
@@ -40,24 +38,66 @@ def of_leader(cluster: Apart) -> None:
     check_disk(cluster, failing, "leader", "a leader whose sync has failed")
 
 
+def of_dropped_pages(cluster: Apart) -> None:
+    """The lost pages leave the cache. They then read as zeros or with an error, depending on the kernel."""
+    failing = failed_follower(cluster, "dropped")
+    disk = cluster.disks[failing.node_id]
+    disk.drop_cached()
+    failing.start()
+    if any(failing.log_of("dropped", 0).glob("*.unsynced")):
+        true(failing.said("mount the disk again or reboot"), "the node names the remedy")
+        failing.stop()
+        disk.start_again()
+    check_disk(cluster, failing, "dropped", "a follower whose lost pages have left the cache")
+
+
 def before_kafka(cluster: Apart) -> None:
-    """Kafka ignores the marker, moves the recovery point past the lost pages, and is killed."""
-    _, failing, leader = cluster.brokers
-    create(cluster, "kafka", [leader, failing])
-    with failed_sync(cluster, failing, "kafka"):
-        kcat.produce(cluster, "kafka", [LARGE], "-X", "acks=1")
+    failing = failed_follower(cluster, "kafka")
     # The form that a node without a free file descriptor leaves.
     for marker in list(failing.log_of("kafka", 0).glob("*.unsynced")):
         marker.unlink()
         marker.mkdir()
-    failing.kind, failing.settings = "oracle", {"log.flush.interval.messages": 1, "log.flush.offset.checkpoint.interval.ms": 200}
-    failing.start()
-    write_small(cluster, "kafka")
-    checkpoint, entry = failing.data / "recovery-point-offset-checkpoint", f"kafka 0 {2 * len(SMALL) + 1}"
-    processes.wait_until(lambda: entry in checkpoint.read_text(), SECONDS, "Kafka moves the recovery point", pause=0.1)
-    failing.kill()
-    failing.kind, failing.settings = "milena", {}
+    run_kafka(cluster, failing, "kafka")
     check_disk(cluster, failing, "kafka", "a follower whose sync has failed before Kafka used its directory")
+
+
+def before_kafka_and_reboot(cluster: Apart) -> None:
+    """The lost pages are gone, and lie below Kafka's recovery point. The replica is replaced as docs/reliability.md says."""
+    failing = failed_follower(cluster, "reboot")
+    run_kafka(cluster, failing, "reboot")
+    cluster.disks[failing.node_id].start_again()
+    with case("a log with lost batches below Kafka's recovery point is not served, also at a second start"):
+        for starts in (1, 2):
+            failing.start()
+            failing.stop()
+            true(len(failing.said("a failed sync has lost batches")) >= starts, "the node names the cause")
+    shutil.rmtree(failing.log_of("reboot", 0))
+    check_disk(cluster, failing, "reboot", "a follower whose damaged replica was removed")
+
+
+def failed_follower(cluster: Apart, topic: str) -> Member:
+    """Creates a topic, and returns its follower, which was killed after it failed to sync the large record."""
+    _, failing, leader = cluster.brokers
+    create(cluster, topic, [leader, failing])
+    with failed_sync(cluster, failing, topic):
+        kcat.produce(cluster, topic, [LARGE], "-X", "acks=1")
+    return failing
+
+
+def run_kafka(cluster: Apart, node: Member, topic: str) -> None:
+    """Kafka ignores the marker, moves the recovery point past the lost pages, and is killed."""
+    node.kind = "oracle"
+    node.settings = {
+        "log.flush.interval.messages": 1,
+        "log.flush.offset.checkpoint.interval.ms": 200,
+        "log.initial.task.delay.ms": 200,
+    }
+    node.start()
+    write_small(cluster, topic)
+    checkpoint, entry = node.data / "recovery-point-offset-checkpoint", f"{topic} 0 {2 * len(SMALL) + 1}"
+    processes.wait_until(lambda: entry in checkpoint.read_text(), SECONDS, "Kafka moves the recovery point", pause=0.1)
+    node.kill()
+    node.kind, node.settings = "milena", {}
 
 
 def of_controller(cluster: Apart, role: Literal["standby", "active"]) -> None:
@@ -104,6 +144,7 @@ def failed_sync(cluster: Apart, node: Member, topic: str) -> Iterator[None]:
         yield
         processes.wait_until(lambda: any(node.log_of(topic, 0).glob("*.unsynced")), SECONDS, "the sync fails", pause=0.1)
         node.kill()
+    disk.keep_cached(max(node.log_of(topic, 0).glob("*.log")))
 
 
 def check_disk(cluster: Apart, node: Member, topic: str, who: str) -> None:

@@ -8,6 +8,7 @@ addresses behind it exist in these namespaces only. A place ends with the proces
 import contextlib
 import ctypes
 import fcntl
+import mmap
 import os
 import pathlib
 import struct
@@ -21,6 +22,7 @@ TOOLS = ("ip", "tc", "nft", "nsenter", "unshare", "mount", "mkfs.ext4")
 # ext4's request to shut a file system down, and its flag for a sudden end.
 SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
 DISK_MEGABYTES = 400
+MAP_LOCKED = 0x2000
 # Whether the file system keeps a journal: without one it takes less of a small disk, with one it is whole after a power cut.
 PLAIN, JOURNALLED = "^has_journal", "has_journal"
 # Where a place has the disk and the file that is the disk's medium.
@@ -75,6 +77,7 @@ class Disk:
 
     def __init__(self, place: Place, directory: pathlib.Path, journal: str = PLAIN):
         self.place, self.directory, self.journal = place, directory, journal
+        self.cached: dict[pathlib.Path, mmap.mmap] = {}
         place.run(f"mount -t tmpfs tmpfs {MEDIUM}; mkdir -p {directory}")
         self.replace()
 
@@ -120,6 +123,24 @@ class Disk:
         finally:
             self.place.run(f"mount -o remount,size=50% {MEDIUM}")
 
+    def keep_cached(self, path: pathlib.Path) -> None:
+        """Locks a file in the page cache, from which the kernel may otherwise drop its pages at any time."""
+        with path.open("rb") as file:
+            self.cached[path] = mmap.mmap(file.fileno(), 0, mmap.MAP_SHARED | MAP_LOCKED, mmap.PROT_READ)
+
+    def drop_cached(self) -> None:
+        """Drops the locked files from the page cache."""
+        for path in self.unlock_cached():
+            with path.open("rb") as file:
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+    def unlock_cached(self) -> list[pathlib.Path]:
+        """Returns the files that were locked."""
+        cached, self.cached = self.cached, {}
+        for mapping in cached.values():
+            mapping.close()
+        return list(cached)
+
     def fail(self) -> None:
         """From here on every access is answered with EIO, and nothing more gets to the medium."""
         directory = os.open(self.seen, os.O_RDONLY)
@@ -141,6 +162,7 @@ class Disk:
 
     def start_again(self) -> None:
         """After a power cut: what the medium has is there again, and nothing else. Nobody may have a file of it open."""
+        self.unlock_cached()
         self.place.run(f"umount {self.directory}; mount -o loop {MEDIUM}/disk {self.directory}")
 
 

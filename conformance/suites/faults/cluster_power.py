@@ -33,7 +33,9 @@ def run(world):
             without_its_leader(cluster)
             failed_syncs.of_follower(cluster)
             failed_syncs.of_leader(cluster)
+            failed_syncs.of_dropped_pages(cluster)
             failed_syncs.before_kafka(cluster)
+            failed_syncs.before_kafka_and_reboot(cluster)
             with case("the power fails during syncs, and each acknowledged record is on the disks of both replicas"):
                 for number in range(world.amount(ROUNDS, 3)):
                     during_syncs(cluster, f"syncs-{number}")
@@ -82,7 +84,12 @@ def during_syncs(cluster: apart.Apart, topic: str) -> None:
     cluster.cut_power()
     for writer in writers:
         writer.join()
-    lost = [(node.name, at, value) for node in (leader, follower) for at, value in acknowledged if value not in node.batches(topic, at)]
+    lost = [
+        (node.name, at, value)
+        for node in (leader, follower)
+        for at, value in acknowledged
+        if value not in node.batches(topic, at)
+    ]
     try:
         cluster.start()
         cluster.await_replicas(SECONDS)
