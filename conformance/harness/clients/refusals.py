@@ -21,7 +21,7 @@ def alter_configs(port: int) -> tuple[int, ...]:
 
 
 def create_topics(port: int) -> list[tuple[bytes, int]]:
-    """Names and error codes for the topics `a` and `b`, with more partitions than one request may create (CreateTopics version 2)."""
+    """Names and error codes for the topics `a` and `b`, with too many partitions (CreateTopics version 2)."""
     topics = b"".join(struct.pack(">h1sihii", 1, name, 1_000_000, 1, 0, 0) for name in (b"a", b"b"))
     answer = wire.ask(port, 19, 2, struct.pack(">i", 2) + topics + struct.pack(">i?", 30_000, False), 30)
     results, at = [], 8

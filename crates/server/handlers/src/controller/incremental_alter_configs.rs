@@ -5,7 +5,7 @@
 //! process ends. Needs ALTER_CONFIGS on the topic or the group, else on the cluster. Each resource succeeds or fails as a whole.
 //! Errors: INVALID_CONFIG, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, TOPIC_AUTHORIZATION_FAILED,
 //! GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED. A broker that passes the request on answers after it has applied
-//! them.
+//! them. A controller answers an unknown type of resource with UNSUPPORTED_VERSION.
 
 use broker::loggers::{self, LoggerError, Loggers};
 use controller_node::{ConfigChange, ConfigOperation, ControllerHandle, ResourceChanges};
