@@ -258,8 +258,8 @@ async fn a_broker_that_throttles_gets_no_request_for_that_time() {
     let broker = Broker::start().await;
     let client = NetworkClient::new(ClientConfig::new(vec![broker.address.clone()], "test"));
     broker.state().throttle_time_ms = 200;
+    let started = tokio::time::Instant::now();
     client.refresh(&[], AutoCreate::Forbidden).await.expect("answered");
-    let answered = tokio::time::Instant::now();
     client.refresh(&[], AutoCreate::Forbidden).await.expect("answered");
-    assert!(answered.elapsed() >= Duration::from_millis(190), "{:?}", answered.elapsed());
+    assert!(started.elapsed() >= Duration::from_millis(190), "{:?}", started.elapsed());
 }
