@@ -52,7 +52,9 @@ def answers(kind: str) -> Iterator[tuple[str, Answers]]:
 
 def started(kind: str) -> Cluster:
     """Three brokers and a controller, which rebalance and assign without delay."""
-    return Cluster([kind] * 3, [kind], overrides={"group.consumer.assignment.interval.ms": 0})
+    # On a slow machine, the election of preferred leaders after five minutes would fall into the suite `epochs`.
+    overrides = {"group.consumer.assignment.interval.ms": 0, "auto.leader.rebalance.enable": "false"}
+    return Cluster([kind] * 3, [kind], overrides=overrides)
 
 
 def ask(cluster: Cluster, program: str, *words: object, leader: int = LED[0]) -> Answers:

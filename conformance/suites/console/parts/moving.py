@@ -10,17 +10,21 @@ from harness.nodes.clusters import Cluster
 from suites.console.parts import changes, looks
 from suites.console.parts.change_table import Change
 
+# A throttle lets one fetch pass in each window of its quota. With small fetches, a move lasts longer than the slowest browser needs.
+FETCH_BYTES = 32_768
+
 
 def play(browser: Browser) -> set[str]:
     """Returns the names of the changes that were made."""
     with (
-        moves.with_two_disks(Cluster(["milena"] * 2, ())) as cluster,
+        moves.with_two_disks(Cluster(["milena"] * 2, (), overrides={"replica.fetch.max.bytes": FETCH_BYTES})) as cluster,
         consoles.started("-b", cluster.bootstrap) as console,
         console.tab(browser, cluster) as tab,
     ):
         cluster.create_topic("heap", [[1]] * 4)
+        records = [b"%01000d" % number for number in range(4000)]
         for partition in range(4):
-            kcat.produce(cluster, "heap", [b"%01000d" % number for number in range(4000)], "-p", partition)
+            kcat.produce(cluster, "heap", records, "-p", partition, "-X", f"batch.size={FETCH_BYTES}")
         confirmed = changes.by_buttons(tab, table(cluster), with_looks=True)
         slow = moves.begin(cluster, "balance", "--throttle", "1KiB")
         with tab.case("the page of moves shows what is copied, and how long it still takes"):
