@@ -10,7 +10,7 @@ from harness.nodes.clusters import Cluster
 from suites.console.parts import changes, looks
 from suites.console.parts.change_table import Change
 
-# A throttle lets one fetch pass in each window of its quota. With small fetches, a move lasts longer than the slowest browser needs.
+# A throttle lets one fetch pass in each window of its quota. With small fetches, a move outlasts a slow browser.
 FETCH_BYTES = 32_768
 
 
