@@ -67,10 +67,12 @@ def before_kafka_and_reboot(cluster: Apart) -> None:
     run_kafka(cluster, failing, "reboot")
     cluster.disks[failing.node_id].start_again()
     with case("a log with lost batches below Kafka's recovery point is not served, also at a second start"):
-        for starts in (1, 2):
+        refusals = lambda: len(failing.said("a failed sync has lost batches"))
+        for _ in range(2):
+            before = refusals()
             failing.start()
             failing.stop()
-            true(len(failing.said("a failed sync has lost batches")) >= starts, "the node names the cause")
+            true(refusals() > before, "the node names the cause")
     shutil.rmtree(failing.log_of("reboot", 0))
     check_disk(cluster, failing, "reboot", "a follower whose damaged replica was removed")
 

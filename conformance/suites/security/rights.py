@@ -11,6 +11,7 @@ from harness import processes
 from harness.checks import case, equal
 from harness.clients import refusals
 from harness.nodes import brokers, kafka, listeners
+from harness.security import protection
 from suites.protocol import share_groups, wire
 
 INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
@@ -33,8 +34,7 @@ def run(world):
 
 def refused_topics(kind: type[brokers.Node]) -> list[tuple[bytes, int]]:
     """Only the topic `b` may be created."""
-    authorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-    with kind(overrides={"authorizer.class.name": authorizer, "allow.everyone.if.no.acl.found": "true"}) as node:
+    with kind(overrides={**protection.AUTHORIZER, "allow.everyone.if.no.acl.found": "true"}) as node:
         for rule in ("--topic a --operation Read", "--cluster --operation ClusterAction"):
             kafka.tool("kafka-acls", "--bootstrap-server", node.bootstrap, "--add", "--allow-principal", "User:*", *rule.split())
         return refusals.create_topics(node.port)
