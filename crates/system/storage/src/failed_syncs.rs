@@ -2,7 +2,7 @@
 //!
 //! Linux keeps the pages that it could not write in its cache, and marks them as written. A new process would read intact batches there,
 //! and its first sync would succeed without writing them. So a failed sync leaves an empty marker beside the file. The marker is not
-//! synced: it only has to last as long as the cache.
+//! synced: it must outlast the cache only if Kafka moves the checkpoint, and on ext4 and XFS, the checkpoint's sync commits it, too.
 
 use std::io;
 use std::path::Path;

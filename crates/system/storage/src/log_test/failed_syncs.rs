@@ -2,11 +2,17 @@
 
 use std::collections::BTreeSet;
 use std::io::IoSlice;
+use std::path::Path;
+use std::sync::Arc;
 
 use io::disk::OpenMode;
+use record::BatchOptions;
 use types::Offset;
 
+use super::cleaning::{clean, compacted, plain};
 use super::fixture::*;
+use super::pointers::{diskless, point};
+use crate::future_log::FutureLog;
 use crate::{Log, OpenOptions};
 
 fn markers(place: &Place) -> BTreeSet<String> {
@@ -88,6 +94,62 @@ fn damage_from_before_the_failed_sync_does_not_keep_the_log_closed() {
         fail_to_flush(&place, log);
         lose_page(&place, 4096);
         assert!(opens_with(&place, u64::MAX, had_clean_shutdown, Offset(15_000)));
+    }
+}
+
+#[test]
+fn lost_pages_of_a_sealed_segment_keep_the_log_closed_also_with_pointers() {
+    for (has_pointers, is_lost) in [(false, false), (false, true), (true, false), (true, true)] {
+        let mut place = simulated();
+        let log = if has_pointers { diskless(&mut place) } else { place.open() };
+        for number in 0..200 {
+            match has_pointers {
+                true => {
+                    point(&log, &records(BatchOptions::default(), NOW_MS, 1, 50), number).expect("appended")
+                }
+                false => _ = append(&log, 1),
+            }
+        }
+        log.roll(NOW_MS).expect("rolled");
+        append(&log, 1);
+        fail_to_flush(&place, log);
+        if is_lost {
+            lose_page(&place, 4096);
+        }
+        assert_eq!(opens_with(&place, u64::MAX, false, Offset(201)), !is_lost, "pointers: {has_pointers}");
+    }
+}
+
+/// Apache Kafka ignores the marker, so it may compact the marked segment.
+#[test]
+fn gaps_of_compaction_are_not_taken_for_lost_batches() {
+    let mut place = simulated();
+    compacted(&mut place);
+    let log = Arc::new(place.open());
+    ["a", "b", "b", "c", "b"].into_iter().for_each(|key| _ = plain(&log, &[(key, Some("value"))]));
+    log.roll(NOW_MS).expect("rolled");
+    clean(&log);
+    drop(log);
+    place.disk.replace(&place.file("00000000000000000000.log.1.unsynced"), b"").expect("written");
+    assert_eq!(offsets_from(&place.recover(Offset(5)), 0), [0, 3, 4]);
+    assert!(markers(&place).is_empty());
+}
+
+/// The copy has no marker, and may have read lost pages as zeros.
+#[test]
+fn a_move_does_not_complete_after_a_failed_sync() {
+    for fails in [false, true] {
+        let place = simulated();
+        let log = Arc::new(place.open());
+        append(&log, 1);
+        place.disk.create_directory(Path::new("/other/future")).expect("created");
+        let mut future = FutureLog::new(log.clone(), "/other/future".into());
+        future.step(u64::MAX).expect("copied");
+        simulated_disk(&place).set_syncs_left(fails.then_some(0));
+        assert_eq!(log.flush().is_err(), fails);
+        simulated_disk(&place).set_syncs_left(None);
+        let has_moved = future.switch(Path::new("/data/retired"), Path::new("/other/t-0"));
+        assert_eq!(has_moved.ok(), (!fails).then_some(true));
     }
 }
 

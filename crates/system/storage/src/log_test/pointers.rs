@@ -20,7 +20,7 @@ struct Pair {
     objects: Vec<Bytes>,
 }
 
-fn diskless(place: &mut Place) -> Log {
+pub(super) fn diskless(place: &mut Place) -> Log {
     (place.options.settings.has_remote_storage, place.options.settings.transaction_verification) =
         (true, Switch::new(false));
     place.configure(|config| {
@@ -29,7 +29,7 @@ fn diskless(place: &mut Place) -> Log {
     place.open()
 }
 
-fn point(log: &Log, batch: &Bytes, generation: i64) -> Result<(), AppendError> {
+pub(super) fn point(log: &Log, batch: &Bytes, generation: i64) -> Result<(), AppendError> {
     let (header, object) = (
         BatchHeader::parse(batch).unwrap(),
         ObjectId { generation, written_s: 0, writer: NodeId(1), series: 0, number: 0 },
