@@ -214,12 +214,14 @@ async fn a_paused_partition_is_not_fetched() {
 }
 
 #[tokio::test]
-async fn many_partitions_are_assigned_in_no_time() {
+async fn many_partitions_are_assigned_without_quadratic_work() {
     let mut play = Play::new(OffsetReset::Earliest);
     let many: Vec<TopicPartition> = (0..50_000).map(|index| TopicPartition::new("t", index)).collect();
-    let begun = Instant::now();
+    // The thread's CPU time does not grow while a busy machine runs others.
+    let cpu_s = || rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime).tv_sec;
+    let begun_s = cpu_s();
     play.machine.assign(&many).expect("nothing is subscribed to");
     play.machine.assign(&many).expect("nothing is subscribed to");
-    assert!(begun.elapsed().as_secs() < 5, "each was compared with every other for {:?}", begun.elapsed());
+    assert!(cpu_s() - begun_s < 5, "each partition was compared with every other");
     assert_eq!(play.machine.assignment().len(), many.len());
 }
