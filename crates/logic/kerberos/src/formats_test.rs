@@ -122,6 +122,11 @@ fn renewal_is_due_in_the_window_and_pauses_after_a_failure() {
             / 1000
     };
     assert_eq!([0, 3000, 3580].map(due), [2880, 3060, 3590]);
+    let early = Renewal { window_factor: 0.5, jitter: 0.25, ..Renewal::default() };
+    let seconds: Vec<_> =
+        (0..=255).map(|seed| (early.due_ms(&ticket, &fresh(seed)) - NOW_MS) / 1000).collect();
+    assert!(seconds.iter().all(|second| (1800..2700).contains(second)), "{seconds:?}");
+    assert!(seconds.iter().any(|second| *second > 2250), "{seconds:?}");
 }
 
 #[test]
