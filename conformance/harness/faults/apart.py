@@ -26,7 +26,7 @@ class Apart(Cluster):
         kinds: Sequence[str],
         controllers: Sequence[str],
         overrides: Mapping[str, object] | None = None,
-        journal: str = PLAIN,
+        mkfs: str = PLAIN,
         combined: int = 1,
     ):
         found = obstacle()
@@ -39,7 +39,7 @@ class Apart(Cluster):
         for node in self.nodes:
             own = self.network.places[place(node)]
             node.within = own.within
-            self.disks[node.node_id] = Disk(own, node.data, journal)
+            self.disks[node.node_id] = Disk(own, node.data, mkfs)
             node.data = self.disks[node.node_id].seen
         self.inside = contextlib.ExitStack()
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Literal
 
 from harness import processes
-from harness.checks import case, guaranteed, true
+from harness.checks import case, guaranteed, titled, true
 from harness.clients import kcat
 from harness.faults.apart import Apart
 from harness.nodes import moves
@@ -19,6 +19,18 @@ SECONDS = 120
 METADATA = "__cluster_metadata"
 LARGE = b"x" * 500_000
 SMALL = [b"%d" % number for number in range(1000)]
+
+Ending = Literal["killed", "stopped"]
+
+
+def of_brokers(cluster: Apart) -> None:
+    of_follower(cluster)
+    of_leader(cluster)
+    of_dropped_pages(cluster)
+    before_kafka(cluster)
+    for ending in ("killed", "stopped"):
+        with titled(f"Kafka was {ending}"):
+            before_kafka_and_power_cut(cluster, ending)
 
 
 def of_follower(cluster: Apart) -> None:
@@ -57,14 +69,16 @@ def before_kafka(cluster: Apart) -> None:
     for marker in list(failing.log_of("kafka", 0).glob("*.unsynced")):
         marker.unlink()
         marker.mkdir()
-    run_kafka(cluster, failing, "kafka")
+    run_kafka(cluster, failing, "kafka", "killed")
     check_disk(cluster, failing, "kafka", "a follower whose sync has failed before Kafka used its directory")
 
 
-def before_kafka_and_reboot(cluster: Apart) -> None:
-    """The lost pages are gone, and lie below Kafka's recovery point. The replica is replaced as docs/reliability.md says."""
-    failing = failed_follower(cluster, "reboot")
-    run_kafka(cluster, failing, "reboot")
+def before_kafka_and_power_cut(cluster: Apart, ending: Ending) -> None:
+    """The lost pages are gone, and lie below Kafka's recovery point. Runs both remedies of docs/reliability.md."""
+    topic = f"kafka-{ending}"
+    failing = failed_follower(cluster, topic)
+    run_kafka(cluster, failing, topic, ending)
+    cluster.disks[failing.node_id].fail()
     cluster.disks[failing.node_id].start_again()
     with case("a log with lost batches below Kafka's recovery point is not served, also at a second start"):
         refusals = lambda: len(failing.said("a failed sync has lost batches"))
@@ -73,8 +87,14 @@ def before_kafka_and_reboot(cluster: Apart) -> None:
             failing.start()
             failing.stop()
             true(refusals() > before, "the node names the cause")
-    shutil.rmtree(failing.log_of("reboot", 0))
-    check_disk(cluster, failing, "reboot", "a follower whose damaged replica was removed")
+    with case("without its marker, the damaged log opens"):
+        [marker] = failing.log_of(topic, 0).glob("*.unsynced")
+        marker.unlink()
+        failing.start()
+        cluster.await_replicas(SECONDS)
+    failing.stop()
+    shutil.rmtree(failing.log_of(topic, 0))
+    check_disk(cluster, failing, topic, "a follower whose damaged replica was removed")
 
 
 def failed_follower(cluster: Apart, topic: str) -> Member:
@@ -86,8 +106,8 @@ def failed_follower(cluster: Apart, topic: str) -> Member:
     return failing
 
 
-def run_kafka(cluster: Apart, node: Member, topic: str) -> None:
-    """Kafka ignores the marker, moves the recovery point past the lost pages, and is killed."""
+def run_kafka(cluster: Apart, node: Member, topic: str, ending: Ending) -> None:
+    """Kafka ignores the marker, and moves the recovery point past the lost pages."""
     node.kind = "oracle"
     node.settings = {
         "log.flush.interval.messages": 1,
@@ -98,7 +118,10 @@ def run_kafka(cluster: Apart, node: Member, topic: str) -> None:
     write_small(cluster, topic)
     checkpoint, entry = node.data / "recovery-point-offset-checkpoint", f"{topic} 0 {2 * len(SMALL) + 1}"
     processes.wait_until(lambda: entry in checkpoint.read_text(), SECONDS, "Kafka moves the recovery point", pause=0.1)
-    node.kill()
+    if ending == "killed":
+        node.kill()
+    else:
+        node.stop()
     node.kind, node.settings = "milena", {}
 
 

@@ -19,12 +19,12 @@ from harness import processes
 
 CLONE_NEWNET = 0x40000000
 TOOLS = ("ip", "tc", "nft", "nsenter", "unshare", "mount", "mkfs.ext4")
-# ext4's request to shut a file system down, and its flag for a sudden end.
+# The request of ext4 and XFS to shut a file system down, and its flag for a sudden end.
 SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
 DISK_MEGABYTES = 400
 MAP_LOCKED = 0x2000
-# Whether the file system keeps a journal: without one it takes less of a small disk, with one it is whole after a power cut.
-PLAIN, JOURNALLED = "^has_journal", "has_journal"
+# Commands that make a file system. Without a journal it takes less of a small disk, with one it is whole after a power cut.
+PLAIN, JOURNALLED, XFS = "mkfs.ext4 -q -m 0 -O ^has_journal", "mkfs.ext4 -q -m 0 -O has_journal", "mkfs.xfs -q"
 # Where a place has the disk and the file that is the disk's medium.
 MEDIUM = "/mnt"
 # Of a slow link: what does not get through at once waits so long, then packets are lost.
@@ -75,8 +75,8 @@ class Place:
 class Disk:
     """A file system of its own for a node's data, which can become full, fail, lose its power, and be replaced."""
 
-    def __init__(self, place: Place, directory: pathlib.Path, journal: str = PLAIN):
-        self.place, self.directory, self.journal = place, directory, journal
+    def __init__(self, place: Place, directory: pathlib.Path, mkfs: str = PLAIN):
+        self.place, self.directory, self.mkfs = place, directory, mkfs
         self.cached: dict[pathlib.Path, mmap.mmap] = {}
         place.run(f"mount -t tmpfs tmpfs {MEDIUM}; mkdir -p {directory}")
         self.replace()
@@ -92,8 +92,8 @@ class Disk:
         self.place.run(
             f"if mountpoint -q {self.directory}; then umount {self.directory}; fi\n"
             f"rm -f {medium}; truncate -s {DISK_MEGABYTES}M {medium}\n"
-            f"mkfs.ext4 -q -m 0 -O {self.journal} {medium}; mount -o loop {medium} {self.directory}\n"
-            f"rmdir {self.directory}/lost+found"
+            f"{self.mkfs} {medium}; mount -o loop {medium} {self.directory}\n"
+            f"rm -df {self.directory}/lost+found"
         )
 
     def fill(self) -> None:
@@ -113,6 +113,10 @@ class Disk:
     def make_thin(self) -> None:
         """Free blocks get their room in the medium only when they are written, as on a thinly provisioned volume."""
         self.place.run(f"fallocate -l {DISK_MEGABYTES}M {MEDIUM}/disk; fstrim {self.directory}")
+        # XFS returns before the device has discarded the blocks.
+        device = self.seen.stat().st_dev
+        requests = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/inflight")
+        processes.wait_until(lambda: requests.read_text().split() == ["0", "0"], 60, "the free blocks are discarded")
 
     @contextlib.contextmanager
     def exhausted(self) -> Iterator[None]:

@@ -1,20 +1,21 @@
 """The power fails for three nodes at once, again and again while clients work: nothing that was acknowledged is lost.
 
 Each node has a disk of its own, which forgets what was not synced.
-It needs root, and Debian's iproute2 and nftables.
+It needs root, and Debian's iproute2, nftables and xfsprogs.
 """
 
 import contextlib
 import itertools
+import shutil
 import threading
 
 from harness import processes
-from harness.checks import case, guaranteed
+from harness.checks import case, guaranteed, titled, true
 from harness.clients import kcat
 from harness.clients.by_hand import Partition, batch
 from harness.faults import apart, failed_syncs, replicas
 from harness.faults.cluster_load import COMPACTED, READERS, Load, build
-from harness.faults.networks import JOURNALLED
+from harness.faults.networks import JOURNALLED, XFS
 from harness.nodes.clusters import compositions
 
 MILENA_ONLY = "Kafka does not sync records before it acknowledges them"
@@ -29,20 +30,19 @@ def run(world):
     settings = {"auto.create.topics.enable": "false", "log.cleaner.backoff.ms": 1000}
     build(READERS)
     with case("the cluster starts, and all was tried"):
-        with apart.Apart(made.brokers, made.controllers, overrides=settings, journal=JOURNALLED) as cluster:
+        true(shutil.which("mkfs.xfs"), "Debian's xfsprogs is installed")
+        with apart.Apart(made.brokers, made.controllers, overrides=settings, mkfs=JOURNALLED) as cluster:
             without_its_leader(cluster)
-            failed_syncs.of_follower(cluster)
-            failed_syncs.of_leader(cluster)
-            failed_syncs.of_dropped_pages(cluster)
-            failed_syncs.before_kafka(cluster)
-            failed_syncs.before_kafka_and_reboot(cluster)
+            failed_syncs.of_brokers(cluster)
             with case("the power fails during syncs, and each acknowledged record is on the disks of both replicas"):
                 for number in range(world.amount(ROUNDS, 3)):
                     during_syncs(cluster, f"syncs-{number}")
             under_load(cluster, world.amount(ROUNDS, 3))
-        with apart.Apart(made.brokers, [], journal=JOURNALLED, combined=3) as cluster:
+        with apart.Apart(made.brokers, [], mkfs=JOURNALLED, combined=3) as cluster:
             failed_syncs.of_controller(cluster, "standby")
             failed_syncs.of_controller(cluster, "active")
+        with titled("XFS"), apart.Apart(made.brokers, made.controllers, mkfs=XFS) as cluster:
+            failed_syncs.of_brokers(cluster)
 
 
 def without_its_leader(cluster: apart.Apart) -> None:
