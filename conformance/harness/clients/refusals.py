@@ -1,29 +1,50 @@
-"""Requests with two items, of which the first fails by itself, and which a controller then refuses as a whole."""
+"""Requests with two items, of which the first is decided by itself, and which a controller then refuses as a whole."""
 
 import struct
 
 from harness.clients import wire
+from harness.clients.raw_client import text
 
-TOPIC, UNKNOWN_RESOURCE = 2, 0
-UNKNOWN_TOPIC, UNSUPPORTED_VERSION, NOT_CONTROLLER = 3, 35, 41
+CREATE_TOPICS, ALTER_CONFIGS, CREATE_PARTITIONS, INCREMENTAL_ALTER_CONFIGS = 19, 33, 37, 44
+UNKNOWN_RESOURCE, TOPIC, LOGGERS = 0, 2, 8
+UNKNOWN_TOPIC, TOPIC_AUTHORIZATION_FAILED, UNSUPPORTED_VERSION = 3, 29, 35
+NOT_CONTROLLER, INVALID_REQUEST, POLICY_VIOLATION = 41, 42, 44
+# The API, the type of the first resource, and the active controller's error code for that resource.
+ALTERATIONS = [
+    (ALTER_CONFIGS, UNKNOWN_RESOURCE, UNSUPPORTED_VERSION),
+    (ALTER_CONFIGS, LOGGERS, INVALID_REQUEST),
+    (INCREMENTAL_ALTER_CONFIGS, UNKNOWN_RESOURCE, UNSUPPORTED_VERSION),
+    (INCREMENTAL_ALTER_CONFIGS, LOGGERS, 0),
+]
+TOO_MANY = 1_000_000
 
 
-def alter_configs(port: int) -> tuple[int, ...]:
-    """The error codes for an unknown type of resource and for an unknown topic (IncrementalAlterConfigs version 0)."""
-    resources = b"".join(struct.pack(">bh1si", kind, 1, b"t", 0) for kind in (UNKNOWN_RESOURCE, TOPIC))
-    answer = wire.ask(port, 44, 0, struct.pack(">i", 2) + resources + b"\0")
-    codes, at = [], 8
+def alter_configs(port: int, api: int, kind: int, name: str) -> tuple[int, int]:
+    """The error codes for a resource and for an unknown topic of the same name (version 0)."""
+    resources = b"".join(struct.pack(">b", each) + text(name) + struct.pack(">i", 0) for each in (kind, TOPIC))
+    answer = wire.ask(port, api, 0, struct.pack(">i", 2) + resources + b"\0")
+    codes, at = {}, 8
     while at < len(answer):
         code, message_length = struct.unpack_from(">hh", answer, at)
-        codes.append(code)
-        at += 4 + max(message_length, 0) + struct.calcsize(">bh1s")
-    return tuple(codes)
+        at += 4 + max(message_length, 0)
+        codes[answer[at]] = code
+        at += 1 + len(text(name))
+    return codes[kind], codes[TOPIC]
 
 
 def create_topics(port: int) -> list[tuple[bytes, int]]:
-    """Names and error codes for the topics `a` and `b`, with too many partitions (CreateTopics version 2)."""
-    topics = b"".join(struct.pack(">h1sihii", 1, name, 1_000_000, 1, 0, 0) for name in (b"a", b"b"))
-    answer = wire.ask(port, 19, 2, struct.pack(">i", 2) + topics + struct.pack(">i?", 30_000, False), 30)
+    """Names and error codes for the topics `a` and `b`, with too many partitions."""
+    return topic_results(port, CREATE_TOPICS, 2, struct.pack(">ihii", TOO_MANY, 1, 0, 0))
+
+
+def create_partitions(port: int) -> list[tuple[bytes, int]]:
+    """Names and error codes for the topics `a` and `b`, which are to get too many partitions."""
+    return topic_results(port, CREATE_PARTITIONS, 0, struct.pack(">ii", TOO_MANY, -1))
+
+
+def topic_results(port: int, api: int, version: int, fields: bytes) -> list[tuple[bytes, int]]:
+    topics = b"".join(text(name) + fields for name in "ab")
+    answer = wire.ask(port, api, version, struct.pack(">i", 2) + topics + struct.pack(">i?", 30_000, False), 30)
     results, at = [], 8
     while at < len(answer):
         _, name, code, message_length = struct.unpack_from(">h1shh", answer, at)

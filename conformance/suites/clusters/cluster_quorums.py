@@ -74,13 +74,21 @@ def play(cluster):
     with case("every controller is registered"):
         processes.wait_until(lambda: registered(cluster), 30, "every controller is registered", pause=0.2)
     with case("a standby controller answers NOT_CONTROLLER for each resource, also for an invalid one"):
-        answers = {refusals.alter_configs(each.controller_port) for each in cluster.controllers}
-        of_active = (refusals.UNSUPPORTED_VERSION, refusals.UNKNOWN_TOPIC)
-        equal(answers - {of_active}, {(refusals.NOT_CONTROLLER,) * 2}, "error codes")
+        for api, kind, code in refusals.ALTERATIONS:
+            answers = {refusals.alter_configs(it.controller_port, api, kind, str(it.node_id)) for it in cluster.controllers}
+            of_active = (code, refusals.UNKNOWN_TOPIC)
+            equal(answers - {of_active}, {(refusals.NOT_CONTROLLER,) * 2}, f"error codes of API {api} for type {kind}")
     if cluster.brokers[0].kind == "milena":
         with case("Milena's kafka-configs changes a setting of each node through the active controller"):
             for node in cluster.nodes:
                 configure(cluster, node)
+    if kinds == {"milena"}:
+        with case("a controller refuses an invalid value for a setting of a node"):
+            active = leading(cluster)
+            done = processes.finish(alteration(active, active, "max.connections=many"))
+            true(done.returncode != 0 and b"max.connections" in done.stderr, f"the refusal names the setting: {done}")
+            stored = kafka.tool("kafka-configs", *entity_of(active), "--bootstrap-controller", active.bootstrap, "--describe")
+            true("max.connections=900" in stored, f"the old value stays: {stored}")
     with case("every topic is there"):
         listed = kafka.tool("kafka-topics", "--bootstrap-server", cluster.bootstrap, "--list").split()
         equal([topic for topic in topics if topic not in listed], [], "topics that are missing")
@@ -140,13 +148,22 @@ def registered(cluster) -> bool:
     return all(str(port) in text for text in told for port in ports)
 
 
+def entity_of(node: Member) -> list[str]:
+    return ["--entity-type", "brokers", "--entity-name", str(node.node_id)]
+
+
+def alteration(controller: Member, node: Member, setting: str) -> list[str]:
+    """The command that sends a node's setting directly to the controllers."""
+    tool = [brokers.Milena.binary(), "kafka", "configs", "--bootstrap-controller", controller.bootstrap]
+    return [*tool, *entity_of(node), "--alter", "--add-config", setting]
+
+
 def configure(cluster: Cluster, node: Member) -> None:
     """Changes a node's setting with `--bootstrap-controller`, and waits until that node reports the value."""
-    entity, setting = ("--entity-type", "brokers", "--entity-name", str(node.node_id)), "max.connections=900"
-    tool = [brokers.Milena.binary(), "kafka", "configs", *entity]
-    processes.run([*tool, "--bootstrap-controller", cluster.controllers[0].bootstrap, "--alter", "--add-config", setting])
+    setting = "max.connections=900"
+    processes.run(alteration(cluster.controllers[0], node, setting))
     server = "--bootstrap-server" if node in cluster.brokers else "--bootstrap-controller"
-    has_it = lambda: setting in kafka.tool("kafka-configs", *entity, server, node.bootstrap, "--describe")
+    has_it = lambda: setting in kafka.tool("kafka-configs", *entity_of(node), server, node.bootstrap, "--describe")
     processes.wait_until(has_it, 30, f"{node.name} has the setting", pause=0.2)
 
 

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from harness import processes
 from harness.checks import case, equal
 from harness.clients import refusals
+from harness.clients.wire import create_topic
 from harness.nodes import brokers, kafka, listeners
 from harness.security import protection
 from suites.protocol import share_groups, wire
@@ -28,16 +29,21 @@ def run(world):
             for told in (found, expected)
         )
         wire.judge(f"rights of {listener}", ours, theirs, [*wire.DIFFERENCES, ("refusals-with-reasons", of_share_groups)])
-    with case("a topic without the right to create it has one result when the whole request is refused"):
-        equal(refused_topics(world.Node), refused_topics(world.Oracle), "results")
+    for kind in dict.fromkeys((world.Node, world.Oracle)):
+        with case(f"{kind.__name__}: a denied topic has one result when the whole request is refused"):
+            refused_topics(kind)
 
 
-def refused_topics(kind: type[brokers.Node]) -> list[tuple[bytes, int]]:
-    """Only the topic `b` may be created."""
+def refused_topics(kind: type[brokers.Node]) -> None:
+    """Only the topic `b` may be created and altered. docs/differences.md lists the answer to CreatePartitions."""
     with kind(overrides={**protection.AUTHORIZER, "allow.everyone.if.no.acl.found": "true"}) as node:
         for rule in ("--topic a --operation Read", "--cluster --operation ClusterAction"):
             kafka.tool("kafka-acls", "--bootstrap-server", node.bootstrap, "--add", "--allow-principal", "User:*", *rule.split())
-        return refusals.create_topics(node.port)
+        too_many = refusals.POLICY_VIOLATION
+        equal(refusals.create_topics(node.port), [(b"a", too_many), (b"b", too_many)], "CreateTopics")
+        create_topic(node.port, "b", 1, {})
+        denied = too_many if isinstance(node, brokers.Oracle) else refusals.TOPIC_AUTHORIZATION_FAILED
+        equal(refusals.create_partitions(node.port), [(b"a", denied), (b"b", too_many)], "CreatePartitions")
 
 
 def answers(Kind):
