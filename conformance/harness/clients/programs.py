@@ -52,11 +52,13 @@ class Program:
         deadline = time.monotonic() + seconds
         with self.news:
             while True:
+                # Read first, because the condition may be the program's end.
+                has_ended = self.process.poll() is not None and not self.reader.is_alive()
                 found = condition(self.reports)
                 if found:
                     return found
                 left = deadline - time.monotonic()
-                if left <= 0 or (self.process.poll() is not None and not self.reader.is_alive()):
+                if left <= 0 or has_ended:
                     ended = "" if self.process.poll() is None else f" (it ended with {self.process.returncode})"
                     raise Mismatch(f"{self.name}: {what}: not within {seconds} s{ended}: {self.last_words()}")
                 self.news.wait(min(left, 0.2))
