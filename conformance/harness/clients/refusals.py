@@ -19,17 +19,18 @@ ALTERATIONS = [
 TOO_MANY = 1_000_000
 
 
-def alter_configs(port: int, api: int, kind: int, name: str) -> tuple[int, int]:
+def alter_configs(port: int, api: int, kind: int, name: str) -> tuple[int, ...]:
     """The error codes for a resource and for an unknown topic of the same name (version 0)."""
     resources = b"".join(struct.pack(">b", each) + text(name) + struct.pack(">i", 0) for each in (kind, TOPIC))
     answer = wire.ask(port, api, 0, struct.pack(">i", 2) + resources + b"\0")
-    codes, at = {}, 8
+    results, at = [], 8
     while at < len(answer):
         code, message_length = struct.unpack_from(">hh", answer, at)
         at += 4 + max(message_length, 0)
-        codes[answer[at]] = code
+        results.append((answer[at] == TOPIC, code))
         at += 1 + len(text(name))
-    return codes[kind], codes[TOPIC]
+    # The protocol does not fix the order of the results.
+    return tuple(code for _is_topic, code in sorted(results))
 
 
 def create_topics(port: int) -> list[tuple[bytes, int]]:

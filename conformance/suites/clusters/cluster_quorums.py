@@ -28,6 +28,7 @@ TOPIC, PARTITIONS, RECORDS_PER_SECOND = "written", 6, 100
 SNAPSHOTS = {"metadata.log.max.record.bytes.between.snapshots": 4000}
 LARGE = f"leader.replication.throttled.replicas=[{','.join(f'{partition}:1' for partition in range(1000))}]"
 SHELL = maven.Project("kafka/shell")
+NODE_SETTING = "max.connections=900"
 
 
 def mixes(target: str) -> dict[str, tuple[str, ...]]:
@@ -88,7 +89,7 @@ def play(cluster):
             done = processes.finish(alteration(active, active, "max.connections=many"))
             true(done.returncode != 0 and b"max.connections" in done.stderr, f"the refusal names the setting: {done}")
             stored = kafka.tool("kafka-configs", *entity_of(active), "--bootstrap-controller", active.bootstrap, "--describe")
-            true("max.connections=900" in stored, f"the old value stays: {stored}")
+            true(NODE_SETTING in stored, f"the old value stays: {stored}")
     with case("every topic is there"):
         listed = kafka.tool("kafka-topics", "--bootstrap-server", cluster.bootstrap, "--list").split()
         equal([topic for topic in topics if topic not in listed], [], "topics that are missing")
@@ -160,10 +161,9 @@ def alteration(controller: Member, node: Member, setting: str) -> list[str]:
 
 def configure(cluster: Cluster, node: Member) -> None:
     """Changes a node's setting with `--bootstrap-controller`, and waits until that node reports the value."""
-    setting = "max.connections=900"
-    processes.run(alteration(cluster.controllers[0], node, setting))
+    processes.run(alteration(cluster.controllers[0], node, NODE_SETTING))
     server = "--bootstrap-server" if node in cluster.brokers else "--bootstrap-controller"
-    has_it = lambda: setting in kafka.tool("kafka-configs", *entity_of(node), server, node.bootstrap, "--describe")
+    has_it = lambda: NODE_SETTING in kafka.tool("kafka-configs", *entity_of(node), server, node.bootstrap, "--describe")
     processes.wait_until(has_it, 30, f"{node.name} has the setting", pause=0.2)
 
 
