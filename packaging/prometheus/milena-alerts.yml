@@ -116,6 +116,24 @@ groups:
           summary: "No shared object of {{ $labels.job }} is deleted"
           description: "The bucket keeps a second copy of all that producers write to diskless topics."
           action: milena explain DisklessObjectsPileUp
+      - alert: BackupBehind
+        expr: 'milena_backup_unsaved_age_seconds{job=~"milena.*"} > 60'
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
+          description: "A restore would lack the records of that time."
+          action: milena explain BackupBehind
+      - alert: BackupFault
+        expr: 'milena_backup_faults{job=~"milena.*"} > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A fault stops the backup on {{ $labels.instance }}"
+          description: "The cluster does not own its objects in the store, or a lost log waits. Producers are refused."
+          action: milena explain BackupFault
       - alert: ConsumerGroupLag
         expr: 'max by (job, consumergroup, topic) (kafka_consumergroup_lag_seconds{job=~"milena.*"}) > 600'
         for: 10m

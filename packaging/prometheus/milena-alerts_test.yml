@@ -296,3 +296,29 @@ tests:
         exp_samples:
           - labels: "{}"
             value: 2
+  - name: one slow round of the backup and a short fault are no alerts, and lasting ones are
+    interval: 1m
+    input_series:
+      - series: 'milena_backup_unsaved_age_seconds{job="milena", instance="a"}'
+        values: 20 70 20 20 60+60x5
+      - series: 'milena_backup_faults{job="milena", instance="a"}'
+        values: 0 1 0 0 1x5
+    alert_rule_test:
+      - {alertname: BackupBehind, eval_time: 1m}
+      - {alertname: BackupFault, eval_time: 1m}
+      - alertname: BackupBehind
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: milena, instance: a}
+            exp_annotations:
+              summary: "The backup of a is 5m 0s behind"
+              description: "A restore would lack the records of that time."
+              action: milena explain BackupBehind
+      - alertname: BackupFault
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: milena, instance: a}
+            exp_annotations:
+              summary: "A fault stops the backup on a"
+              description: "The cluster does not own its objects in the store, or a lost log waits. Producers are refused."
+              action: milena explain BackupFault

@@ -1,6 +1,6 @@
 //! What a broker with tiered storage does (KIP-963). Series without a topic are the sums of all topics.
 
-use crate::Unit::{Bytes, Count};
+use crate::Unit::{Bytes, Count, Seconds};
 
 const TOPIC: &[&str] = &["topic"];
 const PARTITION: &[&str] = &["topic", "partition"];
@@ -31,4 +31,7 @@ items! {
     STORE_READS = counter("milena_remote_read_requests_total", TOPIC, Count, "requests that read from the store, for the same");
     UPLOADED_BYTES = counter("milena_remote_uploaded_bytes_total", TOPIC, Bytes, "bytes in the former");
     DOWNLOADED_BYTES = counter("milena_remote_downloaded_bytes_total", TOPIC, Bytes, "bytes that the latter have returned");
+    UNSAVED_AGE = gauge("milena_backup_unsaved_age_seconds", &[], Seconds, "age of the oldest record that is not in the backup yet, of the diskless and archived partitions that this broker leads; 0 if there is none");
+    CATALOG_AGE = gauge("milena_backup_catalog_age_seconds", &[], Seconds, "age of the newest catalog that this broker knows of; the lowest value of all brokers counts");
+    BACKUP_FAULTS = gauge("milena_backup_faults", &[], Count, "faults that stop the backup on this broker: the cluster does not own its objects, or a lost log waits");
 }

@@ -70,6 +70,17 @@ pub(super) fn write(tier: &TieredStorage, partitions: &Partitions, content: Page
     let (waiting_reads, cache_bytes) = tier.downloads();
     page.add(&tiering::WAITING_READS, &[], waiting_reads);
     page.add(&tiering::CACHE_BYTES, &[], cache_bytes);
+    write_backup(tier, page);
+}
+
+fn write_backup(tier: &TieredStorage, page: &mut Page) {
+    let (status, seconds) = (tier.backup_status(), |ms: i64| ms as f64 / 1000.0);
+    let unsaved_ms = tier.saved_partitions().iter().map(|it| it.unsaved_ms).fold(0, i64::max);
+    page.add(&tiering::UNSAVED_AGE, &[], seconds(unsaved_ms));
+    if status.catalog_age_ms >= 0 {
+        page.add(&tiering::CATALOG_AGE, &[], seconds(status.catalog_age_ms));
+    }
+    page.add(&tiering::BACKUP_FAULTS, &[], status.faults.len());
 }
 
 fn write_shares(partition: &Partition, summary: &TierSummary, page: &mut Page) {
