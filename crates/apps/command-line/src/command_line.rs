@@ -134,7 +134,7 @@ pub enum Command {
     },
     /// Move replicas and leaderships until the brokers have an even load
     Balance(BalanceArguments),
-    /// Save tiered and diskless topics, settings, ACLs and the offsets of groups in remote storage now
+    /// Save topics, settings, ACLs and the offsets of groups in remote storage now, or verify the backup
     Backup(BackupArguments),
     /// Bring back a cluster or a topic from remote storage
     Restore(RestoreArguments),

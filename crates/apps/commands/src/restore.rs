@@ -1,16 +1,16 @@
 //! `milena restore`.
 
 use clap::{Args, ValueEnum};
-use client::admin::restore::{AtGap, RestoreOptions, RestoredPartition};
+use client::admin::restore::{AtGap, RestoreOptions, RestoreReport, RestoredPartition};
 use terminal::failure::Failure;
-use terminal::log_output;
 use terminal::output::{Column, Report, Value, View, column, wide};
-use types::{Mutex, Uuid};
+use types::Uuid;
 
 use crate::arguments::ChangeArguments;
-use crate::backup::{failure, tiering_command};
+use crate::backup::{ARCHIVING_COMMAND, Steps, failure, tiering_command};
 use crate::caller::Caller;
 use crate::moves::some_of;
+use crate::past_time;
 
 const FACTS: &[Column] = &[
     column("from", "from"),
@@ -47,13 +47,17 @@ pub struct RestoreArguments {
     #[arg(long, value_name = "URL", value_parser = parse_url)]
     pub from: String,
 
-    /// Copy only this topic, with its ACLs and the offsets of its groups. The source may still run.
+    /// Copy only this topic, with its ACLs and the offsets of its groups. The source may still run, and may have deleted the topic.
     #[arg(long, value_name = "TOPIC")]
     pub topic: Option<String>,
 
     /// Give the topic another name.
     #[arg(long = "as", value_name = "NAME", requires = "topic")]
     pub new_name: Option<String>,
+
+    /// Restore the state of this time from the archive, such as 2026-11-21T15:00:00Z, or 2h for two hours ago.
+    #[arg(long, value_name = "TIME", value_parser = past_time::parse)]
+    pub until: Option<i64>,
 
     /// Which cluster is restored, if the store has the catalogs of several. The error lists their ids.
     #[arg(long, value_name = "ID")]
@@ -63,7 +67,7 @@ pub struct RestoreArguments {
     #[arg(long, value_name = "RULE")]
     pub at_gap: Option<GapRule>,
 
-    /// Exit with 1 if any record is left out, such as those of local topics.
+    /// Exit with 1 if any record is left out, such as those of local topics, or if an object is missing or damaged.
     #[arg(long)]
     pub require_all: bool,
 
@@ -92,25 +96,33 @@ fn parse_url(text: &str) -> Result<String, &'static str> {
 
 /// Runs the command.
 pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let RestoreArguments { from, topic, new_name, source, at_gap, require_all, change } = arguments.clone();
+    let RestoreArguments { from, topic, new_name, until, source, at_gap, require_all, change } =
+        arguments.clone();
     let at_gap = match at_gap {
         None => AtGap::Refuse,
         Some(GapRule::KeepOlder) => AtGap::KeepOlder,
         Some(GapRule::KeepNewer) => AtGap::KeepNewer,
     };
     let options = RestoreOptions { from, source, topic, new_name, at_gap, is_dry_run: change.dry_run };
-    let told = Mutex::<String>::default();
-    let progress = |step: &str| {
-        if std::mem::replace(&mut *told.lock(), step.to_owned()) != step {
-            log_output::print(step);
-        }
-    };
-    let restored = caller.ask(&change.ask, async |admin| match admin.restore(&options, &progress).await {
-        Err(error) if !told.lock().is_empty() && !matches!(error, client::ClientError::Topic { .. }) => {
-            Err(Failure::runtime("restore", format!("{error}; the restore goes on when you run it again")))
-        }
-        restored => restored.map_err(|error| failure(error, |reason| Failure::runtime("restore", reason))),
+    let steps = Steps::default();
+    let progress = |step: &str| steps.tell(step);
+    let restored = caller.ask(&change.ask, async |admin| {
+        let restored = match until {
+            Some(until_ms) => admin.restore_until(&options, until_ms, &progress).await,
+            None => admin.restore(&options, &progress).await,
+        };
+        restored.map_err(|error| {
+            match steps.has_begun() && !matches!(error, client::ClientError::Topic { .. }) {
+                true => {
+                    Failure::runtime("restore", format!("{error}; the restore goes on when you run it again"))
+                }
+                false => failure(error, |reason| Failure::runtime("restore", reason)),
+            }
+        })
     })?;
+    let has_damage = !restored.losses.is_empty();
+    let shortfall = shortfall(&restored)
+        .or_else(|| has_damage.then(|| "objects in the store are missing or damaged".to_owned()));
     let objects = match (restored.partitions.is_empty(), restored.is_in_place) {
         (true, _) => "unchanged",
         (false, true) => "adopted",
@@ -133,31 +145,33 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
         ("left_out", Value::list(restored.left_out.clone())),
         ("partitions", Value::list(restored.partitions.iter().map(row))),
         ("notes", Value::list(restored.notes.clone())),
+        ("losses", Value::list(restored.losses)),
     ]);
     caller.show(
         &change.ask,
         Report::one(report, View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] }),
     )?;
     restored.notes.into_iter().for_each(|note| caller.warn(note));
-    if !restored.partitions.is_empty() {
+    if !restored.partitions.is_empty() && until.is_none() {
         caller.advise(
             "records that the source took after its last catalog may be missing without being counted",
         );
     }
-    let Some(losses) = losses(&restored.partitions, &restored.left_out) else { return Ok(()) };
+    let Some(shortfall) = shortfall else { return Ok(()) };
     if !require_all {
-        caller.warn(losses);
+        caller.warn(shortfall);
         return Ok(());
     }
     let outcome = if change.dry_run { "nothing was changed" } else { "the restore is finished" };
-    Err(Failure::runtime("restore", format!("{losses}; {outcome}")))
+    Err(Failure::runtime("restore", format!("{shortfall}; {outcome}")))
 }
 
 /// Which records are missing or cannot be counted; `None` if there are none.
-fn losses(partitions: &[RestoredPartition], left_out: &[String]) -> Option<String> {
+pub(crate) fn shortfall(report: &RestoreReport) -> Option<String> {
+    let RestoreReport { partitions, left_out, .. } = report;
     let lacking = some_of(partitions.iter().filter(|it| missing(it) > 0).map(|it| &it.name));
     let advice = partitions.iter().find_map(help).map(|command| {
-        format!("; no backup has the records of a local topic until the source makes it tiered ({command})")
+        format!("; no backup has the records of a local topic until the source archives it ({ARCHIVING_COMMAND}) or makes it tiered ({command})")
     });
     let unknown = some_of(partitions.iter().filter(|it| it.is_source_end_unknown).map(|it| &it.name));
     let mut losses = Vec::new();
@@ -180,7 +194,8 @@ fn count(missing: i64, has_uncounted: bool) -> Value {
 
 /// The command that lets later backups have the records of a local partition.
 fn help(partition: &RestoredPartition) -> Option<String> {
-    (partition.storage == "local" && missing(partition) > 0).then(|| tiering_command(&partition.name.topic))
+    let is_unsaved = partition.offsets.is_empty() && missing(partition) > 0;
+    (partition.storage == "local" && is_unsaved).then(|| tiering_command(&partition.name.topic))
 }
 
 /// The number of offsets that the source is known to have had, and the partition lacks.
@@ -189,7 +204,7 @@ fn missing(partition: &RestoredPartition) -> i64 {
     (offsets.start - source_offsets.start).max(0) + (source_offsets.end - offsets.end).max(0)
 }
 
-fn row(partition: &RestoredPartition) -> Value {
+pub(crate) fn row(partition: &RestoredPartition) -> Value {
     Value::object([
         ("topic", Value::from(&*partition.name.topic)),
         ("partition", partition.name.partition.0.into()),

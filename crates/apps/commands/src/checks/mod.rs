@@ -2,6 +2,7 @@
 //! keep the others from being asked.
 
 mod audit_kinds;
+mod backup;
 mod brokers;
 mod cluster_time;
 mod connectors;
@@ -90,7 +91,9 @@ async fn nodes(
     findings.extend(audit_kinds::check(admin, nodes).await);
     let away: Vec<_> =
         registered.iter().map(|it| it.id).filter(|id| nodes.iter().all(|it| it.id != *id)).collect();
-    let reports = storage::check(&admin.excluding_brokers(away), &facts, &mut findings).await;
+    let present = admin.excluding_brokers(away);
+    let reports = storage::check(&present, &facts, &mut findings).await;
+    findings.extend(or_unanswered("backup", backup::check(&present, &facts, &reports).await));
     findings.extend(way_back::check(&facts, &reports, registered));
     (merged(findings), facts)
 }

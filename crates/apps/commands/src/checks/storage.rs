@@ -1,7 +1,6 @@
-//! Checks of diskless topics, of changes of the storage mode, and of the catalog for restores.
+//! Checks of diskless topics, and of changes of the storage mode.
 
 use client::admin::Admin;
-use client::admin::backup::BackupStatus;
 use config::StorageMode;
 use terminal::output::words;
 use waits::Explanation;
@@ -27,23 +26,11 @@ const WARNINGS: &[&str] = &[
 const SAVING_MIN: f64 = 5.0;
 /// With smaller batches, the pointers take a tenth of the traffic that a diskless topic saves.
 const TINY_BYTES: f64 = 2048.0;
-const DAY_MS: i64 = 86_400_000;
+pub(super) const DAY_MS: i64 = 86_400_000;
 
 /// Adds to the `findings` of the leaders. `brokers` is what they have said about themselves.
 #[io::boxed]
 pub(super) async fn check(admin: &Admin, brokers: &Facts, findings: &mut Vec<Finding>) -> StorageReports {
-    let stores = brokers.numbers("remote stores");
-    if !stores.is_empty() {
-        match admin.backup_status().await {
-            Ok(status) => {
-                findings.push(match stores.iter().find_map(|(node, _)| status.failures.get(node)) {
-                    Some(error) => Finding::unanswered("backup", error),
-                    None => catalog(&status),
-                })
-            }
-            Err(error) => findings.push(Finding::unanswered("backup", &error)),
-        }
-    }
     if brokers.texts("features of Milena").is_empty() {
         return StorageReports::default();
     }
@@ -115,27 +102,6 @@ fn expensive(reports: &StorageReports) -> Vec<Finding> {
         .collect()
 }
 
-fn catalog(status: &BackupStatus) -> Finding {
-    let finding = |state, text: &str| Finding::new("backup", state, text);
-    let help = "milena backup writes one now, and milena.backup.interval.ms regularly";
-    let age_max_ms = status.catalog_interval_ms.map_or(DAY_MS, |ms| ms.saturating_mul(3).max(60_000));
-    let aged = |ms| format!("the newest catalog for a restore is {} old", words::duration_ms(ms));
-    match status.catalog_age_ms {
-        _ if !status.problems.is_empty() => {
-            finding(State::Warning, "the backup in remote storage is not kept up to date")
-                .seen(named(&status.problems))
-                .help("milena storage check tries the store")
-        }
-        Some(ms) if ms > age_max_ms => finding(State::Warning, &aged(ms)).help(help),
-        Some(ms) => finding(State::Fine, &aged(ms)),
-        None => finding(
-            State::Skipped,
-            "remote storage has no catalog, so a restore would lack settings, ACLs and the offsets of groups",
-        )
-        .help(help),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use types::NodeId;
@@ -190,19 +156,5 @@ mod tests {
         let wait = DisklessWait::CollectionStopped { replica: NodeId(3), since_ms: 1, generations: 9 };
         let found = defect(&(&wait).into(), &reports(1 << 20, 4096, 3)).unwrap();
         assert!(found.evidence[1].ends_with("cost 5.82 a month"), "{found:?}");
-    }
-
-    #[test]
-    fn a_catalog_is_old_after_three_intervals_or_a_day() {
-        for (age_ms, interval_ms, state) in [
-            (None, None, State::Skipped),
-            (Some(200_000), None, State::Fine),
-            (Some(200_000), Some(60_000), State::Warning),
-            (Some(DAY_MS + 1), None, State::Warning),
-        ] {
-            let mut status = BackupStatus::default();
-            (status.catalog_age_ms, status.catalog_interval_ms) = (age_ms, interval_ms);
-            assert_eq!(catalog(&status).state, state);
-        }
     }
 }

@@ -1,16 +1,18 @@
-//! What remote storage has of a cluster, and the steps of `milena backup`. Only Milena supports these requests.
+//! What remote storage has of a cluster. Only Milena supports these requests.
 
 use std::collections::BTreeMap;
 
-use protocol::private_messages::backup_request::{BackupRequest, WantedCopy};
+use protocol::private_messages::backup_request::BackupRequest;
 use protocol::private_messages::backup_response::BackupResponse;
-use types::{NodeId, Offset, TopicPartition};
+use types::{NodeId, Offset, TopicPartition, Uuid};
 
 use super::concurrently::concurrently;
 use super::{Admin, outcome};
 use crate::call::Call;
 use crate::error::ClientError;
 use crate::network_client::AutoCreate;
+
+pub use super::backup_steps::BackupCut;
 
 /// What a restore would find now. Example: [`Admin::backup_status`].
 #[derive(Clone, Debug, Default)]
@@ -20,9 +22,15 @@ pub struct BackupStatus {
     pub store: String,
     /// The age of the newest catalog; `None` if there is no catalog.
     pub catalog_age_ms: Option<i64>,
-    /// `milena.backup.interval.ms`; `None` if no catalog is written regularly.
+    /// `milena.backup.interval.ms` or its default; `None` if no catalog is written regularly.
     pub catalog_interval_ms: Option<i64>,
-    /// What fails, in sentences.
+    /// `milena.backup.retention.ms`; `None` if all brokers are of an older release.
+    pub retention_ms: Option<i64>,
+    /// The id of this cluster in the store, for `milena restore --source`.
+    pub source: Option<Uuid>,
+    /// What stops the backup, in sentences: the cluster does not own its objects, or a lost log waits.
+    pub faults: Vec<String>,
+    /// What else fails, in sentences.
     pub problems: Vec<String>,
     /// The brokers that have not told their partitions.
     pub failures: BTreeMap<NodeId, ClientError>,
@@ -38,6 +46,14 @@ pub struct SavedPartition {
     pub is_tiered: bool,
     /// Whether its new segments are copied.
     pub is_copying: bool,
+    /// Whether its records are copied to the archive, which then ends at `saved_end`.
+    pub is_archived: bool,
+    /// Whether it is left out, because it may have secrets and the store is not encrypted.
+    pub is_withheld: bool,
+    /// The age of its oldest unsaved record, or 0; `None` if it is not saved continuously.
+    pub unsaved_ms: Option<i64>,
+    /// The log start; `None` if its leader is of an older release.
+    pub start: Option<Offset>,
     /// The end of the copied segments, or else the log start.
     pub copied_end: Offset,
     /// Where the partition would end after a restore.
@@ -72,28 +88,17 @@ impl Admin {
     /// If the cluster is not reached.
     #[io::boxed]
     pub async fn backup_status(&self) -> Result<BackupStatus, ClientError> {
-        self.begin_copies(&BTreeMap::new()).await
+        self.call_all_backups(&BackupRequest::default()).await
     }
 
-    /// Has the leaders roll and copy their segments up to these offsets, and does not wait for the copies.
-    /// Needs ALTER on the cluster.
-    ///
-    /// # Errors
-    /// If the cluster is not reached.
+    /// Sends a request to all brokers, and joins their answers.
     #[io::boxed]
-    pub async fn begin_copies(
+    pub(super) async fn call_all_backups(
         &self,
-        ends: &BTreeMap<TopicPartition, Offset>,
+        request: &BackupRequest,
     ) -> Result<BackupStatus, ClientError> {
-        let wanted = ends.iter().map(|(name, end)| WantedCopy {
-            topic: name.topic.to_string(),
-            partition: name.partition.0,
-            end_offset: end.0,
-            ..Default::default()
-        });
-        let request = BackupRequest { wanted: wanted.collect(), ..Default::default() };
         let nodes = self.broker_ids().await?;
-        let calls = nodes.into_iter().map(async |node| (node, self.call_backup(node, &request).await));
+        let calls = nodes.into_iter().map(async |node| (node, self.call_backup(node, request).await));
         let mut status = BackupStatus::default();
         for (node, answer) in concurrently(calls).await {
             match answer {
@@ -104,18 +109,8 @@ impl Admin {
         Ok(status)
     }
 
-    /// Has a broker write the catalog now, and returns what it lacks, in sentences. Needs ALTER on the cluster.
-    ///
-    /// # Errors
-    /// [`ClientError::NotMilena`]; [`ClientError::Topic`] with the broker's reason.
     #[io::boxed]
-    pub async fn write_catalog(&self, node: NodeId) -> Result<Vec<String>, ClientError> {
-        self.call_backup(node, &BackupRequest { writes_catalog: true, ..Default::default() })
-            .await
-            .map(|answer| answer.omissions)
-    }
-
-    async fn call_backup(
+    pub(super) async fn call_backup(
         &self,
         node: NodeId,
         request: &BackupRequest,
@@ -160,11 +155,19 @@ impl BackupStatus {
         self.catalog_age_ms = self.catalog_age_ms.into_iter().chain(age_ms).min();
         self.catalog_interval_ms =
             self.catalog_interval_ms.or(Some(answer.catalog_interval_ms).filter(|ms| *ms > 0));
+        let retention_ms = Some(answer.retention_ms).filter(|ms| *ms >= 0);
+        self.retention_ms = self.retention_ms.or(retention_ms);
+        self.source = self.source.or(Some(answer.source_id).filter(|id| *id != Uuid::default()));
+        self.faults.extend(answer.faults.iter().map(|fault| format!("node {node}: {fault}")));
         self.problems.extend(answer.problems.iter().map(|problem| format!("node {node}: {problem}")));
         for it in answer.partitions {
             let saved = SavedPartition {
                 is_tiered: it.is_tiered,
                 is_copying: it.is_copying,
+                is_archived: it.is_archived,
+                is_withheld: it.is_withheld,
+                unsaved_ms: Some(it.unsaved_ms).filter(|ms| *ms >= 0),
+                start: retention_ms.and(Some(Offset(it.log_start))),
                 copied_end: Offset(it.copied_end),
                 saved_end: Offset(it.saved_end),
                 last_stable: Offset(it.last_stable),

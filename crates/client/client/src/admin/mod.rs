@@ -33,6 +33,8 @@ pub mod acls;
 mod alter_log_dirs;
 mod ask;
 pub mod backup;
+mod backup_jobs;
+mod backup_steps;
 mod cluster;
 mod concurrently;
 pub mod configs;

@@ -2,9 +2,10 @@
 
 use std::ops::Range;
 
+use protocol::private_messages::backup_request::BackupRequest;
 use protocol::private_messages::restore_request::RestoreRequest;
 use protocol::private_messages::restore_response::RestoreResponse;
-use types::{ErrorCode, TopicPartition, Uuid};
+use types::{ErrorCode, NodeId, TopicPartition, Uuid};
 
 use super::{Admin, outcome};
 use crate::error::ClientError;
@@ -60,6 +61,12 @@ pub struct RestoreReport {
     pub groups: i32,
     /// What differs from the source, and what is left to do.
     pub notes: Vec<String>,
+    /// The notes about objects that are missing, damaged or unreadable.
+    pub losses: Vec<String>,
+    /// The number of objects that were verified or erased.
+    pub objects: i64,
+    /// The size of these objects.
+    pub bytes: i64,
     /// The topics that have objects in the store and are not restored, because the catalog lacks them.
     pub left_out: Vec<String>,
     /// The partitions, except those of topics that an earlier restore has finished. It also lists those of a lost
@@ -114,18 +121,36 @@ impl Admin {
         options: &RestoreOptions,
         progress: &(dyn Fn(&str) + Sync),
     ) -> Result<RestoreReport, ClientError> {
+        self.run_job(request(options), progress).await
+    }
+
+    /// Like [`Admin::restore`], with the state that the archive has for a time, in milliseconds since 1970.
+    ///
+    /// # Errors
+    /// Those of [`Admin::restore`]; UNSUPPORTED_VERSION if the broker is of an older release.
+    #[io::boxed]
+    pub async fn restore_until(
+        &self,
+        options: &RestoreOptions,
+        until_ms: i64,
+        progress: &(dyn Fn(&str) + Sync),
+    ) -> Result<RestoreReport, ClientError> {
+        self.run_job(RestoreRequest { until_ms: until_ms.max(0), ..request(options) }, progress).await
+    }
+
+    /// Begins a job, and waits for its report.
+    #[io::boxed]
+    pub(super) async fn run_job(
+        &self,
+        mut request: RestoreRequest,
+        progress: &(dyn Fn(&str) + Sync),
+    ) -> Result<RestoreReport, ClientError> {
         // Always the same broker, so that a second call finds the restore that is under way.
         let node = self.broker_ids().await?.first().copied();
         let node = node.ok_or(ClientError::Server { api: "Restore", code: ErrorCode::BrokerNotAvailable })?;
-        let mut request = RestoreRequest {
-            from: options.from.clone(),
-            source_id: options.source.unwrap_or_default(),
-            topic: options.topic.clone(),
-            new_name: options.new_name.clone(),
-            at_gap: options.at_gap as i8,
-            is_dry_run: options.is_dry_run,
-            ..Default::default()
-        };
+        if request.action != 0 || request.until_ms >= 0 {
+            self.require_archive(node).await?;
+        }
         loop {
             let mut answer = self.call_milena(node, &request).await?;
             outcome(&format!("node {node}"), answer.error_code, answer.error_message.take(), "ALTER")?;
@@ -135,6 +160,30 @@ impl Admin {
             progress(&answer.progress);
             request.job_id = answer.job_id;
         }
+    }
+
+    /// An older broker would ignore the action and the time of a request, and run a plain restore.
+    async fn require_archive(&self, node: NodeId) -> Result<(), ClientError> {
+        match self.call_backup(node, &BackupRequest::default()).await?.retention_ms {
+            0.. => Ok(()),
+            _ => Err(ClientError::Topic {
+                subject: format!("node {node}"),
+                code: ErrorCode::UnsupportedVersion,
+                message: Some("it is an older Milena, which cannot do this; upgrade it".to_owned()),
+            }),
+        }
+    }
+}
+
+fn request(options: &RestoreOptions) -> RestoreRequest {
+    RestoreRequest {
+        from: options.from.clone(),
+        source_id: options.source.unwrap_or_default(),
+        topic: options.topic.clone(),
+        new_name: options.new_name.clone(),
+        at_gap: options.at_gap as i8,
+        is_dry_run: options.is_dry_run,
+        ..Default::default()
     }
 }
 
@@ -159,6 +208,9 @@ fn report(answer: RestoreResponse) -> RestoreReport {
         users: answer.users,
         groups: answer.groups,
         notes: answer.notes,
+        losses: answer.losses,
+        objects: answer.objects,
+        bytes: answer.bytes,
         left_out: answer.left_out,
         partitions: partitions.collect(),
     }

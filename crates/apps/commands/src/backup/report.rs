@@ -1,0 +1,105 @@
+//! The report of a backup, its warnings and its exit code.
+
+use terminal::failure::Failure;
+use terminal::output::{Column, Report, Value, View, column};
+use types::TopicPartition;
+
+use super::save::Backup;
+use super::seen::{Seen, State};
+use super::{ARCHIVING_COMMAND, BackupArguments, WITHHELD_REMEDIES, tiering_command};
+use crate::caller::Caller;
+use crate::moves::some_of;
+
+const FACTS: &[Column] = &[column("store", "store"), column("complete", "complete")];
+const PARTITIONS: &[Column] = &[
+    column("TOPIC", "topic"),
+    column("PARTITION", "partition"),
+    column("END", "end_offset"),
+    column("NOT SAVED", "unsaved"),
+    column("STATE", "state"),
+];
+
+pub(super) fn show(backup: Backup, arguments: &BackupArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let (mut reasons, of_local) = (defects(&backup), local_topics(&backup));
+    let withheld = topics_in(&backup, State::Withheld).into_iter();
+    let withheld = withheld
+        .map(|topic| format!("{topic} is not saved, because it may have secrets; {WITHHELD_REMEDIES}"));
+    let omissions: Vec<_> = backup.omissions.iter().cloned().chain(withheld).collect();
+    let Backup { status, partitions, losses, .. } = backup;
+    let report = Value::object([
+        ("store", status.store.into()),
+        ("complete", (reasons.is_empty() && of_local.is_none() && omissions.is_empty()).into()),
+        ("omissions", Value::list(omissions.clone())),
+        ("losses", Value::list(losses.clone())),
+        ("partitions", Value::list(partitions.iter().map(|(name, seen)| row(name, seen)))),
+    ]);
+    let view = View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] };
+    caller.show(&arguments.ask, Report::one(report, view))?;
+    let failures = status.failures.values().map(ToString::to_string);
+    failures.chain(status.problems).chain(losses).for_each(|problem| caller.warn(problem));
+    for reason in of_local.into_iter().chain(omissions) {
+        match arguments.require_all {
+            true => reasons.push(reason),
+            false => caller.warn(reason),
+        }
+    }
+    match reasons.is_empty() {
+        true => Ok(()),
+        false => Err(Failure::runtime(
+            "backup",
+            format!("the catalog is written, but {}", reasons.join(". Also, ")),
+        )),
+    }
+}
+
+/// What makes a backup fail even without `--require-all`.
+fn defects(backup: &Backup) -> Vec<String> {
+    let waiting = [State::CopiesOff, State::OpenTransaction, State::NotCopied, State::Unanswered];
+    let (unsaved, missing) =
+        (some_of(backup.names_in(&waiting)), some_of(backup.names_in(&[State::Missing])));
+    let mut defects = Vec::new();
+    if !unsaved.is_empty() {
+        defects
+            .push(format!("the store may lack records of {unsaved}; milena why partition says what waits"));
+    }
+    if !missing.is_empty() {
+        defects.push(format!(
+            "records of {missing} are missing in the store; put the objects back, and look for a rule of the bucket that deletes or moves them"
+        ));
+    }
+    defects.extend(backup.check_error.iter().map(|error| format!("the store could not be checked: {error}")));
+    defects
+}
+
+fn local_topics(backup: &Backup) -> Option<String> {
+    let local = topics_in(backup, State::Local);
+    Some(format!(
+        "the records of local topics are not saved: {}; have them archived ({ARCHIVING_COMMAND}), or make each tiered ({})",
+        some_of(&local),
+        tiering_command(local.first()?)
+    ))
+}
+
+fn topics_in(backup: &Backup, state: State) -> Vec<String> {
+    let mut topics: Vec<_> = backup.names_in(&[state]).map(|name| name.topic.to_string()).collect();
+    topics.dedup();
+    topics
+}
+
+fn row(name: &TopicPartition, seen: &Option<Seen>) -> Value {
+    let state = State::of(seen);
+    let help = match state {
+        State::Saved => None,
+        State::Local | State::Withheld => Some(tiering_command(&name.topic)),
+        State::Missing | State::Unchecked => Some("milena backup --verify".to_owned()),
+        _ => Some(format!("milena why partition {name}")),
+    };
+    Value::object([
+        ("topic", Value::from(&*name.topic)),
+        ("partition", name.partition.0.into()),
+        ("end_offset", seen.map(|it| it.end.0).into()),
+        ("unsaved", seen.map(|it| it.uncopied().max(it.lacking.unwrap_or(0))).into()),
+        ("state", state.name().into()),
+        ("help", help.into()),
+    ])
+}
