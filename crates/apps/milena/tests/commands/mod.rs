@@ -4,6 +4,7 @@
 mod absent_nodes;
 mod access;
 mod admin;
+mod backups;
 mod buses;
 mod clusters;
 mod codes;

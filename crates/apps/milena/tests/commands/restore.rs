@@ -2,14 +2,19 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
 use serde_json::{Value, json};
 
 use super::node::{Node, milena};
 use super::tiers::{wait_until, words};
 
-/// A node with its data in `place/name`, and its store in `place/store`. It may read `place/bucket`.
 fn start(place: &Path, name: &str, store: &str) -> Node {
+    Node::start_by(&mut node_command(place, name, store, &[]))
+}
+
+/// Starts a node with its data in `place/name`, and its store in `place/store`. It may read `place/bucket`.
+pub(super) fn node_command(place: &Path, name: &str, store: &str, more: &[&str]) -> Command {
     fs::create_dir_all(place.join(store)).expect("made");
     let settings = [
         "remote.log.storage.system.enable=true",
@@ -19,11 +24,13 @@ fn start(place: &Path, name: &str, store: &str) -> Node {
         &format!("milena.restore.sources=file://{}/bucket", place.display()),
         "rlmm.config.remote.log.metadata.topic.num.partitions=1",
         "offsets.topic.num.partitions=1",
+        "group.initial.rebalance.delay.ms=0",
         "milena.backup.tail.interval.ms=50",
     ];
     let mut command = milena();
     command.args(["start", "--port", "0", "--data-dir"]).arg(place.join(name));
-    Node::start_by(command.args(settings.iter().flat_map(|it| ["--override", it])))
+    command.args(settings.iter().chain(more).flat_map(|it| ["--override", it]));
+    command
 }
 
 fn produce(node: &Node, topic: &str, lines: &str) {
@@ -36,7 +43,7 @@ fn first(node: &Node, topic: &str, count: usize) -> String {
 }
 
 /// Topic, start, end and missing offsets of each partition.
-fn extents(node: &Node, line: &str) -> Value {
+pub(super) fn extents(node: &Node, line: &str) -> Value {
     let report = node.answer(&words(line));
     let partitions = report["partitions"].as_array().expect("a list").iter();
     partitions.map(|it| json!([it["topic"], it["start_offset"], it["end_offset"], it["missing"]])).collect()
@@ -124,9 +131,9 @@ fn a_cluster_with_topics_is_told_what_they_lack_and_what_changes_for_them() {
     let restore = format!("restore --from file://{}/bucket -o json", place.path().display());
     let (old, new) = (start(place.path(), "old", "bucket"), start(place.path(), "new", "other"));
     for node in [&old, &new] {
-        node.done(&words("topic create _schemas -p 1"));
+        node.done(&words("topic create l -p 1"));
     }
-    produce(&old, "_schemas", "a\nb\n");
+    produce(&old, "l", "a\nb\n");
     old.done(&words("config set broker all log.retention.ms=3600000"));
     old.done(&words("backup"));
     new.refused(&words(&format!("{restore} --dry-run --require-all")), 1, "log.retention.ms also applies");
@@ -135,7 +142,7 @@ fn a_cluster_with_topics_is_told_what_they_lack_and_what_changes_for_them() {
     assert_eq!(told.code, Some(0), "{told:?}");
     let report: Value = serde_json::from_str(&told.out).expect("JSON");
     assert_eq!(report["missing"], 2);
-    assert_eq!(report["partitions"][0]["help"], "milena topic storage _schemas tiered");
+    assert_eq!(report["partitions"][0]["help"], "milena topic storage l tiered");
 }
 
 #[test]
@@ -144,6 +151,7 @@ fn the_advice_copies_a_topic_that_was_created_again_after_the_catalog() {
     let restore = format!("restore --from file://{}/bucket", place.path().display());
     let old = start(place.path(), "old", "bucket");
     for line in [
+        "config set broker all milena.backup.interval.ms=0",
         "feature set milena.tiering=1 milena.diskless=1",
         "topic create t -p 1 -c remote.storage.enable=true",
         "backup",

@@ -39,16 +39,19 @@ fn dumps_show_pointers_and_warnings_count_their_batches() {
 #[test]
 fn an_outage_of_the_store_and_its_fallback_are_found() {
     let place = Place::new();
-    let node = place.first(&[]);
-    // No directory can be made in its place.
-    std::fs::write(place.path("bucket/milena"), "").expect("written");
+    let node = place.first(&["milena.backup.tail.interval.ms=100", "milena.backup.interval.ms=0"]);
+    produce(&node, "t", "x");
+    wait_until("the tail is saved", &|| tier(&node)["unsaved_offsets"] == 0);
+    let fallback_bytes = || metric(&node, "milena_diskless_fallback_bytes_total").unwrap_or(0.0) as u64;
+    let before = fallback_bytes();
+    std::fs::rename(place.path("bucket"), place.path("away")).expect("moved");
     produce(&node, "t", "x");
     let found = shows(&node, "doctor", "[partition.diskless-store-away]");
     assert!(found.contains("[partition.diskless-fallback]"), "{found}");
-    assert_eq!(metric(&node, "milena_diskless_fallback_bytes_total"), Some(69.0));
+    assert_eq!(fallback_bytes(), before + 69);
     assert_eq!(metric(&node, "milena_diskless_store_away"), Some(1.0));
     assert_eq!(tier(&node)["unsaved_offsets"], 1);
-    std::fs::remove_file(place.path("bucket/milena")).expect("removed");
+    std::fs::rename(place.path("away"), place.path("bucket")).expect("moved");
     wait_until("the store is back", &|| metric(&node, "milena_diskless_store_away") == Some(0.0));
 }
 

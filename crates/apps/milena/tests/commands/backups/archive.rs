@@ -1,0 +1,99 @@
+//! The archive has local topics, and undoes mistakes.
+
+use io::Clock;
+use serde_json::json;
+
+use super::{ARCHIVE_ALL, BACKUP, LOCAL, Site, all_done, extents, lines, put, read, wait_until, words};
+use crate::commands::tiers::metric;
+
+#[test]
+fn selected_local_and_compacted_topics_come_back_as_they_were() {
+    let site = Site::new();
+    let old = site.start("old", &["milena.backup.topics=*,!scratch*"]);
+    all_done(
+        &old,
+        &[LOCAL, "topic create table -p 2 -c cleanup.policy=compact", "topic create scratch -p 1"],
+    );
+    put(&old, "t", 0..5);
+    put(&old, "table --partition 1 --key k", 0..1);
+    all_done(&old, &["group reset g --execute -t t --to-offset 3", BACKUP]);
+    put(&old, "scratch", 0..2);
+    old.refused(&words(BACKUP), 1, "not saved: scratch; have them archived");
+    old.kill();
+
+    let new = site.standby();
+    let expected = json!([["scratch", 0, 0, 2], ["t", 0, 5, 0], ["table", 0, 0, 0], ["table", 0, 1, 0]]);
+    assert_eq!(extents(&new, &site.restore("")), expected);
+    put(&new, "t", 5..6);
+    assert_eq!([read(&new, "t"), read(&new, "t --group g")], [lines(0..6), lines(3..6)]);
+    assert_eq!(read(&new, "table --print-key"), "k\t0\n");
+    let described = new.done(&words("topic describe table -o json"));
+    assert!(described.contains("compact") && !described.contains("remote.storage.enable"), "{described}");
+}
+
+#[test]
+fn records_are_archived_without_a_command() {
+    let site = Site::new();
+    let node = site.start("old", &[ARCHIVE_ALL, "milena.backup.archive.interval.ms=1000"]);
+    all_done(&node, &[LOCAL, BACKUP]);
+    put(&node, "t", 0..5);
+    site.await_saved(&node, 5);
+}
+
+#[test]
+fn the_metrics_and_doctor_show_the_age_of_unsaved_records() {
+    let site = Site::new();
+    let node = site.start("old", &[ARCHIVE_ALL, "milena.backup.archive.interval.ms=3600000"]);
+    all_done(&node, &[LOCAL, BACKUP]);
+    let age = || metric(&node, "milena_backup_unsaved_age_seconds");
+    // A round that the backup has begun may still take the first record.
+    wait_until("a record waits", &|| {
+        put(&node, "t", 0..1);
+        node.ask(&["doctor"]).out.contains("the oldest unsaved record") && age() > Some(0.0)
+    });
+    node.done(&words(BACKUP));
+    wait_until("no record waits", &|| age() == Some(0.0));
+    assert!(metric(&node, "milena_backup_catalog_age_seconds").is_some());
+    assert_eq!(metric(&node, "milena_backup_faults"), Some(0.0));
+}
+
+#[test]
+fn a_topic_comes_back_as_it_was_before_its_records_were_deleted() {
+    let site = Site::new();
+    let node = site.start("old", &[ARCHIVE_ALL]);
+    node.done(&words(LOCAL));
+    put(&node, "t", 0..5);
+    all_done(&node, &["group reset g --execute -t t --to-offset 2", BACKUP]);
+    let until_ms = Clock::System.now_ms() + 1;
+    wait_until("that time is over", &|| Clock::System.now_ms() > until_ms);
+    put(&node, "t", 5..9);
+    all_done(
+        &node,
+        &["partition delete-records t-0=4", "group reset g --execute -t t --to-offset 8", BACKUP],
+    );
+
+    node.done(&words(&site.restore(&format!("--topic t --as before --until {until_ms} --require-all"))));
+    assert_eq!([read(&node, "before"), read(&node, "t")], [lines(0..5), lines(4..9)]);
+    assert_eq!(read(&node, "before --group g"), lines(2..5));
+    let new = site.standby();
+    assert_eq!(extents(&new, &site.restore(&format!("--until {until_ms}"))), json!([["t", 0, 5, 0]]));
+}
+
+#[test]
+fn a_deleted_topic_comes_back_until_it_is_erased() {
+    let site = Site::new();
+    let node = site.start("old", &["milena.backup.topics=t"]);
+    node.done(&words(LOCAL));
+    put(&node, "t", 0..5);
+    node.done(&words(BACKUP));
+    node.refused(&words("backup --erase t --yes"), 1, "error[backup]");
+    all_done(&node, &["topic delete t", BACKUP]);
+    node.refused(&words("backup --erase t"), 2, "add --yes to erase t");
+    assert_eq!(node.answer(&words("backup --erase t --yes --dry-run"))["outcome"], "would be erased");
+    node.done(&words(&site.restore("--topic t --as u")));
+    assert_eq!(read(&node, "u"), lines(0..5));
+
+    let erased = node.answer(&words("backup --erase t --yes"));
+    assert!(erased["objects"].as_i64() > Some(0) && site.packs().is_empty(), "{erased}");
+    node.refused(&words(&site.restore("--topic t --as v --require-all")), 1, "error[restore]");
+}

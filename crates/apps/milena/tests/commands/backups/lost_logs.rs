@@ -1,0 +1,63 @@
+//! A node that has lost a log or the ledger goes on from the store, and deletes nothing there.
+
+use std::fs;
+
+use super::{
+    ARCHIVE_ALL, BACKUP, DISKLESS, FEATURES, LOCAL, Site, all_done, await_fault, lines, put, read, words,
+};
+use crate::commands::node::Node;
+
+/// A node with the offsets 0 to 4 of `t` in a segment, and 5 to 8 in a tail.
+fn with_segment_and_tail(site: &Site) -> Node {
+    let node = site.start("old", &[]);
+    all_done(&node, &[FEATURES, DISKLESS]);
+    put(&node, "t", 0..5);
+    node.done(&words(BACKUP));
+    put(&node, "t", 5..9);
+    site.await_saved(&node, 9);
+    node
+}
+
+/// Checks that `t` takes a record after the offset 8, and that the topic and its backup have all records.
+fn assert_goes_on(site: &Site, node: &Node) {
+    put(node, "t", 9..10);
+    all_done(node, &[BACKUP, &site.restore("--topic t --as u --require-all")]);
+    assert_eq!([read(node, "t"), read(node, "u")], [lines(0..10), lines(0..10)]);
+}
+
+#[test]
+fn a_lost_diskless_log_goes_on_from_its_segments_and_its_tail() {
+    let site = Site::new();
+    with_segment_and_tail(&site).kill();
+    fs::remove_dir_all(site.path("old/t-0")).expect("removed");
+    assert_goes_on(&site, &site.start("old", &[]));
+}
+
+#[test]
+fn a_lost_local_log_goes_on_from_the_archive() {
+    let site = Site::new();
+    let node = site.start("old", &[ARCHIVE_ALL]);
+    node.done(&words(LOCAL));
+    put(&node, "t", 0..9);
+    node.done(&words(BACKUP));
+    node.stop();
+    fs::remove_dir_all(site.path("old/t-0")).expect("removed");
+    assert_goes_on(&site, &site.start("old", &[ARCHIVE_ALL]));
+}
+
+#[test]
+fn after_a_lost_ledger_the_backup_is_whole_and_can_be_taken_over() {
+    let site = Site::new();
+    with_segment_and_tail(&site).stop();
+    fs::remove_dir_all(site.path("old/__remote_log_metadata-0")).expect("removed");
+    let (old, new) = (site.start("old", &[]), site.standby());
+    await_fault(&old);
+    new.done(&words(&site.restore("--require-all")));
+    assert_eq!(read(&new, "t"), lines(0..9));
+
+    old.refused(&words("backup --take-over"), 2, "add --yes");
+    assert_eq!(old.done(&words("backup --take-over --dry-run")), "backup would be taken over\n");
+    old.refused(&["backup"], 1, "--take-over");
+    assert_eq!(old.done(&words("backup --take-over --yes")), "backup taken over\n");
+    assert_goes_on(&site, &old);
+}

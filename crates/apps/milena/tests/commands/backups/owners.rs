@@ -1,0 +1,70 @@
+//! Only the cluster that owns the objects in a store changes them.
+
+use std::process::Command;
+
+use super::{BACKUP, DISKLESS, FEATURES, Site, all_done, await_fault, lines, put, read, wait_until, words};
+use crate::commands::node::Node;
+use crate::commands::tiers::metric;
+
+/// Checks that a node reports a fault, and takes no record of `t`.
+fn assert_is_no_owner(node: &Node) {
+    await_fault(node);
+    assert!(metric(node, "milena_backup_faults") >= Some(1.0));
+    node.refused(&["backup"], 1, "error[backup]");
+    let told = node.ask_with_input(&words("produce t --timeout 1s"), b"late\n");
+    assert_ne!(told.code, Some(0), "{told:?}");
+}
+
+#[test]
+fn an_older_copy_of_the_disk_changes_no_object() {
+    let site = Site::new();
+    let real = site.start("real", &[]);
+    all_done(&real, &[FEATURES, DISKLESS]);
+    put(&real, "t", 0..5);
+    real.done(&words(BACKUP));
+    real.stop();
+    let copied = Command::new("cp").arg("-a").args([site.path("real"), site.path("copy")]).status();
+    assert!(copied.expect("cp runs").success());
+    let real = site.start("real", &[]);
+    put(&real, "t", 5..9);
+    real.stop();
+
+    let objects = site.objects("");
+    // Its metadata log grows fast, so the shared objects of the real node soon look old to it.
+    let copy = site.start("copy", &["metadata.max.idle.interval.ms=2"]);
+    assert_is_no_owner(&copy);
+    copy.stop();
+    assert_eq!(site.objects(""), objects);
+    let real = site.start("real", &[]);
+    put(&real, "t", 9..10);
+    assert_eq!(read(&real, "t"), lines(0..10));
+}
+
+#[test]
+fn a_quiet_cluster_without_a_catalog_is_not_adopted() {
+    let site = Site::new();
+    let real = site.start("real", &["milena.backup.interval.ms=0"]);
+    all_done(&real, &[FEATURES, &format!("{DISKLESS} -c segment.ms=1000")]);
+    put(&real, "t", 0..5);
+    wait_until("the segment is copied", &|| {
+        !site.segments().is_empty() && site.objects("milena/tails/").is_empty()
+    });
+    let trial = site.start("trial", &[]);
+    trial.refused(&words(&site.restore("")), 1, "still runs");
+    put(&real, "t", 5..9);
+    assert_eq!(read(&real, "t"), lines(0..9));
+}
+
+#[test]
+fn a_replaced_cluster_takes_no_records() {
+    let site = Site::new();
+    let old = site.start("old", &[]);
+    all_done(&old, &[FEATURES, DISKLESS]);
+    put(&old, "t", 0..5);
+    old.done(&words(BACKUP));
+    old.stop();
+    let new = site.start("new", &[]);
+    new.done(&words(&site.restore("--require-all")));
+    assert_is_no_owner(&site.start("old", &[]));
+    assert_eq!(read(&new, "t"), lines(0..5));
+}
