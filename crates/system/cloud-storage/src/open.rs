@@ -21,7 +21,7 @@ pub fn open_store(
 ) -> Result<Arc<dyn ObjectStore>, SettingError> {
     Ok(match &settings.place {
         Place::Directory(root) => Arc::new(Directory::new(disk.clone(), blocking, root.clone())),
-        Place::Bucket(bucket) => Arc::new(Bucket::open(bucket, blocking, clock)?),
+        Place::Bucket(bucket) => Arc::new(Bucket::open(bucket, &settings.prefix, blocking, clock)?),
     })
 }
 

@@ -233,13 +233,14 @@ async fn a_segment_is_found_without_a_ledger_and_is_copied_with_its_rank() {
 
 #[tokio::test]
 async fn a_parcel_with_a_flipped_bit_or_another_name_is_damaged() {
+    damage_parcels(ParcelKind::Tail).await;
+    damage_parcels(ParcelKind::Pack).await;
+}
+
+async fn damage_parcels(kind: ParcelKind) {
     let (store, disk) = plain();
     let segments = segments(AIVEN, &store, &disk).expect("valid");
-    let [a, b] = ["a", "b"].map(|name| ParcelId {
-        kind: ParcelKind::Tail,
-        source: segment().id.id,
-        name: name.into(),
-    });
+    let [a, b] = ["a", "b"].map(|name| ParcelId { kind, source: segment().id.id, name: name.into() });
     let key = |id| Key::new(format!("p/{id}")).expect("a key");
     let read = async |id| {
         let (first, place) =
@@ -259,5 +260,32 @@ async fn a_parcel_with_a_flipped_bit_or_another_name_is_damaged() {
         wrong[bit / 8] ^= 1 << (bit % 8);
         store.put(&key(&a), wrong.into()).await.expect("written");
         assert_eq!(read(&a).await.map_err(|error| error.cause), Err(Cause::Damaged), "bit {bit}");
+    }
+}
+
+#[tokio::test]
+async fn a_pack_is_read_whole_or_in_parts_and_has_its_exact_size() {
+    let (store, disk) = (plain().0, with_keys());
+    let id = ParcelId { kind: ParcelKind::Pack, source: segment().id.id, name: "t/id/1".into() };
+    let key = Key::new(format!("p/milena/archive/{}/t/id/1", id.source)).expect("a key");
+    let lengths = |first: &bytes::Bytes| Some(first.iter().map(|length| u32::from(*length)).collect());
+    for settings in [&[AIVEN][..], &[AIVEN, ENCRYPTED]] {
+        let segments = segments(&settings.concat(), &store, &disk).expect("valid");
+        // The next pack gets the memory of this one.
+        segments.put_parcel(id.clone(), vec![vec![7; 1 << 20].into()]).await.expect("written");
+        let parts = vec![vec![0, 3].into(), "".into(), "abc".into()];
+        segments.put_parcel(id.clone(), parts.clone()).await.expect("written");
+        assert_eq!(segments.read_parcel(&id, lengths).await, Ok(parts));
+        let last = segments.open_parcel(&id, None).await.expect("opened").1.next(0).next(3);
+        assert_eq!(segments.parcel_part(&last).await, Ok("abc".into()));
+        let content = store.get(&key, None).await.expect("read");
+        assert_eq!((last.id(), last.end()), (&id, content.len() as u64));
+        for length in [0, 10, content.len() - 1, content.len() + 1] {
+            store
+                .put(&key, content.iter().copied().chain([0]).take(length).collect())
+                .await
+                .expect("written");
+            assert_eq!(segments.read_parcel(&id, lengths).await.map_err(|it| it.cause), Err(Cause::Damaged));
+        }
     }
 }

@@ -9,7 +9,7 @@ use io::{Clock, Entropy};
 use tokio::time::Instant;
 
 use crate::store::complete;
-use crate::{Cause, Key, Object, ObjectStore, StoreError, StoreSettings};
+use crate::{Cause, Key, Object, ObjectStore, Page, StoreError, StoreSettings};
 
 /// Larger parts would show nothing more.
 const PART_BYTES_MAX: u64 = 32 << 20;
@@ -159,7 +159,12 @@ async fn abort(store: &dyn ObjectStore, key: &Key) -> Result<(), StoreError> {
 }
 
 async fn list(store: &dyn ObjectStore, directory: &str, written: &[Key]) -> Result<Vec<Object>, StoreError> {
-    let listed = store.list(directory, None).await?.objects;
+    let Page { objects: mut listed, mut next } = store.list(directory, None).await?;
+    while next.is_some() {
+        let page = store.list(directory, next).await?;
+        listed.extend(page.objects);
+        next = page.next;
+    }
     match written.iter().find(|key| listed.iter().all(|it| it.key != **key)) {
         Some(missing) => Err(Cause::Other.because(format!("{missing} was written, but is not listed"))),
         None => Ok(listed),

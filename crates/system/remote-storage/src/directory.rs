@@ -6,15 +6,14 @@ use std::path::{Path, PathBuf};
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use futures_util::stream;
 use io::disk::OpenMode;
 use io::{Blocking, Disk, DiskFile};
 use types::ColdSort;
 
-use crate::store::{READ_BYTES_MAX, complete};
+use crate::store::READ_BYTES_MAX;
 use crate::{Cause, Key, Object, ObjectStore, Page, StoreError, Upload};
 
-/// Of a file that is still being written.
+/// Of a file that is still being written: `<key>.unfinished`, or `<key>~<number>.unfinished` if that name is taken.
 const UNFINISHED: &str = ".unfinished";
 const OBJECTS_OF_PAGE: usize = 1000;
 
@@ -29,8 +28,15 @@ pub struct Directory {
 struct NewFile {
     directory: Directory,
     key: Key,
-    file: DiskFile,
+    draft: Draft,
     length: u64,
+}
+
+/// An unfinished file, which has one writer.
+#[derive(Clone)]
+struct Draft {
+    file: DiskFile,
+    path: PathBuf,
 }
 
 impl Directory {
@@ -61,14 +67,49 @@ impl Directory {
         path.ancestors().skip(1).take_while(|it| it.starts_with(&self.root))
     }
 
-    fn create(&self, path: &Path) -> std::io::Result<DiskFile> {
+    /// Begins the object at `target`.
+    fn create(&self, target: &Path) -> std::io::Result<Draft> {
         let create = || {
-            self.disk.create_directory(path.parent().unwrap_or(&self.root))?;
-            let file = self.disk.open(path, OpenMode::ReadWriteOrCreate)?;
-            file.set_len(0).map(|()| file)
+            self.disk.create_directory(target.parent().unwrap_or(&self.root))?;
+            let mut number = 0_u64;
+            loop {
+                let mut path = target.to_owned();
+                if number > 0 {
+                    path.as_mut_os_string().push(format!("~{number}"));
+                }
+                path.as_mut_os_string().push(UNFINISHED);
+                match self.disk.open(&path, OpenMode::CreateNew) {
+                    Err(error) if error.kind() == ErrorKind::AlreadyExists => number += 1,
+                    opened => return opened.map(|file| Draft { file, path }),
+                }
+            }
         };
         // Somebody has just deleted the last object of its directory.
         create().or_else(|error| if error.kind() == ErrorKind::NotFound { create() } else { Err(error) })
+    }
+
+    fn publish(&self, draft: &Draft, target: &Path) -> std::io::Result<()> {
+        draft.file.sync()?;
+        self.disk.rename(&draft.path, target)?;
+        self.above(target).try_for_each(|it| self.disk.sync_directory(it))
+    }
+
+    fn discard(&self, draft: &Draft) -> std::io::Result<()> {
+        // After the rename, another writer may have the name.
+        if self.disk.leads_to(&draft.path, &draft.file) { self.remove(&draft.path) } else { Ok(()) }
+    }
+
+    /// Removes the drafts of all writers of the object at `target`.
+    fn discard_all(&self, target: &Path) -> std::io::Result<()> {
+        let directory = target.parent().unwrap_or(&self.root);
+        let name = target.file_name().unwrap_or_default().to_string_lossy();
+        let numbered = format!("{name}~");
+        for entry in unless_deleted(self.disk.read_directory(directory))?.unwrap_or_default() {
+            if entry.name.starts_with(&numbered) && entry.name.ends_with(UNFINISHED) {
+                self.remove(&directory.join(&entry.name))?;
+            }
+        }
+        self.remove(&directory.join(format!("{name}{UNFINISHED}")))
     }
 
     fn remove(&self, path: &Path) -> std::io::Result<()> {
@@ -118,6 +159,7 @@ impl Directory {
             key,
             bytes: self.disk.open(&path, OpenMode::Read)?.len()?,
             modified_ms: self.disk.modified_ms(&path)?,
+            is_frozen: false,
         })
     }
 }
@@ -129,12 +171,18 @@ fn unless_deleted<T>(found: std::io::Result<T>) -> std::io::Result<Option<T>> {
 #[async_trait]
 impl ObjectStore for Directory {
     async fn put(&self, key: &Key, content: Bytes) -> Result<(), StoreError> {
-        complete(self.upload(key).await?, stream::iter([Ok(content)])).await
+        // This is one piece of work, so that a caller who gives up leaves no draft.
+        let write = move |this: &Self, target: &Path| {
+            let draft = this.create(target)?;
+            let written = draft.file.append(&mut [IoSlice::new(&content)], 0);
+            written.and_then(|()| this.publish(&draft, target)).inspect_err(|_| _ = this.discard(&draft))
+        };
+        self.at(key.as_str(), write).await
     }
 
     async fn upload(&self, key: &Key) -> Result<Box<dyn Upload>, StoreError> {
-        let file = self.at(&format!("{key}{UNFINISHED}"), Self::create).await?;
-        Ok(Box::new(NewFile { directory: self.clone(), key: key.clone(), file, length: 0 }))
+        let draft = self.at(key.as_str(), Self::create).await?;
+        Ok(Box::new(NewFile { directory: self.clone(), key: key.clone(), draft, length: 0 }))
     }
 
     async fn get(&self, key: &Key, range: Option<Range<u64>>) -> Result<Bytes, StoreError> {
@@ -159,7 +207,7 @@ impl ObjectStore for Directory {
     }
 
     async fn abort_uploads(&self, key: &Key) -> Result<(), StoreError> {
-        self.at(&format!("{key}{UNFINISHED}"), Self::remove).await
+        self.at(key.as_str(), Self::discard_all).await
     }
 
     async fn list(&self, prefix: &str, after: Option<String>) -> Result<Page, StoreError> {
@@ -173,34 +221,24 @@ impl ObjectStore for Directory {
     }
 }
 
-impl NewFile {
-    fn name(&self) -> String {
-        format!("{}{UNFINISHED}", self.key)
-    }
-}
-
 #[async_trait]
 impl Upload for NewFile {
     async fn add(&mut self, part: Bytes) -> Result<(), StoreError> {
-        let (file, position, length) = (self.file.clone(), self.length, part.len() as u64);
+        let (file, position, length) = (self.draft.file.clone(), self.length, part.len() as u64);
         self.directory
-            .at(&self.name(), move |_, _| file.append(&mut [IoSlice::new(&part)], position))
+            .at(self.key.as_str(), move |_, _| file.append(&mut [IoSlice::new(&part)], position))
             .await?;
         self.length += length;
         Ok(())
     }
 
     async fn finish(&mut self) -> Result<(), StoreError> {
-        let (file, key) = (self.file.clone(), self.key.clone());
-        let finish = move |directory: &Directory, path: &Path| {
-            file.sync()?;
-            directory.disk.rename(path, &directory.root.join(key.as_str()))?;
-            directory.above(path).try_for_each(|it| directory.disk.sync_directory(it))
-        };
-        self.directory.at(&self.name(), finish).await
+        let draft = self.draft.clone();
+        self.directory.at(self.key.as_str(), move |directory, target| directory.publish(&draft, target)).await
     }
 
     async fn abort(&mut self) -> Result<(), StoreError> {
-        self.directory.abort_uploads(&self.key).await
+        let draft = self.draft.clone();
+        self.directory.at(self.key.as_str(), move |directory, _| directory.discard(&draft)).await
     }
 }

@@ -43,7 +43,7 @@ pub enum Cause {
     /// There is no connection, no complete answer in time, or an error of the server.
     #[error("the store is not available")]
     Away,
-    /// An object has other content than was written.
+    /// An object has other content than was written, is cut short, or is frozen in an archive class.
     #[error("an object is damaged")]
     Damaged,
     /// Anything else.
@@ -66,6 +66,7 @@ impl Cause {
         match error.kind() {
             _ if io::disk::is_no_space(error) => Self::Full,
             ErrorKind::NotFound => Self::NotFound,
+            ErrorKind::UnexpectedEof => Self::Damaged,
             ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem => Self::Denied,
             ErrorKind::StaleNetworkFileHandle | ErrorKind::TimedOut => Self::Away,
             _ => Self::Other,

@@ -20,13 +20,14 @@ pub type Pieces<'a> = BoxStream<'a, Result<Bytes, StoreError>>;
 /// A bucket, or what stands for one. Each method fails with a [`StoreError`], in a bucket after a few quick retries of transient errors.
 #[async_trait]
 pub trait ObjectStore: Send + Sync {
-    /// Writes an object with one request.
+    /// Writes an object with one request. Of several writes of one key at a time, one wins as a whole.
     async fn put(&self, key: &Key, content: Bytes) -> Result<(), StoreError>;
 
     /// Begins an object that is written in parts.
     async fn upload(&self, key: &Key) -> Result<Box<dyn Upload>, StoreError>;
 
-    /// Exactly these bytes of an object, or all of it; at most 64 MiB.
+    /// Exactly these bytes of an object, or all of it; at most 64 MiB. An object that is frozen, or ends before the range does, is
+    /// [`crate::Cause::Damaged`].
     async fn get(&self, key: &Key, range: Option<Range<u64>>) -> Result<Bytes, StoreError>;
 
     /// As [`Self::get`] with a range, which need not be in memory all at once.
@@ -40,8 +41,8 @@ pub trait ObjectStore: Send + Sync {
     /// Removes the parts of unfinished uploads of an object, also those of other brokers.
     async fn abort_uploads(&self, key: &Key) -> Result<(), StoreError>;
 
-    /// Up to 1,000 of the objects whose keys begin with `prefix`, by key. `after` is [`Page::next`] of the page before. The latest
-    /// changes may be missing.
+    /// Up to 1,000 of the objects whose keys begin with `prefix`. `after` is [`Page::next`] of the page before. Neither the objects nor
+    /// the pages have an order, and the latest changes may be missing.
     async fn list(&self, prefix: &str, after: Option<String>) -> Result<Page, StoreError>;
 }
 
@@ -102,4 +103,6 @@ pub struct Object {
     pub bytes: u64,
     /// When it was written: milliseconds since 1970, by the clock of the store.
     pub modified_ms: i64,
+    /// Whether its storage class allows no read until an operator thaws it: `GLACIER` or `DEEP_ARCHIVE` in S3, `Archive` in Azure.
+    pub is_frozen: bool,
 }

@@ -33,7 +33,7 @@ async fn keeps_its_promises(store: &dyn ObjectStore) {
     assert_eq!(keys(store, "t").await, ["t-x/1", "t.y", "t/1"]);
     assert_eq!(keys(store, "u/a/").await, ["u/a/1"]);
     assert_eq!(cause("t-x/1", Some(1..4)).await, Ok("-x/".into()));
-    assert_eq!(cause("t-x/1", Some(1..9)).await, Err(Cause::Other), "beyond its end");
+    assert_eq!(cause("t-x/1", Some(1..9)).await, Err(Cause::Damaged), "beyond its end");
     assert_eq!(cause("t-x/1", Some(0..1 << 40)).await, Err(Cause::Other), "too much");
 
     let mut upload = store.upload(&key("v/1")).await.expect("begun");
@@ -43,6 +43,20 @@ async fn keeps_its_promises(store: &dyn ObjectStore) {
     upload.finish().await.expect("finished");
     assert_eq!(cause("v/1", None).await, Ok("one two".into()));
     store.upload(&key("w/1")).await.expect("begun").abort().await.expect("aborted");
+
+    let mut slow = store.upload(&key("v/1")).await.expect("begun");
+    slow.add("slow ".into()).await.expect("added");
+    store.put(&key("v/1"), "quick".into()).await.expect("written");
+    slow.add("writer".into()).await.expect("added");
+    assert_eq!(cause("v/1", None).await, Ok("quick".into()));
+    slow.finish().await.expect("finished");
+    assert_eq!(cause("v/1", None).await, Ok("slow writer".into()));
+
+    for _ in 0..3 {
+        store.upload(&key("x/1")).await.expect("begun");
+    }
+    assert_eq!(keys(store, "x").await, [""; 0]);
+    store.abort_uploads(&key("x/1")).await.expect("aborted");
 
     let all = ["t/1", "t-x/1", "t.y", "u/a/1", "v/1", "never/written"].map(key);
     store.delete(&all).await.expect("deleted");

@@ -75,6 +75,11 @@ pub(super) fn bucket(url: &str, variables: &[(&str, &str)]) -> Arc<dyn ObjectSto
 
 /// `more` are settings without `rsm.config.`. The clock stays at the beginning of 1970.
 pub(super) fn bucket_with(url: &str, variables: &[(&str, &str)], more: &[&str]) -> Arc<dyn ObjectStore> {
+    open_bucket(url, variables, more, "")
+}
+
+/// As [`bucket_with`], but the `source` of that store, unless this URL is empty.
+fn open_bucket(url: &str, variables: &[(&str, &str)], more: &[&str], source: &str) -> Arc<dyn ObjectStore> {
     let more: String = more.iter().map(|line| format!("\nrsm.config.{line}")).collect();
     // Whatever source of credentials is selected, no request leaves this machine.
     let variables =
@@ -83,12 +88,15 @@ pub(super) fn bucket_with(url: &str, variables: &[(&str, &str)], more: &[&str]) 
         "remote.log.storage.manager.class.name=io.aiven.kafka.tieredstorage.RemoteStorageManager
          rsm.config.storage.backend.class=io.aiven.kafka.tieredstorage.storage.s3.S3Storage
          rsm.config.storage.s3.bucket.name=logs
+         milena.restore.sources={source}
          rsm.config.storage.s3.region=here
          rsm.config.storage.s3.endpoint.url={url}{more}"
     );
     let environment = |name: &str| variables.iter().find(|it| it.0 == name).map(|it| it.1.to_owned());
-    let settings = StoreSettings::read(&Properties::parse(settings.as_bytes()).expect("lines"), &environment);
-    let mut settings = settings.expect("valid");
+    let properties = Properties::parse(settings.as_bytes()).expect("lines");
+    let own = StoreSettings::read(&properties, &environment).expect("valid");
+    let mut settings =
+        StoreSettings::read_sources(&properties, &environment).expect("valid").pop().unwrap_or(own);
     let Place::Bucket(bucket) = &mut settings.place else { panic!("a bucket") };
     bucket.retry_backoff = Duration::from_micros(1);
     open_store(&settings, &Disk::Real, Blocking::Inline, &Clock::simulated(0)).expect("opened")
@@ -292,4 +300,68 @@ async fn the_leading_slash_of_the_prefix_is_in_every_request() {
             "DELETE /logs//p/t?uploadId=u"
         ]
     );
+}
+
+#[tokio::test]
+async fn an_object_that_is_frozen_or_cut_short_is_damaged_and_named() {
+    for (answer, reason) in [
+        (refusal(403, "InvalidObjectState"), "t: it is in an archive"),
+        (refusal(409, "BlobArchived"), "t: it is in an archive"),
+        (refusal(416, "InvalidRange"), "t: it is cut short"),
+        (OBJECT.replace("200 OK", "206 X\r\nContent-Range: bytes 0-1/2"), "t: it is cut short"),
+    ] {
+        let store = bucket(&serve(vec![answer]).await.0, &KEYS);
+        let error = store.get(&key("t"), Some(0..5)).await.expect_err("refused");
+        assert!(error.cause == Cause::Damaged && error.detail.starts_with(reason), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn an_archived_object_is_listed_as_frozen_unless_it_is_thawed() {
+    let listing = |status: &str| {
+        let object = "<Key>t</Key><Size>2</Size><LastModified>2026-01-01T00:00:00Z</LastModified>";
+        answer(
+            200,
+            &format!("<R><Contents>{object}<StorageClass>GLACIER</StorageClass>{status}</Contents></R>"),
+        )
+    };
+    for (second, is_frozen) in [
+        (listing("<RestoreStatus><IsRestoreInProgress>true</IsRestoreInProgress></RestoreStatus>"), true),
+        (listing("<RestoreStatus><RestoreExpiryDate>2027</RestoreExpiryDate></RestoreStatus>"), false),
+        (refusal(501, "NotImplemented"), true),
+    ] {
+        let (url, requests) = serve(vec![listing(""), second]).await;
+        assert_eq!(bucket(&url, &KEYS).list("", None).await.expect("listed").objects[0].is_frozen, is_frozen);
+        assert_eq!(have(&requests, "RestoreStatus"), [false, true]);
+    }
+}
+
+/// Whether the head of each request has this text.
+fn have(requests: &Requests, text: &str) -> Vec<bool> {
+    requests.lock().iter().map(|(_, head)| head.contains(text)).collect()
+}
+
+#[tokio::test]
+async fn only_segments_get_the_storage_class() {
+    let (url, requests) = serve(vec![OBJECT.to_owned(); 2]).await;
+    let store = bucket_with(&url, &KEYS, &["key.prefix=milena/", "storage.s3.storage.class=STANDARD_IA"]);
+    for name in ["milena/milena-id/0/a.log", "milena/milena/tails/a"] {
+        store.put(&key(name), "ok".into()).await.expect("written");
+    }
+    assert_eq!(have(&requests, "STANDARD_IA"), [true, false]);
+}
+
+#[tokio::test]
+async fn only_a_source_follows_the_region_in_a_refusal() {
+    for moved in [
+        answer(301, "").replace("Location: /elsewhere", "x-amz-bucket-region: there"),
+        answer(400, "<Code>AuthorizationHeaderMalformed</Code><Region>there</Region>"),
+    ] {
+        let (url, requests) =
+            serve(vec![moved.clone() + "…", moved + "…", OBJECT.into(), OBJECT.into()]).await;
+        assert_eq!(get(&*bucket(&url, &KEYS)).await.map_err(|it| it.cause), Err(Cause::WrongRegion));
+        let source = open_bucket(&url, &KEYS, &[], "s3://far");
+        assert_eq!([get(&*source).await, get(&*source).await], [Ok("ok".into()), Ok("ok".into())]);
+        assert_eq!(have(&requests, "/there/s3/"), [false, false, true, true]);
+    }
 }

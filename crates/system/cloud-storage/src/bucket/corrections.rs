@@ -1,9 +1,11 @@
 //! Changes of the library's requests that stores need, and of the stores' answers that the library needs.
 
 use bytes::Bytes;
+use object_store::HeaderValue;
 use object_store::client::HttpRequest;
 use remote_storage::StoreError;
 
+use super::frozen::Listing;
 use super::refusal;
 
 /// Corrects a request before it is signed. `bucket_path` is the path of the bucket's address; `root` goes in front of a key.
@@ -15,6 +17,11 @@ pub(super) fn correct_request(request: &mut HttpRequest, bucket_path: &str, root
     // DeleteObjects also has Content-MD5, which stores of every age accept.
     if request.uri().query() == Some("delete") {
         request.headers_mut().remove("x-amz-checksum-sha256");
+    }
+    if request.extensions().get() == Some(&Listing::WithRestoreStatus) {
+        request
+            .headers_mut()
+            .insert("x-amz-optional-object-attributes", HeaderValue::from_static("RestoreStatus"));
     }
     // The library may have escaped the name of the bucket, so the key is found by counting slashes.
     let path = request.uri().path();

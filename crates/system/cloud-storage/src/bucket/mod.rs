@@ -4,6 +4,8 @@
 //! |---|---|
 //! | `services` | the library's client for each cloud |
 //! | `transport`, `refusal` | its requests over the program's HTTP, and what their answers mean |
+//! | `route` | the endpoint and the region of these requests |
+//! | `frozen` | the storage classes in a listing |
 //! | `failures` | whether a failed attempt is repeated |
 //! | `corrections` | what is changed in these requests and answers |
 //! | `credentials`, `issuer` | the latest good credentials, and the requests for new ones |
@@ -19,10 +21,12 @@ mod corrections;
 mod credentials;
 mod deletions;
 mod failures;
+mod frozen;
 #[cfg(test)]
 mod identity_test;
 mod issuer;
 mod refusal;
+mod route;
 mod services;
 mod signer;
 mod transport;
@@ -38,14 +42,15 @@ use futures_util::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use io::{Blocking, Clock};
 use object_store::list::PaginatedListOptions;
 use object_store::path::Path;
-use object_store::{GetOptions, GetResult, MultipartUpload};
-use remote_storage::settings::BucketSettings;
+use object_store::{GetOptions, MultipartUpload, PutOptions};
+use remote_storage::settings::{BucketSettings, Cloud};
 use remote_storage::{
     Cause, Key, Object, ObjectStore, Page, Pieces, READ_BYTES_MAX, SettingError, StoreError, Upload,
 };
 use tokio::sync::Mutex;
 
 use self::apart::Apart;
+use self::frozen::{Frozen, Listing};
 use self::services::Service;
 
 /// What is gathered of a download before another thread gets it.
@@ -55,6 +60,9 @@ pub(crate) struct Bucket {
     service: Service,
     /// See [`BucketSettings::root`]. The library removes it from the names in a listing.
     root: &'static str,
+    /// Has all objects but segments. They are small or short-lived, so that they cost least in the standard storage class.
+    own_directory: String,
+    is_s3: bool,
     apart: Arc<Apart>,
 }
 
@@ -66,13 +74,32 @@ struct Parts {
 impl Bucket {
     pub(crate) fn open(
         settings: &BucketSettings,
+        prefix: &str,
         blocking: Blocking,
         clock: &Clock,
     ) -> Result<Self, SettingError> {
         let service = Service::open(settings, clock)?;
         let apart =
             Apart::new(blocking).map_err(|error| SettingError::new("the thread for the store", error))?;
-        Ok(Self { service, root: settings.root, apart: Arc::new(apart) })
+        let (own_directory, is_s3) = (format!("{prefix}milena/"), matches!(settings.cloud, Cloud::S3(_)));
+        Ok(Self { service, root: settings.root, own_directory, is_s3, apart: Arc::new(apart) })
+    }
+
+    async fn page(&self, prefix: &str, after: Option<String>, listing: Listing) -> Result<Page, StoreError> {
+        let (pages, prefix) =
+            (self.service.pages.clone(), Some(format!("{}{prefix}", self.root)).filter(|it| !it.is_empty()));
+        let mut options =
+            PaginatedListOptions { page_token: after, max_keys: Some(1000), ..Default::default() };
+        options.extensions.insert(listing);
+        let mut page =
+            self.apart.run(async move { pages.list_paginated(prefix.as_deref(), options).await }).await?;
+        let Frozen(frozen) = page.result.extensions.remove().unwrap_or_default();
+        let objects = page.result.objects.into_iter().filter_map(|it| {
+            let key = Key::new(it.location.as_ref())?;
+            let is_frozen = frozen.contains(key.as_str());
+            Some(Object { key, bytes: it.size, modified_ms: it.last_modified.timestamp_millis(), is_frozen })
+        });
+        Ok(Page { objects: objects.collect(), next: page.page_token.filter(|token| !token.is_empty()) })
     }
 }
 
@@ -90,6 +117,15 @@ async fn gather(body: &mut Body) -> object_store::Result<(Vec<Bytes>, usize)> {
     Ok((frames, bytes))
 }
 
+/// Says which object is damaged.
+fn named(error: StoreError, key: &Key) -> StoreError {
+    if error.cause == Cause::Damaged {
+        error.cause.because(format!("{key}: {}", error.detail))
+    } else {
+        error
+    }
+}
+
 fn path(key: &Key) -> Path {
     Path::parse(key.as_str()).expect("the rules for keys include those for paths")
 }
@@ -97,12 +133,15 @@ fn path(key: &Key) -> Path {
 #[async_trait]
 impl ObjectStore for Bucket {
     async fn put(&self, key: &Key, content: Bytes) -> Result<(), StoreError> {
-        let (objects, path, options) =
-            (self.service.objects.clone(), path(key), self.service.attributes.clone().into());
+        let (objects, path, mut options) = (self.service.objects.clone(), path(key), PutOptions::default());
+        if !key.as_str().starts_with(&self.own_directory) {
+            options.attributes = self.service.attributes.clone();
+        }
         self.apart.run(async move { objects.put_opts(&path, content.into(), options).await.map(drop) }).await
     }
 
     async fn upload(&self, key: &Key) -> Result<Box<dyn Upload>, StoreError> {
+        // Only segments have parts, and the object with which a check tries their storage class.
         let (objects, path, options) =
             (self.service.objects.clone(), path(key), self.service.attributes.clone().into());
         let upload = self.apart.run(async move { objects.put_multipart_opts(&path, options).await }).await?;
@@ -113,7 +152,7 @@ impl ObjectStore for Bucket {
         let Some(range) = range else {
             let (objects, path) = (self.service.objects.clone(), path(key));
             let whole = async move { objects.get_opts(&path, GetOptions::default()).await?.bytes().await };
-            return self.apart.run(whole).await;
+            return self.apart.run(whole).await.map_err(|error| named(error, key));
         };
         let content = Vec::with_capacity((range.end - range.start).min(READ_BYTES_MAX) as usize);
         let add = async |mut content: Vec<u8>, piece: Bytes| {
@@ -125,11 +164,18 @@ impl ObjectStore for Bucket {
 
     fn get_pieces(&self, key: Key, range: Range<u64>) -> Pieces<'_> {
         let (objects, path, wanted) = (self.service.objects.clone(), path(&key), range.end - range.start);
-        let options = GetOptions { range: Some(range.into()), ..GetOptions::default() };
-        let body = async move { objects.get_opts(&path, options).await.map(GetResult::into_stream) };
+        let options = GetOptions { range: Some(range.clone().into()), ..GetOptions::default() };
+        let body = async move {
+            let found = objects.get_opts(&path, options).await?;
+            if found.meta.size < range.end {
+                let reason = format!("it is cut short, to {} bytes", found.meta.size);
+                return Err(refusal::for_library(Cause::Damaged.because(reason)));
+            }
+            Ok(found.into_stream())
+        };
         let next = move |(mut body, key, read): (Body, Key, u64)| async move {
             let gather = async move { gather(&mut body).await.map(|gathered| (body, gathered)) };
-            let (body, (frames, bytes)) = self.apart.run(gather).await?;
+            let (body, (frames, bytes)) = self.apart.run(gather).await.map_err(|error| named(error, &key))?;
             match read + bytes as u64 {
                 read if read > wanted || read < wanted && bytes == 0 => {
                     Err(Cause::Other.because(format!("{key}: {read} of {wanted} bytes were read")))
@@ -151,19 +197,14 @@ impl ObjectStore for Bucket {
     }
 
     async fn list(&self, prefix: &str, after: Option<String>) -> Result<Page, StoreError> {
-        let (pages, prefix) =
-            (self.service.pages.clone(), Some(format!("{}{prefix}", self.root)).filter(|it| !it.is_empty()));
-        let options = PaginatedListOptions { page_token: after, max_keys: Some(1000), ..Default::default() };
-        let page =
-            self.apart.run(async move { pages.list_paginated(prefix.as_deref(), options).await }).await?;
-        let objects = page.result.objects.into_iter().filter_map(|it| {
-            Some(Object {
-                key: Key::new(it.location.as_ref())?,
-                bytes: it.size,
-                modified_ms: it.last_modified.timestamp_millis(),
-            })
-        });
-        Ok(Page { objects: objects.collect(), next: page.page_token.filter(|token| !token.is_empty()) })
+        let page = self.page(prefix, after.clone(), Listing::Plain).await?;
+        if !self.is_s3 || !page.objects.iter().any(|it| it.is_frozen) {
+            return Ok(page);
+        }
+        match self.page(prefix, after, Listing::WithRestoreStatus).await {
+            Err(error) if matches!(error.cause, Cause::Other | Cause::Denied) => Ok(page),
+            listed => listed,
+        }
     }
 }
 

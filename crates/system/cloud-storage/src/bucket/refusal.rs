@@ -50,6 +50,13 @@ pub(super) fn of_answer(status: u16, body: &[u8], region: Option<&str>) -> Store
         return Cause::Clock
             .because("Azure allows 15 minutes; set the clock of this machine, for example with NTP");
     }
+    if let Some(code @ ("InvalidObjectState" | "BlobArchived" | "BlobBeingRehydrated")) = element("Code") {
+        return Cause::Damaged
+            .because(format!("it is in an archive storage class ({code}); thaw it in the store first"));
+    }
+    if status == 416 {
+        return Cause::Damaged.because("it is cut short (status 416)");
+    }
     let by_code = element("Code").and_then(|code| CODES.iter().find(|(_, codes)| codes.contains(&code)));
     let by_status = match status {
         301 => Cause::WrongRegion,

@@ -27,7 +27,7 @@ pub(super) struct Service {
     pub(super) objects: Arc<dyn object_store::ObjectStore>,
     pub(super) pages: Arc<dyn PaginatedListStore>,
     pub(super) deletions: Arc<Deletions>,
-    /// Of each new object.
+    /// Of the objects of segments.
     pub(super) attributes: Attributes,
     /// `None` if they cannot be listed.
     pub(super) uploads: Option<Arc<Uploads>>,
@@ -79,7 +79,7 @@ fn s3(
     let source = builder.clone().with_http_connector(issuer).with_retry(retry_at_issuer(&transport));
     let source = with_credentials(source, &settings.credentials);
     let kept = Kept::new(Box::new(move || Ok(source.clone().build()?.credentials().clone())))?;
-    transport.signer = Some(Arc::new(Signer::new(kept, &settings.region, clock)));
+    transport.signer = Some(Arc::new(Signer::new(kept, clock)));
     let mut builder = builder
         .with_http_connector(transport.clone())
         .with_retry(transport.retry.clone())

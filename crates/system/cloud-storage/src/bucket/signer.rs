@@ -17,6 +17,7 @@ use types::ColdSort;
 use types::calendar::{Date, DateTime};
 
 use super::credentials::Kept;
+use super::route::Route;
 
 /// What a signature of S3 escapes.
 pub(super) const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
@@ -28,7 +29,6 @@ const SKEW_MS_MIN: i64 = 4 * 60_000;
 #[derive(Debug)]
 pub(super) struct Signer {
     keys: Kept<AwsCredential>,
-    region: String,
     clock: Clock,
     store_ahead_ms: AtomicI64,
 }
@@ -40,13 +40,13 @@ pub(super) struct Signed {
 }
 
 impl Signer {
-    pub(super) fn new(keys: Kept<AwsCredential>, region: &str, clock: &Clock) -> Self {
-        Self { keys, region: region.to_owned(), clock: clock.clone(), store_ahead_ms: AtomicI64::new(0) }
+    pub(super) fn new(keys: Kept<AwsCredential>, clock: &Clock) -> Self {
+        Self { keys, clock: clock.clone(), store_ahead_ms: AtomicI64::new(0) }
     }
 
-    pub(super) async fn sign(&self, request: &mut HttpRequest, host: &str) -> Result<Signed, StoreError> {
+    pub(super) async fn sign(&self, request: &mut HttpRequest, route: &Route) -> Result<Signed, StoreError> {
         let (keys, store_ahead_ms) = (self.keys.get().await?, self.store_ahead_ms.load(Ordering::Relaxed));
-        sign(request, host, &keys, &self.region, (self.clock.now_ms() + store_ahead_ms) / 1000);
+        sign(request, &route.host, &keys, &route.region, (self.clock.now_ms() + store_ahead_ms) / 1000);
         Ok(Signed { keys, store_ahead_ms })
     }
 

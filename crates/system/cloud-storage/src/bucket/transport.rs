@@ -10,25 +10,27 @@ use async_trait::async_trait;
 use http_body_util::BodyExt;
 use net::tls::ClientTls;
 use object_store::client::{
-    HttpClient, HttpConnector, HttpError, HttpRequest, HttpRequestBody, HttpResponse, HttpResponseBody,
-    HttpService,
+    HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpResponseBody, HttpService,
 };
 use object_store::{BackoffConfig, ClientOptions, RetryConfig};
 use remote_storage::settings::BucketSettings;
-use remote_storage::{READ_BYTES_MAX, SettingError, StoreError};
+use remote_storage::{Cause, SettingError, StoreError};
 use types::Mutex;
-use web::client::{Client, HttpAddress, Pool, Reach};
+use web::client::HttpAddress;
 
 use super::corrections::{correct_answer, correct_request};
 use super::failures::{Failures, RETRIES_MAX};
-use super::refusal::{self, header, is_transient, to_repeat, to_report, unanswered};
+use super::frozen::{Frozen, Listing};
+use super::refusal::{self, elements, header, is_transient, to_repeat, to_report, unanswered};
+use super::route::{Route, Routes};
 use super::signer::Signer;
 
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug)]
 pub(super) struct Transport {
-    pool: Arc<Pool<HttpRequestBody>>,
+    routes: Arc<Routes>,
+    /// As in the settings. The route decides the host.
     pub(super) address: HttpAddress,
     /// See [`BucketSettings::root`].
     pub(super) root: &'static str,
@@ -39,31 +41,29 @@ pub(super) struct Transport {
     failures: Arc<Mutex<Failures>>,
 }
 
+/// In the extensions of a refusal: the region in which S3 says that the bucket is.
+#[derive(Clone)]
+struct NamedRegion(String);
+
 impl Transport {
     pub(super) fn new(settings: &BucketSettings, tls: Option<ClientTls>) -> Result<Self, SettingError> {
-        let BucketSettings { cloud, proxy, root, retry_backoff, .. } = settings;
-        let address = cloud.address();
-        let client = Client {
-            tls: tls.filter(|_| address.has_tls),
-            proxy: proxy
-                .on_the_way_to(&address)
-                .map_err(|reason| SettingError::new("https_proxy", reason))?,
-            reach: Reach::Services,
-            connect_timeout: CONNECT_TIMEOUT.min(cloud.timeout()),
-            answer_timeout: cloud.timeout(),
-        };
-        let pool = Arc::new(Pool::new(client, address.clone(), READ_BYTES_MAX as usize));
+        let BucketSettings { cloud, root, retry_backoff, .. } = settings;
+        let (address, routes) = (cloud.address(), Arc::new(Routes::new(settings, tls)?));
         // Each pause is random, between the first one and `base` times the one before.
         let backoff =
             BackoffConfig { init_backoff: *retry_backoff, max_backoff: 10 * *retry_backoff, base: 4.0 };
         let retry = RetryConfig { backoff, max_retries: RETRIES_MAX, retry_timeout: cloud.retry_timeout() };
-        Ok(Self { pool, address, root, signer: None, retry, failures: Arc::default() })
+        Ok(Self { routes, address, root, signer: None, retry, failures: Arc::default() })
     }
 
     /// Returns the answer, whatever its status, with the refusal that this status means.
-    async fn exchange(&self, request: HttpRequest) -> Result<(HttpResponse, Option<StoreError>), StoreError> {
+    async fn exchange(
+        route: &Route,
+        request: HttpRequest,
+    ) -> Result<(HttpResponse, Option<StoreError>), StoreError> {
         let is_post = request.method() == "POST";
-        let (head, content) = self.pool.send(request).await.map_err(unanswered)?.into_parts();
+        let is_listing = request.extensions().get::<Listing>().is_some();
+        let (mut head, content) = route.pool.send(request).await.map_err(unanswered)?.into_parts();
         let status = head.status.as_u16();
         // Only ranges are large.
         if status == 206 {
@@ -71,10 +71,19 @@ impl Transport {
             return Ok((HttpResponse::from_parts(head, content), None));
         }
         let mut content = content.whole().await.map_err(unanswered)?;
-        let region = header(&head.headers, "x-amz-bucket-region");
-        let refusal = (!head.status.is_success()).then(|| refusal::of_answer(status, &content, region));
-        if is_post && refusal.is_none() {
+        let mut refusal = None;
+        if !head.status.is_success() {
+            let text = String::from_utf8_lossy(&content);
+            let region =
+                header(&head.headers, "x-amz-bucket-region").or_else(|| elements(&text, "Region").next());
+            refusal = Some(refusal::of_answer(status, &content, region));
+            if let Some(region) = region {
+                head.extensions.insert(NamedRegion(region.to_owned()));
+            }
+        } else if is_post {
             content = correct_answer(status, &content)?;
+        } else if is_listing {
+            head.extensions.insert(Frozen::of_listing(&String::from_utf8_lossy(&content)));
         }
         Ok((HttpResponse::from_parts(head, content.into()), refusal))
     }
@@ -90,20 +99,25 @@ impl HttpService for Transport {
     /// Makes one attempt.
     async fn call(&self, mut request: HttpRequest) -> Result<HttpResponse, HttpError> {
         correct_request(&mut request, &self.address.path, self.root);
+        let route = self.routes.current();
         let signed = match &self.signer {
-            Some(signer) => Some((
-                signer,
-                signer.sign(&mut request, &self.address.host_field()).await.map_err(to_report)?,
-            )),
+            Some(signer) => Some((signer, signer.sign(&mut request, &route).await.map_err(to_report)?)),
             None => None,
         };
         let uri = request.uri().clone();
         let (answer, refusal) =
-            self.exchange(request).await.map_err(|error| self.note_failure(uri.path(), error))?;
+            Self::exchange(&route, request).await.map_err(|error| self.note_failure(uri.path(), error))?;
         let Some(refusal) = refusal else {
             *self.failures.lock() = Failures::default();
             return Ok(answer);
         };
+        if refusal.cause == Cause::WrongRegion
+            && let Some(NamedRegion(region)) = answer.extensions().get()
+            && *region != route.region
+            && self.routes.follow(region)
+        {
+            return Err(to_repeat(refusal));
+        }
         if let Some((signer, signed)) = signed
             && signer
                 .adapt(&signed, refusal.cause, header(answer.headers(), "date"))

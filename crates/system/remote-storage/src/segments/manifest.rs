@@ -81,6 +81,11 @@ impl SegmentIndexes {
         Some(position.into()..u64::from(position) + u64::from(size))
     }
 
+    /// The size of their object.
+    pub(super) fn bytes(&self) -> u64 {
+        self.places().into_iter().flatten().map(|place| u64::from(place.size)).sum()
+    }
+
     /// Whether each begins where the one before ends, as they are written.
     pub(super) fn are_adjacent(&self) -> bool {
         let follows = |end: u32, place: Place| end.checked_add(place.size).filter(|_| place.position == end);
@@ -115,6 +120,12 @@ pub(super) fn describe(segment: &RemoteSegment) -> Value {
 }
 
 impl Manifest {
+    /// The size of the object `.log`; `None` if this does not describe a segment of so many bytes.
+    pub(super) fn log_bytes(&self, segment_bytes: u64) -> Option<u64> {
+        let chunks = self.chunk_index.chunks(segment_bytes)?;
+        Some(chunks.position(segment_bytes.div_ceil(chunks.original_bytes)))
+    }
+
     /// The inverse of [`describe`]; `None` unless this is a plausible manifest of the segment `id`.
     pub(super) fn segment(&self, id: &SegmentId) -> Option<RemoteSegment> {
         let described = &self.remote_log_segment_metadata;

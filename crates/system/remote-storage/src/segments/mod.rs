@@ -7,7 +7,8 @@
 //! | `manifest`, `chunks` | what Aiven's plug-in writes down about them |
 //! | `transform`, `keyring` | its compression and encryption |
 //! | `shared` | the objects of diskless topics, which have batches of many partitions |
-//! | `parcels`, `stored` | catalogs, tails and markers; the segments as a restore finds them |
+//! | `parcels`, `parcel_format` | catalogs, tails, packs and markers |
+//! | `stored`, `verify` | the segments as a restore finds them, and whether they are intact |
 //! | `meter` | counts the requests |
 //!
 //! *Invariant:* the object that is written last, and deleted first, tells that the others are complete.
@@ -18,24 +19,30 @@ mod keyring;
 mod manifest;
 mod meter;
 mod names;
+mod parcel_format;
 mod parcels;
 mod read;
 mod shared;
 mod stored;
+#[cfg(test)]
+mod stored_test;
 mod transform;
+mod verify;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use io::Blocking;
 use tiering::{RemoteSegment, SegmentId};
-use types::{ColdCollect, Uuid};
+use types::{ColdCollect, Mutex, Uuid};
 
 use crate::{Cause, Key, ObjectStore, StoreError, StoreSettings};
 pub use copy::NewSegment;
 pub use keyring::Keyring;
 pub use meter::Meter;
-pub use parcels::{ListedParcel, ParcelId, ParcelKind, ParcelPart};
+pub use parcel_format::ParcelPart;
+pub use parcels::{ListedParcel, ParcelId, ParcelKind};
 pub use read::OpenSegment;
 pub use shared::{PackedObject, SharedObjects};
 pub use stored::StoredSegment;
@@ -49,6 +56,8 @@ pub struct RemoteSegments {
     blocking: Blocking,
     /// The other stores that a restore may read.
     sources: Vec<RemoteSegments>,
+    /// The last pack, if it was large: new memory costs more than a copy into it.
+    spare: Mutex<Bytes>,
 }
 
 /// The files that belong to a segment, in their order in Aiven's object.
@@ -83,7 +92,14 @@ impl RemoteSegments {
         keyring: Arc<dyn Keyring>,
         blocking: Blocking,
     ) -> Self {
-        Self { store, settings: settings.clone(), keyring, blocking, sources: Vec::new() }
+        Self {
+            store,
+            settings: settings.clone(),
+            keyring,
+            blocking,
+            sources: Vec::new(),
+            spare: Mutex::default(),
+        }
     }
 
     /// The settings of the store.

@@ -121,7 +121,7 @@ impl RemoteSegments {
         if stored.is_empty() || layout.transform.key.is_none() {
             return Ok(stored);
         }
-        let decrypt = move || layout.transform.decrypt(&mut Vec::from(stored)).map(Bytes::copy_from_slice);
+        let decrypt = move || layout.transform.decrypt_owned(stored);
         self.blocking.run(decrypt).await.map_err(|reason| damaged(&key, reason))
     }
 
@@ -142,7 +142,7 @@ impl RemoteSegments {
 }
 
 /// Stores do not say which object they miss.
-fn named(error: StoreError, key: &Key) -> StoreError {
+pub(super) fn named(error: StoreError, key: &Key) -> StoreError {
     if error.cause == Cause::NotFound { error.cause.because(key) } else { error }
 }
 

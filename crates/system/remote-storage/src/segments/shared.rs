@@ -147,7 +147,7 @@ impl SharedObjects {
     pub async fn delete_below(&self, floor: i64) -> Result<bool, StoreError> {
         let generation =
             |key: &Key| key.as_str().strip_prefix(&self.directory)?.split_once('/')?.0.parse::<i64>().ok();
-        let mut after = None;
+        let (mut after, mut has_others) = (None, false);
         loop {
             self.meter.note_write(0);
             let page = self.store.list(&self.directory, after).await?;
@@ -156,8 +156,9 @@ impl SharedObjects {
             let (old, kept): (Vec<_>, Vec<_>) = keys.partition(|key| generation(key) < Some(floor));
             self.store.delete(&old).await?;
             after = page.next;
-            if after.is_none() || !kept.is_empty() {
-                return Ok(!kept.is_empty());
+            has_others |= !kept.is_empty();
+            if after.is_none() {
+                return Ok(has_others);
             }
         }
     }

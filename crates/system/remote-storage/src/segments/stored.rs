@@ -6,7 +6,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use tiering::{RemoteSegment, SegmentId};
-use types::{Offset, PartitionIndex, TopicIdPartition, TopicName, Uuid};
+use types::{ColdSort, Offset, PartitionIndex, TopicIdPartition, TopicName};
 
 use super::manifest::{self, Manifest};
 use super::names::{self, INDEXES, LOG, MANIFEST};
@@ -26,6 +26,23 @@ pub struct StoredSegment {
     /// When its manifest was written, by the clock of the store.
     pub modified_ms: i64,
     start: Offset,
+    log: Seen,
+    indexes: Seen,
+}
+
+/// What a listing shows of an object.
+#[derive(Clone, Copy, Debug)]
+struct Seen {
+    bytes: u64,
+    is_frozen: bool,
+}
+
+/// The objects of a segment that a listing has shown so far.
+#[derive(Default)]
+struct Incomplete {
+    log: Option<Seen>,
+    indexes: Option<Seen>,
+    manifest_ms: Option<i64>,
 }
 
 #[allow(clippy::missing_errors_doc, reason = "the type says it for all methods")]
@@ -40,8 +57,9 @@ impl RemoteSegments {
         if matches!(self.settings.format, Format::Files) {
             return Err("LocalTieredStorage writes no manifests, so nothing can be restored; use the settings of Aiven's plug-in, which also has a directory back end".to_owned());
         }
-        let found =
-            std::iter::once(self).chain(&self.sources).find(|it| url.is_empty() || it.settings.has_url(url));
+        let stores = || std::iter::once(self).chain(&self.sources);
+        let found = stores().find(|it| url.is_empty() || it.settings.has_url(url));
+        let found = found.or_else(|| stores().find(|it| it.settings.has_alias(url)));
         found.ok_or_else(|| {
             format!(
                 "the brokers' store is {}; they read another one only if {SOURCES} in their files names it",
@@ -50,11 +68,11 @@ impl RemoteSegments {
         })
     }
 
-    /// The segments whose keys have `beginning` after the prefix. The latest changes may be missing.
+    /// The segments whose keys have `beginning` after the prefix, by partition and start offset. The latest changes may be missing.
     #[io::boxed]
     pub async fn stored_segments(&self, beginning: &str) -> Result<Vec<StoredSegment>, StoreError> {
         let (mut segments, mut incomplete, mut topic) =
-            (Vec::new(), BTreeMap::<_, usize>::new(), TopicName::from(""));
+            (Vec::new(), BTreeMap::<_, Incomplete>::new(), TopicName::from(""));
         self.each_object(beginning, &mut |key, object| {
             let [directory, index, file] = key.split('/').collect::<Vec<_>>()[..] else { return None };
             let (name, topic_id) = directory.split_at_checked(directory.len().checked_sub(ID_BYTES)?)?;
@@ -63,32 +81,56 @@ impl RemoteSegments {
                 topic_id: topic_id.parse().ok()?,
                 partition: PartitionIndex(index.parse().ok()?),
             };
-            let (id, _): (Uuid, _) =
-                names::parse(&object.key).filter(|(_, suffix)| self.suffixes().contains(suffix))?;
-            let seen = incomplete.remove(&(partition, id)).unwrap_or(0) + 1;
-            if seen < self.suffixes().len() {
-                return incomplete.insert((partition, id), seen).map(drop);
+            let (id, suffix) = names::parse(&object.key)?;
+            let found = incomplete.entry((partition, id)).or_default();
+            let seen = Some(Seen { bytes: object.bytes, is_frozen: object.is_frozen });
+            match suffix {
+                LOG => found.log = seen,
+                INDEXES => found.indexes = seen,
+                MANIFEST => found.manifest_ms = Some(object.modified_ms),
+                _ => {}
             }
+            let (log, indexes, modified_ms) = (found.log?, found.indexes?, found.manifest_ms?);
+            incomplete.remove(&(partition, id));
             if *topic != *name {
                 topic = name.into();
             }
             segments.push(StoredSegment {
                 id: SegmentId { topic: topic.clone(), partition, id },
-                modified_ms: object.modified_ms,
+                modified_ms,
                 start,
+                log,
+                indexes,
             });
             Some(())
         })
         .await?;
+        segments.cold_sort_by_key(|it| (it.id.partition, it.start, it.id.id));
         Ok(segments)
     }
 
-    /// What the ledger had about a segment.
+    /// What the ledger had about a segment. It is [`Cause::Damaged`] if an object is frozen, or was listed with another size than the
+    /// manifest says.
     #[io::boxed]
     pub async fn describe(&self, stored: &StoredSegment) -> Result<RemoteSegment, StoreError> {
         let key = self.key_at(&stored.id, stored.start, MANIFEST)?;
-        let segment = self.manifest(&key).await?.segment(&stored.id).filter(|it| it.start == stored.start);
-        segment.ok_or_else(|| damaged(&key, "it does not describe its segment"))
+        let (manifest, wrong) =
+            (self.manifest(&key).await?, || damaged(&key, "it does not describe its segment"));
+        let segment = manifest.segment(&stored.id).filter(|it| it.start == stored.start).ok_or_else(wrong)?;
+        for (suffix, Seen { bytes, is_frozen }, written) in [
+            (LOG, stored.log, manifest.log_bytes(segment.bytes).ok_or_else(wrong)?),
+            (INDEXES, stored.indexes, manifest.segment_indexes.bytes()),
+        ] {
+            let key = self.key(&segment, suffix)?;
+            if bytes != written {
+                return Err(damaged(&key, format!("it has {bytes} bytes, but its manifest says {written}")));
+            }
+            // Not every store lists that an object is thawed.
+            if is_frozen && bytes > 0 {
+                self.store.get(&key, Some(0..1)).await?;
+            }
+        }
+        Ok(segment)
     }
 
     /// Copies the objects of the segment `old` in `source`, as they are compressed and encrypted, to those of `new`.
@@ -101,11 +143,7 @@ impl RemoteSegments {
     ) -> Result<(), StoreError> {
         let mut manifest = source.manifest(&source.key(old, MANIFEST)?).await?;
         let (from, to) = (&source.key(old, LOG)?, self.key(new, LOG)?);
-        let chunks = manifest
-            .chunk_index
-            .chunks(old.bytes)
-            .ok_or_else(|| damaged(from, "its manifest has changed"))?;
-        let bytes = chunks.position(old.bytes.div_ceil(chunks.original_bytes));
+        let bytes = manifest.log_bytes(old.bytes).ok_or_else(|| damaged(from, "its manifest has changed"))?;
         let part_bytes = self.settings.part_bytes.min(READ_BYTES_MAX);
         if bytes <= part_bytes {
             self.store.put(&to, source.get_twice(from, None).await?).await?;
@@ -123,7 +161,7 @@ impl RemoteSegments {
         self.store.put(&self.key(new, MANIFEST)?, content.into()).await
     }
 
-    /// Passes each object with `beginning` after the prefix to `visit`, with its key after the prefix.
+    /// Passes each object with `beginning` after the prefix to `visit`, with its key after the prefix, in any order.
     #[io::boxed]
     pub(super) async fn each_object(
         &self,

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use bytes::{Bytes, BytesMut};
 
 const TAG_BYTES: usize = 16;
 /// What encryption adds to a chunk.
@@ -87,6 +88,16 @@ impl Transform {
         );
         stored.extend_from_slice(tag.map_err(|_| "a chunk cannot be encrypted")?.as_ref());
         Ok(())
+    }
+
+    /// As [`Self::decrypt`]. It copies only encrypted bytes whose memory is shared.
+    pub(super) fn decrypt_owned(&self, stored: Bytes) -> Result<Bytes, String> {
+        if self.key.is_none() {
+            return Ok(stored);
+        }
+        let mut stored = BytesMut::from(stored);
+        let length = self.decrypt(&mut stored)?.len();
+        Ok(stored.freeze().slice(NONCE_LEN..NONCE_LEN + length))
     }
 
     pub(super) fn decrypt<'a>(&self, stored: &'a mut [u8]) -> Result<&'a [u8], String> {

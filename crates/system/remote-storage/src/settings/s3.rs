@@ -8,7 +8,7 @@ use web::client::HttpAddress;
 use super::{Credentials, Environment, PlugIn, SettingError};
 
 const BUCKET: &str = "storage.s3.bucket.name";
-const REGION: &str = "storage.s3.region";
+pub(super) const REGION: &str = "storage.s3.region";
 const ENDPOINT: &str = "storage.s3.endpoint.url";
 const CERTIFICATE_CHECK: &str = "storage.aws.certificate.check.enabled";
 /// The partitions of AWS outside `amazonaws.com`: what the names of their regions begin with, and their domains.
@@ -27,9 +27,12 @@ const DOMAINS: [(&str, &str); 6] = [
 pub struct S3Settings {
     pub name: String,
     pub region: String,
+    /// Whether a refusal may correct the region. Only the sources of restores allow it.
+    pub(super) follows_region: bool,
     /// Keys follow its path after a slash.
     pub address: HttpAddress,
     pub credentials: Credentials,
+    /// That of segments.
     pub storage_class: Option<String>,
     /// Whether the store verifies a checksum of each write.
     pub has_checksums: bool,
@@ -77,13 +80,30 @@ impl S3Settings {
             is_legacy: plug_in.flag("storage.s3.legacy.md5.plugin.enabled")?.unwrap_or(false),
             name,
             region,
+            follows_region: false,
         })
+    }
+
+    /// The address of the bucket after the store has named its `region`; `None` if that must not be followed. Only an endpoint of AWS
+    /// changes, to that of the region in the same domain.
+    pub fn address_in(&self, region: &str) -> Option<HttpAddress> {
+        let is_name = (1..64).contains(&region.len())
+            && region.chars().all(|it| it.is_ascii_alphanumeric() || it == '-');
+        let (mut address, domain) = (self.address.clone(), domain(&self.region));
+        if let Some(service) = address.host.strip_suffix(&format!(".{}.{domain}", self.region)) {
+            address.host = format!("{service}.{region}.{domain}");
+        }
+        (self.follows_region && is_name).then_some(address)
     }
 }
 
-fn default_endpoint(service: &str, region: &str) -> String {
+fn domain(region: &str) -> &'static str {
     let partition = DOMAINS.iter().find(|(beginning, _)| region.starts_with(beginning));
-    format!("https://{service}.{region}.{}", partition.map_or("amazonaws.com", |(_, domain)| domain))
+    partition.map_or("amazonaws.com", |(_, domain)| domain)
+}
+
+fn default_endpoint(service: &str, region: &str) -> String {
+    format!("https://{service}.{region}.{}", domain(region))
 }
 
 /// The URL of STS, from the option or the variable that the SDK for Java reads.

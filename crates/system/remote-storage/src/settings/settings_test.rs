@@ -230,3 +230,51 @@ fn sts_is_in_the_partition_of_the_region_unless_it_is_set() {
     }
     assert_eq!(sts("here", (name, "minio")), Err(name.to_owned()));
 }
+
+fn source(url: &str) -> Result<StoreSettings, SettingError> {
+    let mut properties = of_bucket(&[]);
+    properties.set(SOURCES, url);
+    StoreSettings::read_sources(&properties, &|_| None).map(|mut sources| sources.remove(0))
+}
+
+#[test]
+fn the_url_of_a_store_names_it_as_a_source_with_any_prefix() {
+    let directory = [&format!("backend.class={FILE_SYSTEM}"), "root=/tier"];
+    for (lines, prefix, url) in [
+        (&[][..], "", "s3://logs"),
+        (&[], "a/b/", "s3://logs/a/b"),
+        (&[], "a-", "s3://logs/a-"),
+        (&[], "/a/", "s3://logs//a"),
+        (&[], "a?b%20c/", "s3://logs/a?b%20c"),
+        (&[], "a-/", "s3://logs/a-/"),
+        (&[], "/", "s3://logs//"),
+        (&[], "a/b", "s3://logs?prefix=a/b"),
+        (&[], "a,b&c/", "s3://logs?prefix=a%2Cb%26c/"),
+        (&directory, "", "file:///tier"),
+        (&directory, "a-/", "file:///tier/a-"),
+        (&directory, "a-", "file:///tier?prefix=a-"),
+    ] {
+        let mut properties = of_bucket(lines);
+        properties.set("rsm.config.key.prefix", prefix);
+        let (own, source) = (StoreSettings::read(&properties, &|_| None).unwrap(), source(url).unwrap());
+        assert_eq!([own.url(), source.url()], [url; 2]);
+        assert!(own.has_url(url) && source.has_url(url), "{url}");
+        assert!(!own.is_bucket() || source.written_prefix() == prefix, "{url}");
+    }
+    let bare = source("s3://logs?prefix=a").unwrap();
+    assert!(bare.has_alias("s3://logs/a") && !bare.has_url("s3://logs/a"));
+}
+
+#[test]
+fn a_region_changes_only_its_own_part_of_the_address_of_a_source() {
+    let far = source("s3://far/a?region=us-east-2").unwrap();
+    assert!(far.has_url("s3://far/a") && far.has_url("s3://far/a?region=any"));
+    assert_eq!(far.address(), "https://far.s3.us-east-2.amazonaws.com:443");
+    let Place::Bucket(bucket) = far.place else { panic!("a bucket") };
+    let Cloud::S3(s3) = bucket.cloud else { panic!("S3") };
+    let hosts = ["ap-south-1", "", "a.b", "a/"].map(|region| s3.address_in(region).map(|it| it.host));
+    assert_eq!(hosts, [Some("far.s3.ap-south-1.amazonaws.com".into()), None, None, None]);
+    for wrong in ["s3://far?region=a/b", "s3://far?region=a&endpoint=b", "file:///tier?region=a"] {
+        assert!(source(wrong).is_err(), "{wrong}");
+    }
+}
