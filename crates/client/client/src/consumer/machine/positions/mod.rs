@@ -222,16 +222,10 @@ impl Positions {
 
     /// Replaces the assigned partitions. Those that remain keep their state. Returns the new ones.
     pub(super) fn assign(&mut self, wanted: &[TopicPartition]) -> Vec<TopicPartition> {
-        let named: BTreeSet<&TopicPartition> = wanted.iter().cold_collect();
-        self.partitions.retain(|partition, _| named.contains(partition));
-        let mut added = Vec::new();
-        for partition in wanted {
-            if !self.partitions.contains_key(partition) {
-                let token = self.token();
-                self.partitions.insert(partition.clone(), PartitionState::new(token, Stage::Uncommitted));
-                added.push(partition.clone());
-            }
-        }
+        let mut partitions = std::mem::take(&mut self.partitions);
+        let added =
+            replace_keys(&mut partitions, wanted, || PartitionState::new(self.token(), Stage::Uncommitted));
+        self.partitions = partitions;
         added
     }
 
@@ -386,6 +380,24 @@ impl Positions {
         });
         known.cold_collect()
     }
+}
+
+/// Gives `map` exactly the keys `wanted`, and returns those that it did not have.
+fn replace_keys<K: Clone + Ord, V>(
+    map: &mut BTreeMap<K, V>,
+    wanted: &[K],
+    mut new_value: impl FnMut() -> V,
+) -> Vec<K> {
+    let named: BTreeSet<&K> = wanted.iter().cold_collect();
+    map.retain(|key, _| named.contains(key));
+    let mut added = Vec::new();
+    for key in wanted {
+        if !map.contains_key(key) {
+            map.insert(key.clone(), new_value());
+            added.push(key.clone());
+        }
+    }
+    added
 }
 
 #[cfg(test)]

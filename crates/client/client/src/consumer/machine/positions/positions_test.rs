@@ -1,5 +1,8 @@
 //! Tests of how the positions of partitions are found, without a broker.
 
+use std::cell::Cell;
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -213,15 +216,37 @@ async fn a_paused_partition_is_not_fetched() {
     assert_eq!(elsewhere, Err(ClientError::NotAssigned { partition: "t-9".to_owned() }));
 }
 
-#[tokio::test]
-async fn many_partitions_are_assigned_without_quadratic_work() {
-    let mut play = Play::new(OffsetReset::Earliest);
-    let many: Vec<TopicPartition> = (0..50_000).map(|index| TopicPartition::new("t", index)).collect();
-    // The thread's CPU time does not grow while a busy machine runs others.
-    let cpu_s = || rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime).tv_sec;
-    let begun_s = cpu_s();
-    play.machine.assign(&many).expect("nothing is subscribed to");
-    play.machine.assign(&many).expect("nothing is subscribed to");
-    assert!(cpu_s() - begun_s < 5, "each partition was compared with every other");
-    assert_eq!(play.machine.assignment().len(), many.len());
+thread_local!(static COMPARISONS: Cell<usize> = const { Cell::new(0) });
+
+/// A partition that counts its comparisons.
+#[derive(Clone, Eq)]
+struct Counted(usize);
+
+impl Ord for Counted {
+    fn cmp(&self, other: &Self) -> Ordering {
+        COMPARISONS.set(COMPARISONS.get() + 1);
+        self.0.cmp(&other.0)
+    }
+}
+
+impl PartialOrd for Counted {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for Counted {
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+#[test]
+fn many_partitions_are_assigned_without_quadratic_work() {
+    let (many, mut assigned) = (Vec::from_iter((0..10_000).map(Counted)), BTreeMap::new());
+    for added in [many.len(), 0] {
+        assert_eq!(super::replace_keys(&mut assigned, &many, || ()).len(), added);
+        let of_each = COMPARISONS.take() / many.len();
+        assert!(of_each < 250, "each partition was compared with {of_each} others");
+    }
 }
