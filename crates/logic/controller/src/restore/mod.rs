@@ -3,6 +3,8 @@
 //! A closed topic has the id of its restore in a setting. Brokers let none of its replicas lead or follow. Each change of that setting raises
 //! all leader epochs, so that brokers apply it like an election, and an earlier restore can no longer change a replica.
 
+mod settings;
+
 use std::collections::BTreeSet;
 
 use backup::{RestoredSettings, restore_of};
@@ -12,7 +14,7 @@ use protocol::records::partition_change_record::PartitionChangeRecord;
 use types::{ColdCollect, LeaderEpoch, Uuid};
 
 use crate::client_quotas::{QuotaAlteration, QuotaChange};
-use crate::configs::{ConfigChange, ConfigOperation, ResourceChanges};
+use crate::configs::ConfigChange;
 use crate::topics::create::NewTopic;
 use crate::update_features::{FeatureUpdate, UpgradeType};
 use crate::{Controller, ControllerError, Decision, Random};
@@ -155,40 +157,17 @@ impl Controller {
         records.extend(acls.records);
 
         for (resource, settings) in source.configs.iter() {
-            let change = |(name, value): (&String, &String)| ConfigChange {
-                name: name.clone(),
-                operation: ConfigOperation::Set,
-                value: Some(value.clone()),
-            };
-            let changes = ResourceChanges {
-                resource: resource.clone(),
-                changes: settings.iter().map(change).collect(),
-            };
-            let altered = self.decide_incremental_alter_configs(&[changes], false)?;
-            let errors = altered.response.into_iter().filter_map(|(_, outcome)| outcome.err());
-            refusals.extend(errors.map(|error| {
-                format!(
-                    "the settings {:?} of {:?} {:?}: {error}",
-                    settings.keys(),
-                    resource.resource_type,
-                    resource.name
-                )
-            }));
-            records.extend(altered.records);
+            records.extend(self.restore_settings(resource, settings, &mut refusals)?);
         }
         for (entity, quotas) in source.client_quotas.iter() {
-            let changes = quotas
-                .iter()
-                .map(|(key, value)| QuotaChange { key: key.clone(), value: Some(*value) })
-                .collect();
-            let altered = self.decide_alter_client_quotas(
-                &[QuotaAlteration { entity: entity.clone(), changes }],
-                &BTreeSet::new(),
-                false,
-            )?;
-            let errors = altered.response.into_iter().filter_map(|(_, outcome)| outcome.err());
-            refusals.extend(errors.map(|error| format!("the quotas of {entity:?}: {error}")));
-            records.extend(altered.records);
+            for (key, value) in quotas {
+                let changes = vec![QuotaChange { key: key.clone(), value: Some(*value) }];
+                let alteration = QuotaAlteration { entity: entity.clone(), changes };
+                let altered = self.decide_alter_client_quotas(&[alteration], &BTreeSet::new(), false)?;
+                let errors = altered.response.into_iter().filter_map(|(_, outcome)| outcome.err());
+                refusals.extend(errors.map(|error| format!("the quota {key} of {entity:?}: {error}")));
+                records.extend(altered.records);
+            }
         }
         Ok(Decision::atomic(records, refusals))
     }
@@ -217,10 +196,12 @@ fn invalid(reason: &str) -> ControllerError {
 #[cfg(test)]
 mod tests {
     use metadata::ConfigResource;
+    use protocol::records::client_quota_record::{ClientQuotaRecord, EntityData};
     use protocol::records::remove_topic_record::RemoveTopicRecord;
     use protocol::records::user_scram_credential_record::UserScramCredentialRecord;
 
     use super::*;
+    use crate::configs::{ConfigOperation, ResourceChanges};
     use crate::fixture::{Cluster, new_topic};
 
     const ID: Uuid = Uuid::from_halves(7, 7);
@@ -269,6 +250,24 @@ mod tests {
                 cluster.controller.decide_restore(ID, &add(iterations), &mut cluster.random()).unwrap();
             assert_eq!((decided.records.len(), decided.response.len()), (0, refusals));
         }
+    }
+
+    #[test]
+    fn a_refused_quota_drops_no_other() {
+        let cluster = &mut Cluster::of(1);
+        let user =
+            EntityData { entity_type: "user".into(), entity_name: Some("ann".into()), ..Default::default() };
+        let [known, unknown] = ["producer_byte_rate", "unheard_rate"].map(|key| {
+            MetadataRecord::from(ClientQuotaRecord {
+                entity: vec![user.clone()],
+                key: key.into(),
+                value: 9.0,
+                ..Default::default()
+            })
+        });
+        let step = RestoreStep::Add(vec![known.clone(), unknown]);
+        let decided = cluster.controller.decide_restore(ID, &step, &mut cluster.random()).unwrap();
+        assert_eq!((decided.records, decided.response.len()), (vec![known], 1));
     }
 
     #[test]
