@@ -30,9 +30,9 @@ pub(crate) async fn handle(
     let detail = || audit_details::joined(validate_only, Vec::new());
     let may_alter =
         |name: &str| authorizer.allows_change(request, Operation::Alter, Resource::Topic(name), &detail);
-    let (allowed, denied): (Vec<_>, Vec<_>) =
+    let names: Vec<String> = body.topics.iter().map(|topic| topic.name.clone()).collect();
+    let (allowed, mut denied): (Vec<_>, Vec<_>) =
         body.topics.into_iter().partition(|topic| may_alter(&topic.name));
-    let names: Vec<String> = allowed.iter().map(|topic| topic.name.clone()).collect();
     let topics = allowed.into_iter().map(partitions_to_add).collect();
     let mut response = CreatePartitionsResponse::default();
     let controller = mutation_quota::paid_by_client(controller, request, QUOTA_STRICT_SINCE);
@@ -45,7 +45,11 @@ pub(crate) async fn handle(
                 (error, message) => result(name, error, message),
             }
         })),
-        Err(refusal) => refuse_all(&mut response, names, refusal),
+        Err(refusal) => {
+            // As in Apache Kafka, every topic gets this error.
+            denied.clear();
+            refuse_all(&mut response, names, refusal);
+        }
     }
     let refused =
         denied.into_iter().map(|topic| result(topic.name, ErrorCode::TopicAuthorizationFailed, None));
