@@ -11,7 +11,6 @@ use types::Offset;
 
 use super::cleaning::{clean, compacted, plain};
 use super::fixture::*;
-use super::pointers::{diskless, point};
 use crate::future_log::FutureLog;
 use crate::{Log, OpenOptions};
 

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use ::io::disk::SimulatedDisk;
 use ::io::{Disk, Entropy};
 use bytes::Bytes;
-use config::TopicConfig;
-use record::{BatchBuilder, BatchOptions, Batches, Limits};
-use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, Sequence};
+use config::{StorageMode, TopicConfig};
+use record::{BatchBuilder, BatchHeader, BatchOptions, Batches, Codec, Limits, ObjectId, Pointer};
+use types::{LeaderEpoch, NodeId, Offset, ProducerEpoch, ProducerId, Sequence};
 
 use crate::{
-    AppendContext, AppendInfo, Log, LogSettings, OpenFiles, OpenOptions, ReadError, ReadRequest, ReadSlice,
-    ReadUpTo,
+    AppendContext, AppendError, AppendInfo, Log, LogSettings, OpenFiles, OpenOptions, ReadError, ReadRequest,
+    ReadSlice, ReadUpTo, Switch,
 };
 
 /// The time of the tests.
@@ -149,4 +149,35 @@ pub(super) fn contents(disk: &Disk, path: &Path, suffixes: &[&str]) -> Vec<(Stri
     let wanted =
         entries.into_iter().filter(|entry| suffixes.iter().any(|suffix| entry.name.ends_with(suffix)));
     wanted.map(|entry| (entry.name.clone(), disk.read(&path.join(&entry.name)).expect("read"))).collect()
+}
+
+/// Opens the log of a diskless topic.
+pub(super) fn diskless(place: &mut Place) -> Log {
+    (place.options.settings.has_remote_storage, place.options.settings.transaction_verification) =
+        (true, Switch::new(false));
+    place.configure(|config| {
+        (config.remote_storage_enable, config.storage_mode) = (true, StorageMode::Diskless)
+    });
+    place.open()
+}
+
+/// Appends a pointer to `batch`, which is a whole object of this generation.
+pub(super) fn point(log: &Log, batch: &Bytes, generation: i64) -> Result<(), AppendError> {
+    let (header, object) = (
+        BatchHeader::parse(batch).unwrap(),
+        ObjectId { generation, written_s: 0, writer: NodeId(1), series: 0, number: 0 },
+    );
+    let pointer = Pointer {
+        codec: Codec::None,
+        is_sealed: false,
+        crc: header.crc,
+        object,
+        position: 0,
+        bytes: batch.len() as u32,
+    };
+    log.append_checked(
+        log.check_relayed(pointer.to_batch(&header), NOW_MS)?,
+        AppendContext::client(LeaderEpoch(0), NOW_MS),
+    )
+    .map(drop)
 }

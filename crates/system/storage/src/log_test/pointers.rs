@@ -3,14 +3,14 @@
 use ::io::Entropy;
 use bytes::Bytes;
 use config::StorageMode;
-use record::{BatchHeader, BatchOptions, Batches, Codec, ControlRecordType, ObjectId, Pointer};
-use types::{LeaderEpoch, NodeId, Offset};
+use record::{BatchHeader, BatchOptions, Batches, ControlRecordType, Pointer};
+use types::{LeaderEpoch, Offset};
 
 use super::fixture::*;
 use super::transactions::end;
 use crate::{
     AppendContext, AppendError, Log, LogError, OffsetQuery, ReadError, ReadRequest, ReadUpTo, SegmentCopy,
-    Switch, Unfilled,
+    Unfilled,
 };
 
 /// Each batch is an object, whose generation is its number.
@@ -18,35 +18,6 @@ struct Pair {
     diskless: Log,
     plain: Log,
     objects: Vec<Bytes>,
-}
-
-pub(super) fn diskless(place: &mut Place) -> Log {
-    (place.options.settings.has_remote_storage, place.options.settings.transaction_verification) =
-        (true, Switch::new(false));
-    place.configure(|config| {
-        (config.remote_storage_enable, config.storage_mode) = (true, StorageMode::Diskless)
-    });
-    place.open()
-}
-
-pub(super) fn point(log: &Log, batch: &Bytes, generation: i64) -> Result<(), AppendError> {
-    let (header, object) = (
-        BatchHeader::parse(batch).unwrap(),
-        ObjectId { generation, written_s: 0, writer: NodeId(1), series: 0, number: 0 },
-    );
-    let pointer = Pointer {
-        codec: Codec::None,
-        is_sealed: false,
-        crc: header.crc,
-        object,
-        position: 0,
-        bytes: batch.len() as u32,
-    };
-    log.append_checked(
-        log.check_relayed(pointer.to_batch(&header), NOW_MS)?,
-        AppendContext::client(LeaderEpoch(0), NOW_MS),
-    )
-    .map(drop)
 }
 
 fn unfilled(log: &Log) -> Vec<Unfilled> {
