@@ -61,6 +61,11 @@ impl Initiator {
         Ok(Self { source: Arc::new(source), hosts: Mutex::default() })
     }
 
+    /// When it replaces its tickets.
+    pub fn renewal(&self) -> Renewal {
+        self.source.renewal
+    }
+
     /// A login to `host`, and its first message. If the caller gives up, the request to the KDC goes on.
     #[io::boxed]
     pub async fn start(&self, host: &str) -> Result<(Initiating, Vec<u8>)> {

@@ -109,3 +109,39 @@ fn with_tokens(
     })?;
     Ok(SaslLogin::OauthBearer { tokens: Arc::new(tokens), extensions })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The window, the jitter and the pause of a node's own login. No ticket is read, and no KDC is asked.
+    fn renewal(settings: &[(&str, &str)]) -> (f64, f64, i64) {
+        let jaas =
+            "com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true serviceName=kafka;";
+        let config = crate::node_test::config(
+            &[settings, &[("listener.name.plaintext.gssapi.sasl.jaas.config", jaas)]].concat(),
+        );
+        let login = login(
+            &config,
+            &Environment::real().unwrap(),
+            "PLAINTEXT",
+            "sasl.mechanism.inter.broker.protocol",
+        );
+        let Ok(SaslLogin::Gssapi(initiator)) = login else { panic!("{login:?}") };
+        let renewal = initiator.renewal();
+        (renewal.window_factor, renewal.jitter, renewal.pause_min_ms)
+    }
+
+    #[test]
+    fn tickets_are_renewed_as_the_settings_of_the_node_or_its_listener_say() {
+        let settings = [
+            ("sasl.kerberos.ticket.renew.window.factor", "0.5"),
+            ("sasl.kerberos.ticket.renew.jitter", "0.25"),
+            ("sasl.kerberos.min.time.before.relogin", "2000"),
+            ("listener.name.plaintext.sasl.kerberos.ticket.renew.window.factor", "0.3f"),
+        ];
+        assert_eq!(renewal(&[]), (0.8, 0.05, 60_000));
+        assert_eq!(renewal(&settings[..3]), (0.5, 0.25, 2000));
+        assert_eq!(renewal(&settings), (0.3, 0.25, 2000));
+    }
+}
