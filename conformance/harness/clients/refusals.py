@@ -5,9 +5,9 @@ import struct
 from harness.clients import wire
 from harness.clients.raw_client import text
 
-CREATE_TOPICS, ALTER_CONFIGS, CREATE_PARTITIONS, INCREMENTAL_ALTER_CONFIGS = 19, 33, 37, 44
+CREATE_TOPICS, DESCRIBE_CONFIGS, ALTER_CONFIGS, CREATE_PARTITIONS, INCREMENTAL_ALTER_CONFIGS = 19, 32, 33, 37, 44
 UNKNOWN_RESOURCE, TOPIC, LOGGERS = 0, 2, 8
-UNKNOWN_TOPIC, TOPIC_AUTHORIZATION_FAILED, UNSUPPORTED_VERSION = 3, 29, 35
+UNKNOWN_TOPIC, UNSUPPORTED_VERSION, INVALID_CONFIG = 3, 35, 40
 NOT_CONTROLLER, INVALID_REQUEST, POLICY_VIOLATION = 41, 42, 44
 # The API, the type of the first resource, and the active controller's error code for that resource.
 ALTERATIONS = [
@@ -19,9 +19,11 @@ ALTERATIONS = [
 TOO_MANY = 1_000_000
 
 
-def alter_configs(port: int, api: int, kind: int, name: str) -> tuple[int, ...]:
-    """The error codes for a resource and for an unknown topic of the same name (version 0)."""
-    resources = b"".join(struct.pack(">b", each) + text(name) + struct.pack(">i", 0) for each in (kind, TOPIC))
+def alter_configs(port: int, api: int, kind: int, name: str, **settings: str) -> tuple[int, ...]:
+    """The error codes for a resource that is to get these settings, and for an unknown topic of the same name (version 0)."""
+    operation = b"\0" if api == INCREMENTAL_ALTER_CONFIGS else b""
+    changes = struct.pack(">i", len(settings)) + b"".join(text(key) + operation + text(value) for key, value in settings.items())
+    resources = bytes([kind]) + text(name) + changes + bytes([TOPIC]) + text(name) + struct.pack(">i", 0)
     answer = wire.ask(port, api, 0, struct.pack(">i", 2) + resources + b"\0")
     results, at = [], 8
     while at < len(answer):
@@ -31,6 +33,14 @@ def alter_configs(port: int, api: int, kind: int, name: str) -> tuple[int, ...]:
         at += 1 + len(text(name))
     # The protocol does not fix the order of the results.
     return tuple(code for _is_topic, code in sorted(results))
+
+
+def level_of(port: int, node: str, logger: str) -> str:
+    """The level of a logger of the node with this id."""
+    resource = bytes([LOGGERS]) + text(node) + struct.pack(">i", 1) + text(logger)
+    answer = wire.ask(port, DESCRIBE_CONFIGS, 1, struct.pack(">i", 1) + resource + b"\0")
+    value = answer.partition(text(logger))[2]
+    return value[2 : 2 + struct.unpack_from(">h", value)[0]].decode()
 
 
 def create_topics(port: int) -> list[tuple[bytes, int]]:

@@ -79,6 +79,9 @@ def play(cluster):
             answers = {refusals.alter_configs(it.controller_port, api, kind, str(it.node_id)) for it in cluster.controllers}
             of_active = (code, refusals.UNKNOWN_TOPIC)
             equal(answers - {of_active}, {(refusals.NOT_CONTROLLER,) * 2}, f"error codes of API {api} for type {kind}")
+    with case("a refused change of a logger has no effect, at the active controller and at a standby"):
+        for controller in cluster.controllers:
+            change_levels(controller)
     if cluster.brokers[0].kind == "milena":
         with case("Milena's kafka-configs changes a setting of each node through the active controller"):
             for node in cluster.nodes:
@@ -147,6 +150,25 @@ def registered(cluster) -> bool:
     tool = ("kafka-cluster", "list-endpoints", "--bootstrap-controller")
     told = [kafka.tool(*tool, f"127.0.0.1:{port}") for port in ports]
     return all(str(port) in text for text in told for port in ports)
+
+
+def change_levels(controller: Member) -> None:
+    """Sends two refused changes of the root logger, a valid one, and one that sets the level back.
+
+    Loggers belong to their node. So a standby applies a valid change, although the request's topic makes it answer NOT_CONTROLLER.
+    """
+    port, node = controller.controller_port, str(controller.node_id)
+    before = refusals.level_of(port, node, "root")
+    for api, levels, code, after in [
+        (refusals.ALTER_CONFIGS, {"root": "FATAL"}, refusals.INVALID_REQUEST, before),
+        (refusals.INCREMENTAL_ALTER_CONFIGS, {"root": "FATAL", "no.such.logger": "FATAL"}, refusals.INVALID_CONFIG, before),
+        (refusals.INCREMENTAL_ALTER_CONFIGS, {"root": "FATAL"}, 0, "FATAL"),
+        (refusals.INCREMENTAL_ALTER_CONFIGS, {"root": before}, 0, before),
+    ]:
+        codes = refusals.alter_configs(port, api, refusals.LOGGERS, node, **levels)
+        what = f"{controller.name}, API {api}, {levels}"
+        true(codes in [(code, refusals.UNKNOWN_TOPIC), (refusals.NOT_CONTROLLER,) * 2], f"{what}: the error codes are {codes}")
+        equal(refusals.level_of(port, node, "root"), after, f"{what}: the level")
 
 
 def entity_of(node: Member) -> list[str]:
