@@ -155,7 +155,7 @@ def registered(cluster) -> bool:
 def change_levels(controller: Member) -> None:
     """Sends two refused changes of the root logger, a valid one, and one that sets the level back.
 
-    Loggers belong to their node. So a standby applies a valid change, although the request's topic makes it answer NOT_CONTROLLER.
+    Loggers belong to their node. So a standby applies a valid change, although the topic makes it answer NOT_CONTROLLER.
     """
     port, node = controller.controller_port, str(controller.node_id)
     before = refusals.level_of(port, node, "root")
