@@ -13,9 +13,10 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 48] = [
+const PAGES: [&str; 49] = [
     "alerts.md",
     "audit.md",
+    "backup.md",
     "cluster.md",
     "commands.md",
     "connect-iceberg.md",

@@ -8,6 +8,7 @@ mod command_codes;
 mod conformance_folders;
 mod connect;
 mod connections;
+mod deletions;
 mod documents;
 mod edges;
 mod folders;

@@ -131,6 +131,7 @@ fn an_empty_new_cluster_hides_no_catalog_and_equal_sources_need_a_choice() {
         }];
         let topics = vec![CatalogTopic { name: "t".into(), settings, ..Default::default() }];
         Source {
+            is_of_past: false,
             id: id(number),
             catalog: Catalog { topics, ..Default::default() },
             modified_ms: number as i64,

@@ -16,11 +16,11 @@ use crate::topic::restore_of;
 /// The codes of the resource type and the pattern type of an ACL for exactly one topic.
 const LITERAL_TOPIC: (i8, i8) = (2, 3);
 
-/// The catalog of a cluster, without its time and all offsets. It has secrets only if it will be encrypted.
+/// The catalog of a cluster, without its time and all offsets. It has secrets only if it `may_have_secrets`.
 ///
 /// # Errors
 /// If a record cannot be encoded.
-pub fn catalog_of(image: &MetadataImage, is_encrypted: bool) -> Result<Catalog, RecordError> {
+pub fn catalog_of(image: &MetadataImage, may_have_secrets: bool) -> Result<Catalog, RecordError> {
     let topics = image
         .topics
         .iter()
@@ -44,7 +44,7 @@ pub fn catalog_of(image: &MetadataImage, is_encrypted: bool) -> Result<Catalog, 
             },
             _ => continue,
         };
-        if is_secret && !is_encrypted {
+        if is_secret && !may_have_secrets {
             catalog.omitted_secrets += 1;
         } else {
             catalog.records.push(encode_record(&record, image.metadata_version())?);

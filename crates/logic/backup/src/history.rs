@@ -36,6 +36,11 @@ pub fn newest_segment(segments: &[Arc<RemoteSegment>]) -> Option<&Arc<RemoteSegm
 }
 
 impl History {
+    /// A log without segments that starts at `offset`.
+    pub fn empty_at(offset: Offset) -> Self {
+        Self { offsets: offset..offset, ..Self::default() }
+    }
+
     /// The log from `log_start` on. `epochs` is the index of the [`newest_segment`].
     pub fn of(
         segments: &[Arc<RemoteSegment>],
@@ -54,7 +59,7 @@ impl History {
         // The open transactions are known only at the end of a segment.
         while spans.pop_if(|(_, span)| !span.is_whole()).is_some() {}
         let Some(((start, _), (_, last))) = spans.first().zip(spans.last()) else {
-            return Self { offsets: log_start..log_start, gaps, ..Self::default() };
+            return Self { gaps, ..Self::empty_at(log_start) };
         };
         let offsets = *start..last.end;
         epochs.truncate_from_end(offsets.end);
@@ -63,9 +68,6 @@ impl History {
 
     /// The indexes of the pieces that continue the log, in their order. Each may begin before the end of the previous one.
     pub fn tail(&self, pieces: &[&TailPiece]) -> Vec<usize> {
-        let epoch_before = |piece: &TailPiece, offset| {
-            piece.epochs.iter().rev().find(|it| it.offset < offset).map(|it| it.epoch)
-        };
         let mut later: Vec<usize> = (0..pieces.len()).collect();
         later.cold_sort_by(|a, b| pieces[*b].start_offset.cmp(&pieces[*a].start_offset));
         let (mut end, mut epoch) = (self.offsets.end.0, self.epochs.latest().map(|epoch| epoch.0));
@@ -75,7 +77,8 @@ impl History {
             // Two logs with the same epoch at an offset are equal up to there (KIP-101).
             begun.retain(|index| {
                 pieces[*index].end_offset > end
-                    && (epoch.is_none() || epoch_before(pieces[*index], end) == epoch)
+                    && (epoch.is_none()
+                        || epoch_before(pieces[*index], end).is_none_or(|it| Some(it) == epoch))
             });
             let Some(&next) =
                 begun.iter().max_by_key(|index| (pieces[**index].leader_epoch, pieces[**index].end_offset))
@@ -87,6 +90,11 @@ impl History {
             chain.push(next);
         }
     }
+}
+
+/// The epoch of the record before `offset`; `None` if the piece's log began at that offset.
+pub(crate) fn epoch_before(piece: &TailPiece, offset: i64) -> Option<i32> {
+    piece.epochs.iter().rev().find(|it| it.offset < offset).map(|it| it.epoch)
 }
 
 /// What a replica with these epochs would read if the ledger had all segments.

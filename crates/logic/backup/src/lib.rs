@@ -2,13 +2,17 @@
 //!
 //! A *catalog* has a cluster's topics, settings, ACLs, quotas and group offsets. A *tail* has the newest log bytes of diskless partitions. A
 //! cluster's *source id* is the id of its topic `__remote_log_metadata`, which differs even between two clusters with the same cluster id.
+//! The *archive* is a copy of selected topics that outlasts their deletion. Its objects, the *packs*, consist of *pieces*, like tails.
 //!
 //! | file | content |
 //! |---|---|
 //! | `catalog` | what a catalog takes from the metadata, and what a restore takes from a catalog |
+//! | `succession` | what a catalog takes from the previous one; offsets that skip no record |
+//! | `selection`, `chain` | which topics the archive has; where the copy of a partition goes on |
+//! | `ownership`, `deletion` | who owns the objects; the one rule for deleting any of them |
 //! | `source` | whose catalog is restored |
 //! | `topic` | the id and the settings of a restored topic |
-//! | `history` | which segments and which pieces of tails are the log of a partition |
+//! | `history`, `route` | which segments and which pieces are the log of a partition |
 //! | `extent` | which offsets and leader epochs the source had |
 //! | `notes` | what the operator is told about restored defaults and ACLs |
 //!
@@ -17,15 +21,27 @@
 #[cfg(test)]
 mod backup_test;
 mod catalog;
+mod chain;
+mod deletion;
 mod extent;
 mod history;
 mod notes;
+mod ownership;
+mod route;
+mod selection;
 mod source;
+mod succession;
 mod topic;
 
 pub use catalog::{catalog_of, decode, encode, in_requests, restored_records};
+pub use chain::{ChainedLog, chain_of, choose_chain};
+pub use deletion::{Candidate, Ground};
 pub use extent::{EPOCH_LEAP, dividing_epoch, source_offsets};
 pub use history::{AtGap, History, newest_segment};
 pub use notes::{note_on_acls, notes_on_defaults};
-pub use source::{Source, choose_source};
+pub use ownership::{Evidence, Replacement, Standing};
+pub use route::{Route, uncovered};
+pub use selection::{Content, Selection, Treatment};
+pub use source::{Source, choose_source, is_wanted};
+pub use succession::{complete, hold_back, lags_behind, limit_by_next, partition_in, topic_in, with_ends};
 pub use topic::{RestoredSettings, audit_topic, id_of_copy, is_same_or_copy, restore_of, settings_of};

@@ -50,6 +50,17 @@ impl RestoredSettings {
     /// While a topic has this setting, no replica leads or follows. Only a restore sets and removes it.
     pub const CLOSED_KEY: &str = "milena.restore.id";
 
+    /// For a local topic whose records come from the archive, and go to the disks of its replicas.
+    pub fn of_local(overrides: TopicOverrides) -> Self {
+        let tiered = overrides
+            .get(StorageMode::TIERED_KEY)
+            .map(|value| (StorageMode::TIERED_KEY.to_owned(), value.clone()));
+        let mut settings = Self { features: &[], ..Self::new(overrides, true, false) };
+        settings.overrides.remove(StorageMode::TIERED_KEY);
+        settings.overrides.extend(tiered);
+        settings
+    }
+
     /// From the settings of the source. `has_cleaned` says that some of its segments were compacted in the tier.
     pub fn new(mut overrides: TopicOverrides, has_records: bool, has_cleaned: bool) -> Self {
         // Moves and switches of the source do not go on.

@@ -36,12 +36,12 @@ pub struct Expiry {
 }
 
 impl Lineage<'_> {
-    /// Applies retention, and finds the segments that no reader needs. `is_complete` says that no record of the ledger was skipped as
-    /// unknown or deleted.
+    /// Applies retention, and finds the segments that no reader needs. `is_complete` says that a segment which the ledger lacks was
+    /// deleted: no record of the ledger is unknown or lost.
     pub fn expiry(&self, log: &LeaderLog, is_complete: bool, now_ms: i64) -> Expiry {
         let log_start =
             self.retained_from(log, is_complete, now_ms).min(log.high_watermark).max(log.log_start);
-        let is_needless = |entry: &&Entry| self.is_needless(entry, log_start);
+        let is_needless = |entry: &&Entry| self.is_needless(entry, log_start, log.retention, now_ms);
         let needless = self.tier.up_to_epoch(log.leader_epoch).filter(is_needless);
         Expiry { log_start, segments: needless.map(|entry| entry.segment.clone()).collect() }
     }
@@ -57,10 +57,9 @@ impl Lineage<'_> {
         let mut start = if is_complete { first } else { log.log_start };
         let mut bytes = log.only_local_bytes + spans.iter().map(|(_, span)| span.segment.bytes).sum::<u64>();
         for (_, span) in spans {
-            let Extent { ms, bytes: bytes_max } = log.retention;
             bytes -= span.segment.bytes;
-            let is_old = ms >= 0 && span.segment.max_timestamp_ms < now_ms.saturating_sub(ms);
-            if !is_old && !u64::try_from(bytes_max).is_ok_and(|bytes_max| bytes >= bytes_max) {
+            let is_surplus = u64::try_from(log.retention.bytes).is_ok_and(|bytes_max| bytes >= bytes_max);
+            if !is_surplus && !is_old(&span.segment, log.retention, now_ms) {
                 break;
             }
             start = span.end;
@@ -68,10 +67,12 @@ impl Lineage<'_> {
         start
     }
 
-    fn is_needless(&self, entry: &Entry, log_start: Offset) -> bool {
+    fn is_needless(&self, entry: &Entry, log_start: Offset, retention: Extent, now_ms: i64) -> bool {
         let segment = &entry.segment;
+        // A log without the epochs of a segment may have lost them, so only the log start and the segment's age decide.
         let first_epoch = self.epochs.first_entry().filter(|(_, start)| *start <= log_start);
-        if segment.end <= log_start || first_epoch.is_some_and(|(first, _)| segment.last_epoch() < first) {
+        let is_cut_off = first_epoch.is_some_and(|(first, _)| segment.last_epoch() < first);
+        if segment.end <= log_start || is_cut_off && is_old(segment, retention, now_ms) {
             return true;
         }
         match entry.state {
@@ -86,6 +87,10 @@ impl Lineage<'_> {
             SegmentState::CopyFinished => self.is_outranked(segment, log_start),
         }
     }
+}
+
+fn is_old(segment: &RemoteSegment, retention: Extent, now_ms: i64) -> bool {
+    retention.ms >= 0 && segment.max_timestamp_ms < now_ms.saturating_sub(retention.ms)
 }
 
 impl Tier {

@@ -61,9 +61,22 @@ impl Ledger {
 impl Event {
     /// Ends a restatement that began at `offset`. The event names a partition that does not exist, so Apache Kafka skips it.
     pub fn complete_from(offset: Offset, broker: NodeId, at_ms: i64) -> Self {
+        Self::about_no_segment(Uuid::ZERO, Some(Remark::CompleteFrom(offset)), broker, at_ms)
+    }
+
+    /// A *stamp*: a random id by which a cluster proves that it owns its objects. Apache Kafka and earlier releases skip the event.
+    pub fn stamp(id: Uuid, broker: NodeId, at_ms: i64) -> Self {
+        Self::about_no_segment(id, None, broker, at_ms)
+    }
+
+    /// The id of a stamp; `None` for other events.
+    pub fn as_stamp(&self) -> Option<Uuid> {
+        Some(self.id().id).filter(|id| !id.is_zero() && self.id().partition.topic_id.is_zero())
+    }
+
+    fn about_no_segment(id: Uuid, remark: Option<Remark>, broker: NodeId, at_ms: i64) -> Self {
         let partition = TopicIdPartition { topic_id: Uuid::ZERO, partition: PartitionIndex(0) };
-        let id = SegmentId { topic: types::REMOTE_LOG_METADATA_TOPIC.into(), partition, id: Uuid::ZERO };
-        let remark = Some(Remark::CompleteFrom(offset));
+        let id = SegmentId { topic: types::REMOTE_LOG_METADATA_TOPIC.into(), partition, id };
         Self::Changed(Change { id, state: DeleteFinished, custom_metadata: None, broker, at_ms, remark })
     }
 }

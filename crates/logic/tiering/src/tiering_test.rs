@@ -225,9 +225,10 @@ fn an_unfinished_copy_goes_when_another_has_its_records_and_a_finished_one_stays
 }
 
 #[test]
-fn a_leader_deletes_nothing_of_later_leaders_and_all_of_epochs_before_its_log() {
+fn a_leader_deletes_nothing_of_later_leaders_and_epochs_before_its_log_only_by_their_age() {
     let world = World::of(&[(2, 50)], &[(90, &[(1, 40)]), (20, &[(6, 10)])]);
-    assert_eq!(world.expiry([50, 50], FOREVER), (50, vec![1]));
+    assert_eq!(world.expiry([50, 50], FOREVER), (50, vec![]));
+    assert_eq!(world.expiry([50, 50], Extent { ms: 0, bytes: -1 }), (50, vec![1]));
 }
 
 #[test]

@@ -107,6 +107,8 @@ pub struct NodeConfig {
     pub console: ConsoleConfig,
     /// `milena.schema.validation.topic`.
     pub schemas_topic: String,
+    /// `milena.backup.topics`.
+    pub backup_topics: Vec<String>,
     /// The schema registry of this node.
     pub registry: HttpServiceConfig,
     /// The HTTP API of this node.
@@ -377,6 +379,7 @@ impl NodeConfig {
             client_zones: client_zones(&values)?,
             monitoring: monitoring(&values)?,
             console: console(&values)?,
+            backup_topics: crate::tiering_config::backup_topics(&values, &properties)?,
             schemas_topic: values.text("milena.schema.validation.topic").unwrap_or_default(),
             registry: http_service(&values, "milena.registry")?,
             rest: http_service(&values, "milena.rest")?,

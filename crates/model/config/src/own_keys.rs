@@ -18,10 +18,18 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("What the audit trail records: login, admin, describe, produce, consume, cluster, http, refused (the refusals of every kind) or all. If empty, the trail is off. Set it on all nodes, including controllers."),
     implemented("milena.audit.topic", Text, Some("__milena_audit"), Any)
         .meaning("The topic of the audit trail, which the brokers create. If empty, the node writes only milena.audit.file."),
-    implemented("milena.backup.interval.ms", Long, Some("0"), AtLeast(0)).with(&[Dynamic])
-        .meaning("How often a broker writes the catalog for milena restore into remote storage: topics, settings, ACLs, quotas and the offsets of groups. With 0, only milena backup writes it. Set it for all brokers."),
+    implemented("milena.backup.archive.interval.ms", Long, Some("20000"), AtLeast(1)).with(&[Dynamic])
+        .meaning("How often a broker copies the new records of milena.backup.topics into remote storage. A restore loses the records of about this time. Each time costs a request for each topic with new records."),
+    implemented("milena.backup.interval.ms", Long, None, AtLeast(0)).with(&[Dynamic])
+        .meaning("How often a broker writes the catalog for milena restore into remote storage: topics, settings, ACLs, quotas and the offsets of groups. If not set, every minute in a cluster with diskless topics or milena.backup.topics. With 0 and without milena.backup.topics, only milena backup writes it. Set it for all brokers."),
+    implemented("milena.backup.plaintext.secrets", Boolean, Some("false"), Any).with(&[Dynamic])
+        .meaning("Whether a backup without rsm.config.encryption.enabled also has secrets: the configs of connectors, the rules of buses, SCRAM credentials and secret settings. Whoever can read the bucket can then read them."),
+    implemented("milena.backup.retention.ms", Long, Some("604800000"), AtLeast(0)).with(&[Dynamic])
+        .meaning("How long the backup keeps records of milena.backup.topics after they have left the cluster, and so how far milena restore --until goes back. A lower value deletes the older history. Set it for all brokers."),
     implemented("milena.backup.tail.interval.ms", Long, Some("5000"), AtLeast(0)).with(&[Dynamic])
         .meaning("How often a broker writes the newest pointers of diskless topics into remote storage. A restore loses the records of about this time. With 0, it loses all that are not in a copied segment."),
+    implemented("milena.backup.topics", List, Some(""), Any).with(&[Dynamic])
+        .meaning("The topics whose records are saved continuously in remote storage, in any storage mode: names, or patterns with *, such as * or shop-*. An entry with ! in front excludes topics. Set it for all brokers."),
     implemented("milena.balance.enable", Boolean, Some("false"), Any).with(&[Dynamic])
         .meaning("Whether the active controller moves replicas and leaderships by itself, so that the brokers have an even load. Set it for all brokers, or in the files of the controllers."),
     implemented("milena.balance.interval.ms", Int, Some("300000"), AtLeast(1000)).with(&[Dynamic])

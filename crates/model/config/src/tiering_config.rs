@@ -44,8 +44,14 @@ pub struct TieringConfig {
     pub diskless_linger: Duration,
     /// `milena.diskless.fallback.enable`.
     pub diskless_fallback: bool,
-    /// `milena.backup.interval.ms`; zero means never.
-    pub catalog_interval: Duration,
+    /// `milena.backup.interval.ms`; zero means never. If it is `None`, the topics decide.
+    pub catalog_interval: Option<Duration>,
+    /// `milena.backup.archive.interval.ms`.
+    pub archive_interval: Duration,
+    /// `milena.backup.retention.ms`.
+    pub backup_retention: Duration,
+    /// `milena.backup.plaintext.secrets`.
+    pub saves_plaintext_secrets: bool,
     /// `milena.backup.tail.interval.ms`; zero means never.
     pub tail_interval: Duration,
     /// How `__remote_log_metadata` is created.
@@ -109,7 +115,12 @@ pub(crate) fn tiering(
         follows_from_tiers_end: values.boolean("follower.fetch.last.tiered.offset.enable"),
         diskless_linger: Duration::from_millis(count("milena.diskless.linger.ms").into()),
         diskless_fallback: values.boolean("milena.diskless.fallback.enable"),
-        catalog_interval: millis("milena.backup.interval.ms"),
+        catalog_interval: values
+            .optional_long("milena.backup.interval.ms")
+            .map(|ms| Duration::from_millis(ms.unsigned_abs())),
+        archive_interval: millis("milena.backup.archive.interval.ms"),
+        backup_retention: millis("milena.backup.retention.ms"),
+        saves_plaintext_secrets: values.boolean("milena.backup.plaintext.secrets"),
         tail_interval: millis("milena.backup.tail.interval.ms"),
         ledger_topic: ledger_topic(values, properties)?,
         prices: Prices {
@@ -181,4 +192,27 @@ pub(crate) fn client_zones(values: &NodeValues) -> Result<Vec<(String, String)>,
         expected: "a zone and a range, such as a=10.0.0.0/20".to_owned(),
     };
     values.list(KEY).into_iter().map(|rule| parse(&rule).ok_or_else(|| invalid(rule))).collect()
+}
+
+/// `milena.backup.topics`. A pattern that no topic can match, or a broker without a store, would save nothing without a word.
+pub(crate) fn backup_topics(
+    values: &NodeValues,
+    properties: &Properties,
+) -> Result<Vec<String>, ConfigError> {
+    const KEY: &str = "milena.backup.topics";
+    let patterns = values.list(KEY);
+    let is_pattern = |entry: &String| {
+        let pattern = entry.strip_prefix('!').unwrap_or(entry);
+        pattern != ".*" && pattern.bytes().all(|it| it.is_ascii_alphanumeric() || b"._-*".contains(&it))
+    };
+    let rule = if patterns.is_empty() {
+        return Ok(patterns);
+    } else if !patterns.iter().all(is_pattern) || patterns.iter().all(|it| it.starts_with('!')) {
+        "must select topics by names or patterns with *, as in *,!logs-*; it takes no regular expressions"
+    } else if !properties.has_tiering() {
+        "needs a bucket, with remote.log.storage.system.enable=true"
+    } else {
+        return Ok(patterns);
+    };
+    Err(ConfigError::Conflict { key: KEY, value: patterns.join(","), rule: rule.to_owned() })
 }

@@ -108,6 +108,7 @@ pub(crate) fn note(partitions: &Partitions, claimed: &[FoundLog]) -> usize {
     let absent =
         AbsentLogs::sort(&metadata.image(), metadata.node_id(), &dirs.online_ids(), is_any_offline, has_log);
     for log in &absent.gone {
+        partitions.context().bucket.gone.lock().insert(log.id);
         let path = log.directory.and_then(|id| path_of(dirs, id)).unwrap_or_default();
         dirs.note_finding(&log.name, format!("its log in {path}: an empty one replaces it"));
     }

@@ -179,6 +179,7 @@ impl Node {
             self.tasks.spawn(tiered_storage::run(tier.clone(), broker.topic_creation().clone()));
             self.tasks.spawn(tiered_storage::run_reads(tier.clone()));
             self.tasks.spawn(tiered_storage::run_backups(tier.clone(), broker.topic_creation().clone()));
+            tier.await_held_logs().await;
         }
         self.directory_watch = Some(io::spawn(directory_watch_driver::run(broker.clone())));
         Ok(report)
@@ -225,9 +226,12 @@ impl Node {
     }
 
     /// Moves leaderships to other brokers while this one still serves clients, so that these learn the new leaders from its
-    /// answers. If there is no other broker, nothing happens before [`Node::stop`].
+    /// answers. If there is no other broker, only the last catalog is written before [`Node::stop`].
     #[io::boxed]
     pub async fn hand_over(&mut self) {
+        if let Some(tier) = self.handlers.broker.tiered_storage() {
+            tier.prepare_stop(self.handlers.broker.topic_creation()).await;
+        }
         let image = self.handlers.broker.metadata().image();
         let is_other = |id| id != self.config.node_id;
         if image.cluster.brokers().any(|broker| broker.is_active() && is_other(broker.id)) {
@@ -260,6 +264,9 @@ impl Node {
         let broker = self.handlers.broker.clone();
         if let Some(diskless) = broker.diskless() {
             diskless.drain().await;
+        }
+        if let Some(tier) = broker.tiered_storage() {
+            tier.save_at_stop().await;
         }
         self.release_waits();
         self.shut_down_in_order().await;

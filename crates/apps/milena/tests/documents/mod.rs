@@ -88,7 +88,8 @@ fn every_block_says_what_it_is() {
                     || ["docs/schemas.md", "docs/security.md", "docs/tiered-storage.md"]
                         .contains(&fence.page.as_str());
                 // Conformance suites run these with a server of S3.
-                let has_bucket = ["docs/diskless.md", "docs/recovery.md"].contains(&fence.page.as_str());
+                let has_bucket =
+                    ["docs/backup.md", "docs/diskless.md", "docs/recovery.md"].contains(&fence.page.as_str());
                 let is_not_run = |name: &str| {
                     NOT_RUN.contains(&name)
                         || is_cluster && name == "milena"

@@ -19,6 +19,8 @@ use crate::topics::create::NewTopic;
 use crate::update_features::{FeatureUpdate, UpgradeType};
 use crate::{Controller, ControllerError, Decision, Random};
 
+/// A record raises an epoch by one, and the records of a step are one batch.
+const RAISES_MAX: usize = 5_000;
 const DELETION_CONSENT: &str = "remote.log.delete.on.disable";
 
 /// A step of a restore.
@@ -31,6 +33,8 @@ pub enum RestoreStep {
     Add(Vec<MetadataRecord>),
     /// Opens a topic whose replicas were ready at these partition epochs.
     Open { id: Uuid, partition_epochs: Vec<i32> },
+    /// Raises the leader epochs of a topic towards this one, for a take-over. The step is repeated until all have reached it.
+    RaiseEpochs { id: Uuid, leader_epoch: LeaderEpoch },
 }
 
 impl Controller {
@@ -54,6 +58,14 @@ impl Controller {
                 }
                 Some(known) => return Err(ControllerError::TopicExists { name: known.name.to_string() }),
             },
+            RestoreStep::RaiseEpochs { id, leader_epoch } => {
+                let topic = image.topics.by_id(*id).ok_or(ControllerError::UnknownTopic)?;
+                let steps = topic.partitions.values().map(|it| it.leader_epoch.0..leader_epoch.0);
+                let records = next_epochs(topic)
+                    .zip(steps)
+                    .flat_map(|(record, steps)| std::iter::repeat_n(record, steps.len()));
+                records.take(RAISES_MAX).collect()
+            }
             RestoreStep::Open { id, partition_epochs } => {
                 let topic = image.topics.by_id(*id).ok_or(ControllerError::UnknownTopic)?;
                 let is_unchanged =
@@ -175,12 +187,16 @@ impl Controller {
 
 /// Gives a closed topic to another restore, or with `None` to the clients.
 fn hand_over(topic: &TopicImage, job: Option<String>) -> Vec<MetadataRecord> {
-    let new_epochs = topic.partitions.iter().map(|(index, partition)| {
+    std::iter::once(closed_by(&topic.name, job)).chain(next_epochs(topic)).collect()
+}
+
+/// For each partition, the record that begins a new epoch of its leader.
+fn next_epochs(topic: &TopicImage) -> impl Iterator<Item = MetadataRecord> {
+    topic.partitions.iter().map(|(index, partition)| {
         let leader = partition.leader.map_or(-1, |id| id.0);
         PartitionChangeRecord { topic_id: topic.id, partition_id: index.0, leader, ..Default::default() }
             .into()
-    });
-    std::iter::once(closed_by(&topic.name, job)).chain(new_epochs).collect()
+    })
 }
 
 fn closed_by(topic: &str, job: Option<String>) -> MetadataRecord {

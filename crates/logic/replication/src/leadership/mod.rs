@@ -139,6 +139,12 @@ impl Leadership {
         true
     }
 
+    /// Lets the current epoch begin at `log_end`. For a leader that has got lost records of earlier epochs back, before it has served
+    /// any client or follower.
+    pub fn begin_epoch_at(&mut self, log_end: Offset) {
+        self.epoch_start_offset = log_end;
+    }
+
     /// # Panics
     /// If this leader could acknowledge records that it does not have, or that nobody counts.
     fn check(&self) {

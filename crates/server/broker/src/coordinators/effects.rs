@@ -169,6 +169,7 @@ fn failure(error: &PartitionAppendError) -> AppendFailure {
     match error {
         PartitionAppendError::NotEnoughReplicas { .. }
         | PartitionAppendError::NoRoomForFallback
+        | PartitionAppendError::Replaced(_)
         | PartitionAppendError::Append(AppendError::Producer(_)) => AppendFailure::NotNow,
         PartitionAppendError::Append(
             AppendError::Invalid(ValidateError::TooLarge { .. }) | AppendError::SegmentTooSmall { .. },

@@ -36,7 +36,7 @@ async fn collect(diskless: &Diskless) {
         let Some(objects) = diskless.tier.shared_objects().ok().filter(|_| is_due) else { continue };
         let (floor, straggler) = floors.update(&image, &diskless.ask_replicas(&peers, &image).await);
         tracing::debug!(floor, ?straggler, "shared objects of earlier generations are deleted");
-        let deleted = objects.delete_below(floor).await;
+        let deleted = diskless.tier.delete_shared_objects(&objects, floor).await;
         match &deleted {
             Ok(false) if !is_in_use => next_look = Instant::now() + config.sweep_interval,
             Ok(_) => next_look = Instant::now(),

@@ -11,7 +11,7 @@ use crate::partition::Partition;
 
 impl Diskless {
     /// The replicas of the topics that are diskless or switching, once this broker has applied the metadata up to `metadata_offset`. A replica
-    /// whose disk fails is left out.
+    /// whose disk fails, or that may have lost pointers, is left out.
     #[io::boxed]
     pub async fn describe_replicas(&self, metadata_offset: Offset) -> Vec<DescribedReplica> {
         self.metadata().applied(metadata_offset).await;
@@ -28,7 +28,8 @@ fn describe_all(partitions: &Partitions, image: &MetadataImage) -> Vec<Described
             else {
                 continue;
             };
-            let is_current = || partition.leadership().partition_epoch() == state.partition_epoch;
+            let is_current =
+                || !partition.is_held() && partition.leadership().partition_epoch() == state.partition_epoch;
             // The epoch holds before and after, so no truncation for another leader lies between.
             let replica = is_current()
                 .then(|| describe(&partition, mode, diskless::oldest_accepted(image)))

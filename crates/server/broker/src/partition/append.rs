@@ -119,6 +119,7 @@ impl Partition {
         time_max: Option<Duration>,
         inspector: Option<Inspector<'_>>,
     ) -> Result<Option<CheckedAppend>, PartitionAppendError> {
+        self.check_fence()?;
         self.check_from(AppendOrigin::Client, records, acks, now_ms, time_max, inspector)
     }
 
@@ -149,6 +150,9 @@ impl Partition {
         let CheckedAppend { batch, origin, acks, now_ms } = checked;
         let _writing = self.writing();
         let leader_epoch = self.check_for_append(acks)?;
+        if origin == AppendOrigin::Client {
+            self.check_fence()?;
+        }
         let context = AppendContext {
             guard: terms.guard,
             transaction_version: terms.transaction_version,

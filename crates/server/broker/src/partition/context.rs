@@ -13,6 +13,7 @@ use storage::log_dirs::LogDirs;
 use tokio::time::Instant;
 use types::NodeId;
 
+use super::BucketGate;
 use crate::log_sync_driver::LogSyncs;
 use crate::partitions::handovers::Handovers;
 
@@ -68,6 +69,7 @@ pub struct PartitionContext {
     /// Receives the partitions whose records count only when they are synced.
     syncs: LogSyncs,
     pub(super) isr_changes: IsrChanges,
+    pub(crate) bucket: BucketGate,
 }
 
 impl PartitionContext {
@@ -91,6 +93,7 @@ impl PartitionContext {
             handovers,
             syncs,
             isr_changes,
+            bucket: BucketGate::default(),
         }
     }
 

@@ -59,6 +59,9 @@ pub enum PartitionAppendError {
     /// The batch of a diskless topic is not in remote storage, and the disk has too little room for whole batches.
     #[error("remote storage takes no objects, and the leader's disk is nearly full")]
     NoRoomForFallback,
+    /// The records could never be saved, because the cluster no longer owns its objects in remote storage.
+    #[error("{0}")]
+    Replaced(backup::Replacement),
     /// The topic validates schema ids, and the batch has not passed.
     #[error(transparent)]
     Schema(#[from] SchemaError),

@@ -98,7 +98,7 @@ impl Partition {
         Ok(has_moved)
     }
 
-    fn copy(
+    pub(super) fn copy(
         &self,
         leader_epoch: LeaderEpoch,
         records: Bytes,

@@ -7,6 +7,7 @@
 
 mod activity;
 mod append;
+mod bucket;
 mod context;
 mod delete_records;
 mod diskless;
@@ -58,6 +59,7 @@ pub use tier::{Amount, TierSummary};
 pub(crate) use tier::{Findings, TierStatus};
 pub use traffic::{Traffic, TrafficCounts};
 
+use bucket::BucketGate;
 use high_watermark::TRIES;
 use refusal::Refusals;
 use turnstile::Turnstile;
@@ -80,6 +82,8 @@ pub struct Partition {
     has_sync_failed: AtomicBool,
     /// Read by each request, so it is kept outside the log's settings.
     is_diskless: AtomicBool,
+    /// The log is not served until it has been compared with the bucket.
+    is_held: AtomicBool,
     buffered: AtomicU32,
     batch_left_buffer: tokio::sync::Notify,
     refusals: Refusals,
@@ -109,6 +113,7 @@ impl Partition {
             id,
             name,
             is_diskless: AtomicBool::new(log.config().storage_mode == StorageMode::Diskless),
+            is_held: AtomicBool::new(false),
             buffered: AtomicU32::new(0),
             batch_left_buffer: tokio::sync::Notify::new(),
             log,
@@ -200,6 +205,9 @@ impl Partition {
         let mut leadership = self.leadership_mut();
         let has_led = leadership.leads();
         let has_changed = leadership.apply(new, self.log.log_end_offset(), self.context.now());
+        if !leadership.leads() && leadership.leader() != NodeId::NONE {
+            self.is_held.store(false, Ordering::Release);
+        }
         if has_led && !leadership.leads() {
             self.committed_as_leader.store(self.log.high_watermark().0, Ordering::Relaxed);
         }
@@ -249,7 +257,7 @@ impl Partition {
     /// The epoch in which this broker leads; `None` while it does not.
     pub fn led_epoch(&self) -> Option<LeaderEpoch> {
         let current = self.leadership();
-        current.leads().then_some(current.leader_epoch())
+        (current.leads() && !self.is_held()).then_some(current.leader_epoch())
     }
 
     /// The newest leader epoch that this broker knows.
@@ -310,6 +318,9 @@ impl Partition {
             if known > leader_epoch {
                 return Err(LeadershipError::UnknownLeaderEpoch { known, current: leader_epoch });
             }
+        }
+        if self.is_held() {
+            return Err(LeadershipError::NotLeader { leader: NodeId::NONE, leader_epoch });
         }
         let may_answer = match from {
             ReadFrom::Leader => current.leads(),

@@ -142,6 +142,7 @@ fn is_expected(error: &PartitionAppendError) -> bool {
         PartitionAppendError::Leadership(_) | PartitionAppendError::Flush(_) => true,
         PartitionAppendError::NotEnoughReplicas { .. }
         | PartitionAppendError::NoRoomForFallback
+        | PartitionAppendError::Replaced(_)
         | PartitionAppendError::Schema(_) => false,
         PartitionAppendError::Append(error) => matches!(
             error,

@@ -107,9 +107,7 @@ impl TieredStorage {
         cleaned: Option<Cleaned>,
         may_copy: &(dyn Fn() -> bool + Sync),
     ) -> Result<bool, TierError> {
-        // A store that takes objects but gives none must not fill the disks.
-        _ = self.check_not_adopted().await;
-        self.known_adoption()?;
+        self.check_not_replaced().await?;
         let topic = &partition.name().topic;
         let SegmentCopy { offsets, max_timestamp_ms, batches, is_compressed, epochs, indexes } = copy;
         let segment = Arc::new(RemoteSegment {
@@ -154,7 +152,7 @@ impl TieredStorage {
         if listed.is_none() {
             // The segment was deleted from the ledger during the upload. That deletion has missed any objects that were written after it,
             // so the objects are deleted here.
-            self.segments.delete(std::slice::from_ref(&segment)).await?;
+            self.delete_segments(std::slice::from_ref(&segment), &[], &partition.tier().meter).await?;
         }
         copied?;
         written?;

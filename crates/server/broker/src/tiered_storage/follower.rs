@@ -117,7 +117,7 @@ impl TieredStorage {
         checked(end.error_code).map(|()| (LeaderEpoch(end.leader_epoch), Offset(end.end_offset)))
     }
 
-    async fn start_after(
+    pub(super) async fn start_after(
         &self,
         partition: &Partition,
         segment: &Arc<RemoteSegment>,

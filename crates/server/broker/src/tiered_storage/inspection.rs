@@ -97,11 +97,10 @@ impl TieredStorage {
         let state = shard.state();
         let tier = state.ledger.tier(&partition.id());
         let lineage = Lineage { tier, epochs: &epochs, log_end: offsets.log_end };
-        let Expiry { log_start, segments } = lineage.expiry(&leader, !state.has_unknown(), now_ms);
-        let unlisted = state
-            .has_unknown()
-            .then(|| lineage.covered_until(log_start))
-            .filter(|end| *end < offsets.local_start);
+        let is_complete = !state.has_unknown() && state.has_deletions;
+        let Expiry { log_start, segments } = lineage.expiry(&leader, is_complete, now_ms);
+        let unlisted =
+            (!is_complete).then(|| lineage.covered_until(log_start)).filter(|end| *end < offsets.local_start);
         let stored: Amount =
             tier.entries().filter(|it| it.finished.is_some()).map(|it| it.segment.bytes).sum();
         let cleans = lineage.cleaning(log_start..offsets.last_stable, &config, now_ms).is_some()

@@ -33,9 +33,11 @@ impl TieredStorage {
             self.restate(&partition, shard, some).await?;
         }
         let (partitions, now_ms) = (self.partitions.clone(), self.ports.clock.now_ms());
-        self.ledger
-            .write(shard, vec![Event::complete_from(from, partitions.metadata().node_id(), now_ms)])
-            .await?;
+        let node = partitions.metadata().node_id();
+        let mut events: Vec<_> =
+            shard.state().stamps.iter().map(|id| Event::stamp(*id, node, now_ms)).collect();
+        events.push(Event::complete_from(from, node, now_ms));
+        self.ledger.write(shard, events).await?;
         let delete = move || {
             partition.expire_below(epoch, from).map_err(|error| TierError::Disk(error.to_string()))?;
             // The next deletion frees this segment.

@@ -1,7 +1,7 @@
 //! This broker's in-memory copy of the ledger, the list of remote segments in `__remote_log_metadata`. A *shard* is one partition of that
 //! topic. No task consumes the topic continuously. To get current data, a caller must first read the shard to its end.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, RwLockReadGuard, RwLockWriteGuard};
 
 use bytes::Bytes;
@@ -9,10 +9,10 @@ use config::LedgerTopicConfig;
 use futures_util::future::join_all;
 use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use record::{AnyBatch, BatchBuilder, BatchOptions};
-use tiering::{Change, Event, Ledger, Remark, ledger_partition};
+use tiering::{Change, Event, Ledger, Remark, SegmentState, ledger_partition};
 use types::{
     ColdCollect, ErrorCode, Mutex, Offset, PartitionIndex, REMOTE_LOG_METADATA_TOPIC, RwLock,
-    TopicIdPartition,
+    TopicIdPartition, Uuid,
 };
 
 use crate::leaders::Leaders;
@@ -21,6 +21,9 @@ use crate::partitions::Partitions;
 use crate::produce::ProduceService;
 use crate::replayed::{Replayed, each_record, read_to_end};
 use crate::{Peers, TopicCreation};
+
+/// The owner marker has the latest stamp, or after a delayed put one of the previous ones.
+const STAMPS_MAX: usize = 64;
 
 /// Reads and writes `__remote_log_metadata`, and keeps a [`Shard`] for each partition of that topic.
 #[derive(Debug)]
@@ -50,6 +53,12 @@ pub(super) struct ShardState {
     rebuilt: Option<(Offset, Ledger)>,
     /// The first offset that is not applied.
     pub(super) next: Offset,
+    /// The latest stamps, oldest first.
+    pub(super) stamps: VecDeque<Uuid>,
+    /// The number of other events that are applied.
+    pub(super) changes: u64,
+    /// Whether a segment may have been deleted. A shard that was lost, and has begun again, explains no missing segment.
+    pub(super) has_deletions: bool,
 }
 
 impl Shard {
@@ -102,6 +111,15 @@ impl ShardState {
     }
 
     fn apply(&mut self, event: Event) {
+        if let Some(stamp) = event.as_stamp() {
+            self.stamps.retain(|known| *known != stamp);
+            self.stamps.push_back(stamp);
+            self.stamps.drain(..self.stamps.len().saturating_sub(STAMPS_MAX));
+            return;
+        }
+        self.changes += 1;
+        // The end of a restatement also has such a state.
+        self.has_deletions |= matches!(&event, Event::Changed(it) if it.state != SegmentState::CopyFinished);
         if let Event::Changed(Change { remark: Some(Remark::CompleteFrom(from)), .. }) = event {
             if let Some((_, rebuilt)) = self.rebuilt.take_if(|(start, _)| *start <= from) {
                 self.ledger = rebuilt;

@@ -9,10 +9,12 @@
 //! | `cleaning`, `recall` | compacts the segments in the store, and brings them back to the local disks |
 //! | `ledger_head` | deletes the first records of the ledger |
 //! | `shared` | reads the batches of diskless topics from shared objects |
-//! | `backups`, `restore` | writes catalogs and tails; restores topics from a store |
+//! | `backups`, `restore` | writes catalogs, tails and the archive; restores topics from a store |
+//! | `owner`, `deletion` | proves that this cluster owns its objects; makes every deletion in the store |
+//! | `resumption` | lets a log that has lost records go on from the store |
 //! | `cold` | Fetch and ListOffsets below the local log start offset |
 //! | `follower` | finds the offset at which a follower continues if the leader no longer has the follower's next records on disk |
-//! | `limits`, `backoff` | concurrency, byte rates, and the backoff after a failure |
+//! | `limits`, `requests`, `backoff` | concurrency, byte rates, repeated requests, and the backoff after a failure |
 //! | `counts` | the counters for the metrics |
 //!
 //! *Invariant:* a segment is added to the ledger before any object of the segment is uploaded. The segment stays in the ledger until all of
@@ -26,14 +28,18 @@ mod cleaning;
 mod cold;
 mod copy;
 mod counts;
+mod deletion;
 mod follower;
 mod inspection;
 mod ledger_head;
 mod ledger_topic;
 mod limits;
+mod owner;
 mod recall;
 mod removal;
+mod requests;
 mod restore;
+mod resumption;
 mod rounds_driver;
 mod shared;
 mod sweep;
@@ -77,6 +83,7 @@ pub struct TieredStorage {
     cold: ColdReads,
     shared: shared::Shared,
     backups: backups::Backups,
+    ownership: owner::Ownership,
     restores: restore::Jobs,
     /// Held during a cleaning, which takes the memory of `log.cleaner.dedupe.buffer.size`.
     cleaner_turn: tokio::sync::Mutex<()>,
@@ -97,6 +104,7 @@ impl TieredStorage {
         Self {
             shared: shared::Shared::new(ledger.leaders.peers.apart(), ports.blocking),
             backups: backups::Backups::new(ledger.leaders.peers.apart()),
+            ownership: owner::Ownership::default(),
             restores: restore::Jobs::default(),
             cleaner_turn: tokio::sync::Mutex::default(),
             round_wanted: tokio::sync::Notify::new(),

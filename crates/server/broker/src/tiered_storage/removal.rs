@@ -22,6 +22,8 @@ impl TieredStorage {
         segments: &[Arc<RemoteSegment>],
         meter: &Meter,
     ) -> Result<(), TierError> {
+        // A mark is a record of a deletion, which a later owner would finish.
+        self.check_may_record_deletions().await?;
         // All segments are marked as `DeleteStarted` before any object is deleted. If marking and deleting alternated, a slow store would
         // delay the marking of the later segments, and by then the decision to delete them could be outdated.
         for some in segments.chunks(SEGMENTS_AT_ONCE) {
@@ -100,14 +102,7 @@ impl TieredStorage {
         let config = self.config();
         self.removals.backoff.wait(first.id.partition, config.backoff_max).await;
         let _permit = self.removals.acquire_permit(config.removals_max, 0).await;
-        let deleted = async {
-            self.check_not_adopted().await?;
-            for segment in unfinished {
-                self.segments.abort_uploads(segment, meter).await?;
-            }
-            Ok(self.segments.delete(segments).await?)
-        };
-        let outcome = deleted.await;
+        let outcome = self.delete_segments(segments, unfinished, meter).await;
         let count = segments.len() as u64;
         self.removals.backoff.note(
             first.id.partition,

@@ -127,6 +127,10 @@ impl Rounds {
         }
         let is_opening = shards.is_ok() && now < *self.ledger_due.get_or_insert(now + LEDGER_OPENING);
         self.remove_due_orphans(&current, is_sweep_due);
+        // The ledger of a replaced cluster is outdated, and must move no log start.
+        if tier.replacement().is_some() {
+            return is_complete;
+        }
         if tier.partitions.metadata().image().features.level(TIERING_FEATURE) > 0 {
             self.begin_recalls(&hosted);
             self.begin_trims(&current);

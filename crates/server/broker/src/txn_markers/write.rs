@@ -145,9 +145,9 @@ impl TransactionMarkers {
 fn marker_error(partition: &TopicPartition, error: &PartitionAppendError) -> MarkerError {
     match error {
         PartitionAppendError::Leadership(_) => MarkerError::NotLeader,
-        PartitionAppendError::NotEnoughReplicas { .. } | PartitionAppendError::NoRoomForFallback => {
-            MarkerError::NotEnoughReplicas
-        }
+        PartitionAppendError::NotEnoughReplicas { .. }
+        | PartitionAppendError::NoRoomForFallback
+        | PartitionAppendError::Replaced(_) => MarkerError::NotEnoughReplicas,
         PartitionAppendError::Append(AppendError::Producer(error)) => refused(error),
         PartitionAppendError::Append(_)
         | PartitionAppendError::Flush(_)

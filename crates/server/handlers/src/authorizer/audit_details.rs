@@ -13,6 +13,7 @@ use protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
 use protocol::messages::unregister_controller_request::UnregisterControllerRequest;
 use protocol::messages::update_features_request::UpdateFeaturesRequest;
 use protocol::messages::write_txn_markers_request::WriteTxnMarkersRequest;
+use protocol::private_messages::restore_request::RestoreRequest;
 use security::acl::Acl;
 
 use crate::controller::{create_acls, delete_acls};
@@ -112,6 +113,12 @@ pub(super) fn of_request(request: &Request) -> Result<Vec<String>, CloseReason> 
             }
         }
         api::private::BACKUP => details.push("write the catalog".to_owned()),
+        api::private::RESTORE => {
+            let body: RestoreRequest = decode(request)?;
+            let action = ["restore", "check", "verify", "erase", "take over"].get(body.action as usize);
+            let words = [action.copied(), body.topic.as_deref(), body.is_dry_run.then_some("(dry run)")];
+            details.push(words.into_iter().flatten().collect::<Vec<_>>().join(" "));
+        }
         api::ADD_RAFT_VOTER => details.push(node(decode::<AddRaftVoterRequest>(request)?.voter_id)),
         api::REMOVE_RAFT_VOTER => details.push(node(decode::<RemoveRaftVoterRequest>(request)?.voter_id)),
         api::UNREGISTER_BROKER => details.push(node(decode::<UnregisterBrokerRequest>(request)?.broker_id)),

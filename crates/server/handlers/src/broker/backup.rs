@@ -1,8 +1,9 @@
 //! Backup (key 22007), version 0: how much of the partitions that this broker leads is in remote storage. The request may also begin
-//! copies, and have the catalog written.
+//! copies, take a cut, and have the catalog written.
 //!
-//! Milena's own. Needs DESCRIBE on the cluster, or ALTER if anything is to be written. Without ALTER, the answer has only the topics that
-//! the client may DESCRIBE. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_CONFIG (no remote storage), UNKNOWN_SERVER_ERROR with the reason.
+//! Milena's own. Needs DESCRIBE on the cluster, or ALTER for any of these steps; a broker that only asks for a round of tails and packs
+//! needs CLUSTER_ACTION. With only DESCRIBE, the answer has the topics that the client may DESCRIBE. Errors: CLUSTER_AUTHORIZATION_FAILED,
+//! INVALID_CONFIG (no remote storage), UNKNOWN_SERVER_ERROR with the reason.
 
 use net::Request;
 use protocol::private_messages::backup_request::BackupRequest;
@@ -22,23 +23,29 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
         error_message,
         ..Default::default()
     };
-    let operation =
-        if body.writes_catalog || !body.wanted.is_empty() { Operation::Alter } else { Operation::Describe };
+    let may = |operation| authorizer.would_allow(client, operation, Resource::Cluster);
+    let operation = if body.writes_catalog || body.takes_cut || !body.wanted.is_empty() {
+        Operation::Alter
+    } else if body.saves_now {
+        if may(Operation::ClusterAction) { Operation::ClusterAction } else { Operation::Alter }
+    } else {
+        Operation::Describe
+    };
     let tier = match handlers.tier_if(authorizer.allows(request, operation, Resource::Cluster)) {
         Ok(tier) => tier,
         Err((error, message)) => return exchange::answer(&request.header, &refused(error, message)),
     };
-    let (mut status, creation) = (tier.backup_status(), broker.topic_creation().clone());
-    status.partitions = tier.saved_partitions();
-    if !authorizer.would_allow(client, Operation::Alter, Resource::Cluster) {
-        status
-            .partitions
-            .retain(|it| authorizer.would_allow(client, Operation::Describe, Resource::Topic(&it.topic)));
-    }
-    shard_replies::answer_later(&request.header, async move {
-        match tier.back_up(body, &creation).await {
-            Ok(omissions) => BackupResponse { omissions, ..status },
-            Err(reason) => refused(ErrorCode::UnknownServerError, Some(reason)),
+    if operation == Operation::Describe {
+        let mut partitions = tier.saved_partitions();
+        if !may(Operation::Alter) {
+            partitions
+                .retain(|it| authorizer.would_allow(client, Operation::Describe, Resource::Topic(&it.topic)));
         }
+        return exchange::answer(&request.header, &BackupResponse { partitions, ..tier.backup_status() });
+    }
+    let creation = broker.topic_creation().clone();
+    shard_replies::answer_later(&request.header, async move {
+        let answer = tier.back_up(body, &creation).await;
+        answer.unwrap_or_else(|reason| refused(ErrorCode::UnknownServerError, Some(reason)))
     })
 }

@@ -1,5 +1,5 @@
 //! Restore (key 22008), version 0: begins a restore on this broker, or with `JobId` asks how far it is. The answer waits a second for the
-//! end of the restore.
+//! end of the restore. With `Action`, the job checks or verifies the backup, erases a topic from it, or takes it over.
 //!
 //! Milena's own. Needs ALTER on the cluster, with which a client could give itself any other right. The random `JobId` needs no right,
 //! because the restored ACLs may take that of the client away. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_CONFIG (no remote storage),

@@ -1,4 +1,5 @@
-//! RestoreReplicas (key 22009), version 0: the replicas of a closed topic on this broker begin where remote storage ends.
+//! RestoreReplicas (key 22009), version 0: the replicas of a closed topic on this broker begin where remote storage ends, or get
+//! the batches of a local topic.
 //!
 //! Milena's own. The listener for brokers; needs CLUSTER_ACTION. The answer waits until this broker has applied the sender's metadata.
 //! Errors: CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_SERVER_ERROR with the reason.

@@ -1,5 +1,5 @@
 //! RestoreMetadata (key 22010), version 0: a step of a restore, from the broker that runs it. Step 0 creates a closed topic, 1 adds the
-//! records of a catalog, and 2 opens a topic.
+//! records of a catalog, 2 opens a topic, and 3 raises its leader epochs.
 //!
 //! Milena's own. Controller listeners. Needs CLUSTER_ACTION on the cluster. Errors: those of CreateTopics, INVALID_REQUEST, NOT_CONTROLLER,
 //! CLUSTER_AUTHORIZATION_FAILED.
@@ -64,6 +64,7 @@ fn step(body: RestoreMetadataRequest) -> Option<RestoreStep> {
             .collect::<Option<_>>()
             .map(RestoreStep::Add),
         2 => Some(RestoreStep::Open { id, partition_epochs }),
+        3 => Some(RestoreStep::RaiseEpochs { id, leader_epoch: LeaderEpoch(body.leader_epoch) }),
         _ => None,
     }
 }

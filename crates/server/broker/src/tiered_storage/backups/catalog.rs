@@ -3,7 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use metadata::{MetadataImage, TopicChange};
+use backup::Candidate;
+use metadata::{DISKLESS_FEATURE, MetadataImage, TopicChange};
+use protocol::private_messages::catalog::Catalog;
 use remote_storage::{ListedParcel, ParcelId, ParcelKind};
 use tokio::time::{Instant, sleep};
 use types::Uuid;
@@ -11,37 +13,81 @@ use types::Uuid;
 use super::{Failed, PAUSE};
 use crate::TopicCreation;
 use crate::tiered_storage::TieredStorage;
+use crate::tiered_storage::requests::{retried, unless_lost};
 
-const KEPT_CATALOGS: usize = 60;
-/// The next catalog follows this soon after a failure, or after a topic was created or deleted.
+const DEFAULT_INTERVAL: Duration = Duration::from_secs(60);
+/// The next catalog follows this soon after a failure, or after a topic was created, deleted or configured.
 const SOON: Duration = Duration::from_secs(5);
+/// Regular catalogs bring a stamp this often. Without the feature `milena.tiering`, each stamp stays in the ledger.
+const STAMP_MS: i64 = 600_000;
 const NOT_WRITTEN: &str = "no catalog can be written";
+const OLD_OFFSETS: &str = "the catalog keeps earlier offsets of groups";
 pub(super) const HIDDEN_GROUPS: &str = "the offsets of some groups may not be saved";
 
+/// Why a catalog is written.
+pub(in crate::tiered_storage) enum Occasion {
+    /// Its time has come.
+    Regular,
+    /// `milena backup` has taken this cut, and has waited for its records.
+    Backup(Box<Catalog>),
+    /// The packs of this topic are erased, so no leader may continue their chains.
+    Erasure(Uuid),
+}
+
+/// When a catalog was written, by its name.
+pub(in crate::tiered_storage) fn written_ms(catalog: &ListedParcel) -> Option<i64> {
+    catalog.id.name.parse().ok()
+}
+
 impl TieredStorage {
+    /// The time between regular catalogs; zero if there are none.
+    pub(super) fn catalog_interval(&self) -> Duration {
+        let (set, image) = (self.config().catalog_interval, self.partitions.metadata().image());
+        let has_diskless = || {
+            image.features.level(DISKLESS_FEATURE) > 0
+                && diskless::storage_modes(&image).any(|(_, mode)| mode.may_have_pointers())
+        };
+        match set.filter(|it| !it.is_zero()) {
+            _ if !self.has_backups() => Duration::ZERO,
+            Some(interval) => interval,
+            None if !self.selection().0.is_empty() || set.is_none() && has_diskless() => DEFAULT_INTERVAL,
+            None => Duration::ZERO,
+        }
+    }
+
+    #[io::boxed]
     pub(super) async fn write_catalogs(&self, creation: &TopicCreation) {
         let (mut tried_at, mut written) = (Instant::now(), None::<Arc<MetadataImage>>);
+        let mut next_listing = Some(Instant::now());
         loop {
+            if let Some(source) =
+                self.source_id().filter(|_| next_listing.is_some_and(|at| at <= Instant::now()))
+            {
+                next_listing = self.list_catalogs(source).await.is_err().then(|| Instant::now() + 4 * SOON);
+            }
             sleep(PAUSE).await;
-            let (interval, image) = (self.config().catalog_interval, self.partitions.metadata().image());
+            self.forget_unled();
+            let (interval, image) = (self.catalog_interval(), self.partitions.metadata().image());
             if interval.is_zero() || !self.is_keeper(&image) {
-                self.backups.note(NOT_WRITTEN, Ok(()));
-                self.backups.note(HIDDEN_GROUPS, Ok(()));
+                [NOT_WRITTEN, HIDDEN_GROUPS, OLD_OFFSETS]
+                    .into_iter()
+                    .for_each(|it| self.backups.note(it, Ok(())));
                 written = None;
                 continue;
             }
-            let has_same_topics = |earlier: &MetadataImage| {
+            let is_unchanged = |earlier: &MetadataImage| {
                 image
                     .topics
                     .changes_since(&earlier.topics)
                     .iter()
                     .all(|it| matches!(it, TopicChange::Changed { .. }))
+                    && image.configs.changed_since(&earlier.configs).next().is_none()
             };
             if tried_at.elapsed() >= interval
-                || tried_at.elapsed() >= SOON && !written.as_deref().is_some_and(has_same_topics)
+                || tried_at.elapsed() >= SOON && !written.as_deref().is_some_and(is_unchanged)
             {
                 tried_at = Instant::now();
-                let outcome = self.write_catalog(creation).await.map(drop);
+                let outcome = self.write_catalog(creation, Occasion::Regular).await.map(drop);
                 if outcome.is_ok() {
                     self.backups.note(HIDDEN_GROUPS, self.check_groups_are_listed(&image).await);
                 }
@@ -56,44 +102,121 @@ impl TieredStorage {
     pub(in crate::tiered_storage) async fn write_catalog(
         &self,
         creation: &TopicCreation,
+        occasion: Occasion,
     ) -> Result<i32, Failed> {
         self.segments.source("")?;
-        let (source, metadata) = (self.become_source(creation).await?, self.partitions.metadata());
-        self.check_not_adopted().await?;
-        if !metadata.catch_up(&self.controller).await {
-            return Err("no controller answers".into());
-        }
-        let image = metadata.image();
-        let mut catalog = backup::catalog_of(&image, self.segments.encrypts())?;
-        (catalog.cluster_id, catalog.written_ms) =
-            (metadata.cluster_id().to_owned(), self.ports.clock.now_ms());
-        catalog.groups = self.group_offsets(&image).await?;
-        self.add_log_offsets(&image, &mut catalog.topics).await?;
-
+        let source = self.become_source(creation).await?;
+        self.check_owner().await?;
+        let _turn = self.backups.catalog_turn.lock().await;
+        let (mut cut, (led, saved)) = match &occasion {
+            Occasion::Backup(cut) => (Catalog::clone(cut), self.ask_leaders().await),
+            Occasion::Regular | Occasion::Erasure(_) => {
+                let cut = self.take_cut().await?;
+                let saved = self.save_up_to(&cut).await;
+                (cut, saved)
+            }
+        };
+        // Before the metadata, which then have every topic of the previous catalog that is not deleted.
         let earlier = self.list_catalogs(source).await?;
+        let previous = self.last_intact(&earlier).await?;
+        if saved.is_err() || led.iter().any(|it| backup::lags_behind(&cut, it)) {
+            backup::hold_back(&mut cut, &previous);
+        }
+        self.backups.note(OLD_OFFSETS, saved);
+        let image = self.current_image().await?;
+        let mut catalog = backup::catalog_of(&image, self.may_save_secrets())?;
+        self.add_log_offsets(&image, &mut catalog.topics).await?;
         // The clock of the previous writer may be ahead.
-        let ms = catalog.written_ms.max(self.backups.state.lock().catalog_ms.unwrap_or(0).saturating_add(1));
+        let ms = self
+            .ports
+            .clock
+            .now_ms()
+            .max(self.backups.state.lock().catalog_ms.unwrap_or(0).saturating_add(1));
+        (catalog.cluster_id, catalog.written_ms) = (self.partitions.metadata().cluster_id().to_owned(), ms);
+        backup::complete(&mut catalog, &previous, cut, &led, self.period_ms());
+        if let Occasion::Erasure(id) = occasion {
+            catalog.erased = id;
+            let erased = catalog.topics.iter_mut().filter(|it| it.topic_id == id);
+            erased.flat_map(|it| &mut it.partitions).for_each(|it| it.chain.clear());
+        }
+        // An older disk would take a topic that it lacks for a deleted one, and would not have what a backup calls saved.
+        let has_new_topic =
+            catalog.topics.iter().any(|it| backup::topic_in(&previous, &it.name, it.topic_id).is_none());
+        if !matches!(occasion, Occasion::Regular) {
+            self.stamp().await?;
+        } else if has_new_topic || ms / STAMP_MS != previous.written_ms / STAMP_MS {
+            // A cluster that has lost brokers needs its catalogs most. The stamp is repeated later.
+            _ = self.stamp().await;
+        }
+        self.check_owner().await?;
         let id = ParcelId { kind: ParcelKind::Catalog, source, name: format!("{ms:020}") };
         self.segments.put_parcel(id, vec![backup::encode(&catalog)?]).await?;
         self.backups.state.lock().catalog_ms = Some(ms);
-        let mut deleted = Ok(());
-        for old in earlier.iter().rev().skip(KEPT_CATALOGS - 1) {
-            if let Err(error) = self.segments.delete_parcel(&old.id).await {
-                deleted = Err(Failed::from(error));
-                break;
-            }
-        }
-        self.backups.note("old catalogs cannot be deleted", deleted);
+        self.backups.note(
+            "old catalogs cannot be deleted",
+            self.delete_catalogs(&earlier, catalog.has_archive).await,
+        );
         Ok(catalog.omitted_secrets)
     }
 
+    /// `earlier` are all but the newest.
+    async fn delete_catalogs(&self, earlier: &[ListedParcel], has_archive: bool) -> Result<(), Failed> {
+        let before_period = self.catalogs_before_period(earlier);
+        let ground = |index: usize| {
+            Candidate::Catalog {
+                newer: earlier.len() - index,
+                has_archive,
+                is_before_horizon: index + 1 < before_period,
+            }
+            .ground()
+        };
+        let Some(first) = ground(0) else { return Ok(()) };
+        let old: Vec<_> =
+            (0..earlier.len()).map_while(|index| ground(index).map(|_| earlier[index].id.clone())).collect();
+        Ok(self.delete_parcels(&old, first).await?)
+    }
+
+    /// `milena.backup.retention.ms`.
+    pub(super) fn period_ms(&self) -> i64 {
+        self.config().backup_retention.as_millis() as i64
+    }
+
+    /// How many of the catalogs are older than the backup's period. The last of them is the *horizon*. A broker whose clock is ahead of
+    /// the store's does not shorten the period.
+    pub(in crate::tiered_storage) fn catalogs_before_period(&self, catalogs: &[ListedParcel]) -> usize {
+        let now_ms =
+            self.ports.clock.now_ms().min(catalogs.iter().map(|it| it.modified_ms).max().unwrap_or(0));
+        catalogs.partition_point(|it| written_ms(it) <= Some(now_ms.saturating_sub(self.period_ms())))
+    }
+
     /// This cluster's catalogs, oldest first. Notes the time of the newest.
-    pub(super) async fn list_catalogs(&self, source: Uuid) -> Result<Vec<ListedParcel>, Failed> {
-        let listed = self.segments.list_parcels(ParcelKind::Catalog, Some(source)).await?;
+    #[io::boxed]
+    pub(in crate::tiered_storage) async fn list_catalogs(
+        &self,
+        source: Uuid,
+    ) -> Result<Vec<ListedParcel>, Failed> {
+        let mut listed = self.segments.list_parcels(ParcelKind::Catalog, Some(source)).await?;
+        listed.retain(|it| written_ms(it).is_some());
         let mut state = self.backups.state.lock();
-        state.catalog_ms =
-            listed.iter().filter_map(|it| it.id.name.parse().ok()).chain(state.catalog_ms).max();
-        state.is_findable |= !listed.is_empty();
+        state.catalog_ms = listed.last().and_then(written_ms).max(state.catalog_ms);
         Ok(listed)
+    }
+
+    /// This cluster's newest catalog, or an empty one.
+    pub(in crate::tiered_storage) async fn newest_catalog(&self, source: Uuid) -> Result<Catalog, Failed> {
+        self.last_intact(&self.list_catalogs(source).await?).await
+    }
+
+    /// The last of the catalogs that is not damaged, or an empty one.
+    #[io::boxed]
+    pub(super) async fn last_intact(&self, catalogs: &[ListedParcel]) -> Result<Catalog, Failed> {
+        for listed in catalogs.iter().rev() {
+            if let Some((content, _)) =
+                unless_lost(retried(|| self.segments.open_parcel(&listed.id, None)).await)?
+            {
+                return Ok(backup::decode(content)?);
+            }
+        }
+        Ok(Catalog::default())
     }
 }

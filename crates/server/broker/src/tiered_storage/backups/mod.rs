@@ -2,27 +2,42 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `status` | what a restore would lose, and the copies that `milena backup` asks for |
-//! | `catalog`, `offsets` | writes catalogs; asks the brokers for the offsets of partitions and groups |
-//! | `tails` | writes tails, and deletes those that the tier has overtaken |
-//! | `markers` | tells a restore that this cluster runs, and stops it after another cluster has adopted its objects |
+//! | `status`, `steps` | what a restore would lose; what `milena backup` asks for |
+//! | `catalog`, `cut`, `offsets` | writes catalogs, with offsets of groups whose records are saved; asks the brokers for offsets |
+//! | `tails`, `tail_removal` | writes tails; deletes those that the tier has overtaken |
+//! | `selected`, `archive_driver`, `packs` | which partitions are archived; copies their records; the objects of the archive |
+//! | `expiry` | deletes and merges packs |
+//! | `pieces` | what tails and packs consist of |
+//! | `stop` | saves the last records before an orderly stop |
 
+mod archive_driver;
 mod catalog;
-pub(super) mod markers;
+mod cut;
+mod expiry;
 mod offsets;
+pub(super) mod packs;
+pub(super) mod pieces;
+mod selected;
 mod status;
+mod steps;
+mod stop;
+mod tail_removal;
 mod tails;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use metadata::{MetadataImage, TIERING_FEATURE};
 use protocol::Request;
-use tokio::time::Instant;
+use tokio::sync::Notify;
+use tokio::time::{Instant, timeout};
 use types::{LeaderEpoch, Mutex, NodeId, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, Uuid};
 
 use super::TieredStorage;
+use crate::partition::Partition;
 use crate::{Peers, TopicCreation};
+pub(super) use catalog::{Occasion, written_ms};
 
 /// How often a task looks whether its setting has changed.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -31,20 +46,30 @@ const PAUSE: Duration = Duration::from_secs(1);
 pub(super) struct Backups {
     peers: Peers,
     state: Mutex<State>,
+    tails_wanted: Notify,
+    packs_wanted: Notify,
+    /// Held while a catalog is made from the previous one.
+    catalog_turn: tokio::sync::Mutex<()>,
+    /// Held while packs are deleted or merged, and by a restore, which reads them.
+    pub(super) packs_turn: tokio::sync::Mutex<()>,
 }
 
 #[derive(Debug, Default)]
 struct State {
     /// The time of the newest catalog that this broker has written or listed.
     catalog_ms: Option<i64>,
-    /// Whether a restore could find this cluster in the store. Only then does the broker look for claims.
-    is_findable: bool,
-    /// When the broker has last looked for an adoption, and the adopter.
-    adoption: Option<(Instant, Option<Uuid>)>,
     /// The offsets up to which `milena backup` waits for copies.
     wanted: BTreeMap<TopicIdPartition, Offset>,
     /// The offsets up to which this broker has written tails, as the leader in that epoch.
     tails: BTreeMap<TopicIdPartition, (LeaderEpoch, Offset)>,
+    /// When the last round of tails began that has left nothing out, or else the first round.
+    tails_complete_ms: Option<i64>,
+    /// What the archive has of the partitions that this broker leads.
+    selected: BTreeMap<TopicIdPartition, selected::Selected>,
+    /// What this broker led when its stop began. No other leader may follow who would save the last records.
+    led_at_stop: BTreeMap<TopicIdPartition, LeaderEpoch>,
+    /// Why a log that has lost records does not go on.
+    waiting_logs: Vec<String>,
     /// What fails, and why.
     problems: BTreeMap<&'static str, String>,
 }
@@ -61,11 +86,26 @@ impl<E: ToString> From<E> for Failed {
 
 impl Backups {
     pub(super) fn new(peers: Peers) -> Self {
-        Self { peers, state: Mutex::default() }
+        let (state, tails_wanted, packs_wanted, catalog_turn, packs_turn) = Default::default();
+        Self { peers, state, tails_wanted, packs_wanted, catalog_turn, packs_turn }
+    }
+
+    /// Keeps the reasons for `milena doctor`, and logs new ones.
+    pub(super) fn note_waiting_logs(&self, reasons: Vec<String>) {
+        let known = &mut self.state.lock().waiting_logs;
+        if let Some(first) = reasons.first().filter(|_| reasons.len() > known.len()) {
+            tracing::error!(
+                code = "log-not-served",
+                partitions = reasons.len(),
+                first,
+                "partitions are not served"
+            );
+        }
+        *known = reasons;
     }
 
     /// Keeps the outcome of regular work for `milena doctor`, and logs the first failure.
-    fn note(&self, problem: &'static str, outcome: Result<(), Failed>) {
+    pub(super) fn note(&self, problem: &'static str, outcome: Result<(), Failed>) {
         let problems = &mut self.state.lock().problems;
         let is_new = problems.remove(problem).is_none();
         if let Err(Failed(reason)) = outcome {
@@ -78,18 +118,24 @@ impl Backups {
 }
 
 impl TieredStorage {
-    /// Writes catalogs and tails, and answers claims, until the future is dropped.
+    /// Writes catalogs, tails, packs and stamps, until the future is dropped.
     pub(super) async fn keep_backups(&self, creation: &TopicCreation) {
-        if self.segments.source("").is_ok() {
-            futures_util::future::join5(
+        if self.has_backups() {
+            futures_util::future::join_all([
+                self.keep_ownership(),
                 self.write_catalogs(creation),
-                self.copy_schemas(),
                 self.write_tails(),
                 self.delete_tails(),
-                self.watch_markers(),
-            )
+                self.write_packs(creation),
+                self.expire_packs(),
+            ])
             .await;
         }
+    }
+
+    /// Whether the format of the store can be restored.
+    pub(super) fn has_backups(&self) -> bool {
+        self.segments.source("").is_ok()
     }
 
     /// The id under which this cluster writes; `None` without a ledger.
@@ -97,15 +143,25 @@ impl TieredStorage {
         self.partitions.metadata().image().topics.id_of(REMOTE_LOG_METADATA_TOPIC)
     }
 
-    /// Like [`Self::source_id`], but creates the ledger. From now on, this broker answers claims.
+    /// Like [`Self::source_id`], but creates the ledger.
     #[io::boxed]
     pub(super) async fn become_source(&self, creation: &TopicCreation) -> Result<Uuid, Failed> {
         if !self.ledger.exists() {
             self.ledger.create(creation).await?;
             self.partitions.metadata().catch_up(&self.controller).await;
         }
-        self.backups.state.lock().is_findable = true;
         Ok(self.source_id().ok_or("__remote_log_metadata does not exist yet")?)
+    }
+
+    /// The metadata with all that the controller has committed.
+    #[io::boxed]
+    pub(super) async fn current_image(&self) -> Result<Arc<MetadataImage>, Failed> {
+        let metadata = self.partitions.metadata();
+        metadata
+            .catch_up(&self.controller)
+            .await
+            .then(|| metadata.image())
+            .ok_or_else(|| "no controller answers".into())
     }
 
     /// Asks a broker, which may be this one.
@@ -113,12 +169,43 @@ impl TieredStorage {
         Ok(self.backups.peers.call(&self.partitions.metadata().image(), node, request).await?)
     }
 
-    /// Whether this broker writes the catalogs and deletes tails: it has the lowest id among those that can. Two keepers do no harm.
-    fn is_keeper(&self, image: &MetadataImage) -> bool {
-        let able = image
-            .cluster
-            .unfenced_brokers()
-            .filter(|it| it.supported_features.contains_key(TIERING_FEATURE) && !it.lacks_remote_storage());
-        able.map(|broker| broker.id).min() == Some(self.partitions.metadata().node_id())
+    /// Whether this broker writes the catalogs, and deletes tails and packs: it has the lowest id among those that can. Two keepers do no
+    /// harm.
+    pub(super) fn is_keeper(&self, image: &MetadataImage) -> bool {
+        savers(image).into_iter().min() == Some(self.partitions.metadata().node_id())
+    }
+
+    /// The leader epoch in which this broker saves the records of a partition.
+    fn saving_epoch(&self, partition: &Partition) -> Option<LeaderEpoch> {
+        partition.led_epoch().or_else(|| self.backups.state.lock().led_at_stop.get(&partition.id()).copied())
+    }
+
+    /// Fails unless tails and packs may be written. In a cluster that stops, the ledger may no longer be readable.
+    async fn check_may_save(&self) -> Result<(), Failed> {
+        let is_stopping = !self.backups.state.lock().led_at_stop.is_empty();
+        match is_stopping && self.ownership.known().is_some() {
+            true => Ok(self.check_not_replaced().await?),
+            false => Ok(self.check_owner().await.map(drop)?),
+        }
+    }
+}
+
+/// The brokers in service that are Milena, and have a store.
+pub(super) fn savers(image: &MetadataImage) -> Vec<NodeId> {
+    let brokers = image.cluster.unfenced_brokers();
+    let able = brokers
+        .filter(|it| it.supported_features.contains_key(TIERING_FEATURE) && !it.lacks_remote_storage());
+    able.map(|broker| broker.id).collect()
+}
+
+/// Waits until a round is `wanted`, or until `interval` has passed since the last one `began`. Zero means never.
+async fn next_round(wanted: &Notify, began: Instant, interval: &(dyn Fn() -> Duration + Sync)) {
+    loop {
+        let left = Some(interval())
+            .filter(|it| !it.is_zero())
+            .map_or(PAUSE, |it| it.saturating_sub(began.elapsed()));
+        if left.is_zero() || timeout(left.min(PAUSE), wanted.notified()).await.is_ok() {
+            return;
+        }
     }
 }

@@ -156,7 +156,7 @@ impl TieredStorage {
     }
 }
 
-fn brokers(image: &MetadataImage) -> Vec<NodeId> {
+pub(super) fn brokers(image: &MetadataImage) -> Vec<NodeId> {
     image.cluster.unfenced_brokers().map(|broker| broker.id).collect()
 }
 

@@ -1,11 +1,12 @@
-//! Takes the objects over from a source that no longer runs. `backups::markers` is the other side.
+//! Takes the objects over from a source that no longer runs. `owner` is the other side.
 
 use protocol::private_messages::marker::Marker;
+use remote_storage::ParcelKind;
 use tokio::time::{Instant, sleep};
 use types::Uuid;
 
 use super::{Failed, PAUSE, Restore, retried};
-use crate::tiered_storage::backups::markers::{self, ADOPTION, ANSWER, CLAIM, CLAIM_INTERVAL};
+use crate::tiered_storage::owner::markers::{self, ADOPTION, ANSWER, ANSWER_WAIT, CLAIM, OWNER};
 
 impl Restore<'_> {
     /// Fails if one of `writers` still runs, or a cluster that has adopted its objects. Returns the clusters that have to be marked.
@@ -41,12 +42,23 @@ impl Restore<'_> {
         Ok(())
     }
 
-    async fn is_answered(&self, source: Uuid) -> Result<bool, Failed> {
+    /// The clusters that have called themselves the owners of anything in the store.
+    #[io::boxed]
+    pub(super) async fn marked_owners(&self) -> Result<Vec<Uuid>, Failed> {
+        let listed = retried(|| self.store.list_parcels(ParcelKind::Marker, None)).await?;
+        Ok(listed.iter().filter(|it| it.id.name == OWNER).map(|it| it.id.source).collect())
+    }
+
+    #[io::boxed]
+    pub(super) async fn is_answered(&self, source: Uuid) -> Result<bool, Failed> {
         self.tell("asking through the store whether the source still runs");
         let claim = Marker { id: self.id, ..Default::default() };
+        // A source that has just started is busy with a claim of its own.
+        let pending = retried(|| markers::read(self.store, markers::id(source, CLAIM))).await?;
+        let patience = if pending.is_some() { 2 * ANSWER_WAIT } else { ANSWER_WAIT };
         retried(|| markers::write(self.store, markers::id(source, CLAIM), &claim)).await?;
         let (began, mut is_answered) = (Instant::now(), false);
-        while !is_answered && began.elapsed() < 3 * CLAIM_INTERVAL {
+        while !is_answered && began.elapsed() < patience {
             sleep(PAUSE).await;
             is_answered = retried(|| markers::read(self.store, markers::id(source, ANSWER)))
                 .await?
@@ -54,7 +66,7 @@ impl Restore<'_> {
         }
         let latest = retried(|| markers::read(self.store, markers::id(source, CLAIM))).await?;
         if latest.is_none_or(|it| it.id != self.id) {
-            return Err("another cluster is being restored from these objects".into());
+            return Err("another cluster is starting on these objects, or is being restored from them".into());
         }
         for id in [markers::id(source, CLAIM), markers::id(source, ANSWER)] {
             retried(|| self.store.delete_parcel(&id)).await?;

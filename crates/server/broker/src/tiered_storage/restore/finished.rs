@@ -1,4 +1,5 @@
-//! Reports the topics that an earlier attempt has opened. An attempt that fails gives no report, so their losses would stay unknown.
+//! Reports the topics that an earlier attempt has opened. An attempt that fails gives no report, so their losses would stay unknown. And
+//! the topics of a rehearsal lack what the source has saved since.
 
 use backup::{dividing_epoch, is_same_or_copy, restore_of, source_offsets};
 use config::StorageMode;
@@ -20,10 +21,12 @@ pub(super) struct Finished {
     dividing_epoch: LeaderEpoch,
     /// Its report if it had no record of the source.
     empty: RestoredPartition,
+    /// Where its records in the store end.
+    stored_end: i64,
 }
 
 impl Restore<'_> {
-    /// The partitions of the selected topics that are restored and open. The restore of one topic has none.
+    /// The partitions of the selected topics that are restored and open.
     #[io::boxed]
     pub(super) async fn find_finished(
         &self,
@@ -31,13 +34,17 @@ impl Restore<'_> {
         selected: &[(CatalogTopic, FoundTopic)],
     ) -> Result<Vec<Finished>, Failed> {
         let mut finished = Vec::new();
-        if self.request.topic.is_some() {
-            return Ok(finished);
-        }
         let no_objects = FoundPartition::default();
         for (source, found) in selected {
-            let Some(topic) = image.topics.by_name(&source.name) else { continue };
-            if !is_same_or_copy(source.topic_id, topic.id) || restore_of(image, &topic.name).is_some() {
+            let Some(topic) = image.topics.by_name(self.request.new_name.as_ref().unwrap_or(&source.name))
+            else {
+                continue;
+            };
+            let is_original = topic.id == source.topic_id && !self.is_in_place();
+            if is_original
+                || !is_same_or_copy(source.topic_id, topic.id)
+                || restore_of(image, &topic.name).is_some()
+            {
                 continue;
             }
             let mode = StorageMode::of(image.configs.of(&ConfigResource::topic(&*topic.name)));
@@ -51,11 +58,19 @@ impl Restore<'_> {
                     .pieces
                     .iter()
                     .map(|it| &it.piece)
-                    .filter(|it| it.leader_epoch <= dividing_epoch.0)
+                    .filter(|it| {
+                        it.leader_epoch <= dividing_epoch.0
+                            && self.until_ms().is_none_or(|ms| it.saved_ms <= ms)
+                    })
                     .collect();
-                let offsets = source_offsets(&known, &pieces, None, tier_end);
+                let mut offsets = source_offsets(&known, &pieces, None, tier_end);
+                if known.cut_offset >= 0 {
+                    offsets.end = known.cut_offset.clamp(offsets.start, offsets.end);
+                }
+                let stored_end =
+                    source_offsets(&Default::default(), &pieces, None, tier_end).end.min(offsets.end);
                 let empty = RestoredPartition {
-                    topic: source.name.clone(),
+                    topic: topic.name.to_string(),
                     partition: partition.0,
                     storage: mode.name().to_owned(),
                     start_offset: offsets.start,
@@ -66,7 +81,7 @@ impl Restore<'_> {
                     ..Default::default()
                 };
                 let id = TopicIdPartition { topic_id: topic.id, partition };
-                finished.push(Finished { id, dividing_epoch, empty });
+                finished.push(Finished { id, dividing_epoch, empty, stored_end });
             }
         }
         Ok(finished)
@@ -89,11 +104,12 @@ impl Restore<'_> {
     }
 
     /// An open partition without a leader does not keep the other topics closed. Its records count as missing, and so do those of the
-    /// remaining partitions, because each of them might take as long.
+    /// remaining partitions, because each of them might take as long. Unless the restore `is_unfinished`, only the partitions of
+    /// which the store has more are reported.
     #[io::boxed]
-    pub(super) async fn report_finished(&self, finished: &[Finished]) {
+    pub(super) async fn report_finished(&self, finished: &[Finished], is_unfinished: bool) {
         for (index, partition) in finished.iter().enumerate() {
-            if let Err(Failed(reason)) = patiently(&|| self.report_offsets(partition)).await {
+            if let Err(Failed(reason)) = patiently(&|| self.report_offsets(partition, is_unfinished)).await {
                 let unchecked = &finished[index..];
                 self.note(format!(
                     "{}-{} gives no offsets: {reason}; open partitions that are not checked, and whose records count as missing: {}",
@@ -106,8 +122,8 @@ impl Restore<'_> {
     }
 
     #[io::boxed]
-    async fn report_offsets(&self, finished: &Finished) -> Result<(), Failed> {
-        let Finished { id, dividing_epoch, empty } = finished;
+    async fn report_offsets(&self, finished: &Finished, is_unfinished: bool) -> Result<(), Failed> {
+        let Finished { id, dividing_epoch, empty, stored_end } = finished;
         let leaders = &self.tier.ledger.leaders;
         let leader = leaders.node_of(*id).ok_or("it has no leader")?;
         let name = TopicPartition { topic: empty.topic.as_str().into(), partition: id.partition };
@@ -115,7 +131,19 @@ impl Restore<'_> {
         let start_offset = leaders.offset(*id, OffsetQuery::Earliest).await?.0;
         // A partition that was added after the restore has no such epoch.
         let end_offset = end.0.max(start_offset);
-        self.report.lock().partitions.push(RestoredPartition { start_offset, end_offset, ..empty.clone() });
+        if end_offset < *stored_end {
+            self.note_loss(format!(
+                "{0} is from an earlier restore, and the store has newer records; a restore changes no open topic, so restore under another name or into an empty cluster",
+                empty.topic
+            ));
+        }
+        if is_unfinished || end_offset < *stored_end {
+            self.report.lock().partitions.push(RestoredPartition {
+                start_offset,
+                end_offset,
+                ..empty.clone()
+            });
+        }
         Ok(())
     }
 }

@@ -62,6 +62,13 @@ impl Restore<'_> {
                 self.report.lock().groups += 1;
             }
         }
+        let lacking = built.iter().flatten().map(|it| &it.report).find(|it| it.end_offset < it.source_end);
+        if let Some(lacking) = lacking.filter(|_| !commits.is_empty() && self.request.topic.is_none()) {
+            self.note(format!(
+                "a group may have committed work whose results are missing, as in {}-{}; milena group reset has it repeat that work",
+                lacking.topic, lacking.partition
+            ));
+        }
         if self.request.is_dry_run { Ok(()) } else { all(commits, READS_AT_ONCE).await.map(drop) }
     }
 

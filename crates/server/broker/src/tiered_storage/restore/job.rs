@@ -8,7 +8,7 @@ use protocol::private_messages::restore_response::RestoreResponse;
 use tokio::sync::{Notify, watch};
 use types::{Mutex, Uuid};
 
-use super::{Failed, Restore};
+use super::{Action, Failed, Restore};
 use crate::TopicCreation;
 use crate::tiered_storage::TieredStorage;
 
@@ -28,10 +28,15 @@ struct Job {
     outcome: watch::Sender<Option<Result<(), String>>>,
 }
 
-/// Writes catalogs and tails, and runs restores, until the future is dropped.
+/// Keeps the backup, lets logs go on from it, and runs restores, until the future is dropped.
 #[io::boxed]
 pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
-    futures_util::future::join(tier.keep_backups(&creation), run_restores(&tier, &creation)).await;
+    futures_util::future::join3(
+        tier.keep_backups(&creation),
+        tier.resume_logs(),
+        run_restores(&tier, &creation),
+    )
+    .await;
 }
 
 async fn run_restores(tier: &TieredStorage, creation: &TopicCreation) {
@@ -42,9 +47,20 @@ async fn run_restores(tier: &TieredStorage, creation: &TopicCreation) {
         // The settings of closed topics show this id, so it is not the one that opens the report.
         let id = tier.ports.new_id();
         let restore = async {
-            Restore { tier, store: tier.segments.source(&request.from)?, id, request, report }
-                .run(creation)
-                .await
+            let actions = [Action::Restore, Action::Check, Action::Verify, Action::Erase, Action::TakeOver];
+            let action = actions
+                .into_iter()
+                .find(|it| *it as i8 == request.action)
+                .ok_or("the action is not known")?;
+            let store = tier.segments.source(if action == Action::Restore { &request.from } else { "" })?;
+            let job = Restore { tier, store, id, action, request, report };
+            let _turn = tier.backups.packs_turn.lock().await;
+            match action {
+                Action::Restore => job.run(creation).await,
+                Action::Check | Action::Verify => job.check_own().await,
+                Action::Erase => job.erase(creation).await,
+                Action::TakeOver => job.take_over().await,
+            }
         };
         let outcome = restore.await.map_err(|Failed(reason)| reason);
         if !request.is_dry_run {
@@ -54,7 +70,12 @@ async fn run_restores(tier: &TieredStorage, creation: &TopicCreation) {
                 .notes
                 .iter()
                 .for_each(|note| tracing::info!(note, "a restore has a note for the operator"));
-            tracing::info!(topic = request.topic, error = outcome.as_ref().err(), "a restore has ended");
+            tracing::info!(
+                action = request.action,
+                topic = request.topic,
+                error = outcome.as_ref().err(),
+                "a restore has ended"
+            );
         }
         job.outcome.send_replace(Some(outcome));
     }

@@ -5,51 +5,72 @@
 //! |---|---|
 //! | `job` | the restore that runs on this broker, and the requests that ask about it |
 //! | `steps` | the order of the steps |
-//! | `found`, `survey`, `plan` | what the store has; what of it is a partition's log; which topics are restored |
+//! | `source` | whose catalog is restored, and that of which time |
+//! | `found`, `survey`, `choice`, `plan` | what the store has; what of it is a partition's log; which topics are restored, and how |
 //! | `finished` | reports the topics that an earlier attempt has opened |
 //! | `adoption` | takes the objects over from a source that no longer runs |
 //! | `segments`, `tail` | writes the ledger, copies segments, and turns tails into segments |
 //! | `groups`, `topics` | commits offsets; creates topics, prepares their replicas and opens them |
+//! | `replicas` | gives the replicas their start, and those of a local topic their records |
+//! | `verify`, `erase`, `take_over` | the other jobs, of `milena backup` |
 //!
 //! *Invariant:* a restore changes no topic that is open, and deletes no object of its source.
 //! *Invariant:* a topic exists before the ledger has its segments, which would otherwise be deleted as orphans.
 
 mod adoption;
+mod choice;
+mod erase;
 mod finished;
 mod found;
 mod groups;
 mod job;
 mod plan;
+mod replicas;
 mod segments;
+mod source;
 mod steps;
 mod survey;
 mod tail;
+mod take_over;
 mod topics;
+mod verify;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::{StreamExt, TryStreamExt, stream};
 use io::BoxFuture;
 use metadata::MetadataImage;
 use protocol::private_messages::restore_request::RestoreRequest;
 use protocol::private_messages::restore_response::RestoreResponse;
-use remote_storage::{Cause, RemoteSegments, StoreError};
+use remote_storage::RemoteSegments;
 use tokio::time::{Instant, sleep};
 use types::{Mutex, Uuid};
 
 use super::TieredStorage;
 use super::backups::Failed;
+use super::requests::{READS_AT_ONCE, all, is_lost, retried, unless_lost};
 pub(super) use job::Jobs;
 pub use job::run;
-pub use topics::restore_replicas;
+pub use replicas::restore_replicas;
 
-/// How many partitions or topics are worked on at once, and how many small reads each of them has under way.
+/// How many partitions or topics are worked on at once.
 const AT_ONCE: usize = 4;
-const READS_AT_ONCE: usize = 16;
+const LOSSES_MAX: usize = 1000;
 const PAUSE: Duration = Duration::from_millis(200);
 /// How long a step waits for leaders, coordinators and the controller.
 const PATIENCE: Duration = Duration::from_secs(30);
+
+/// What a job does. The numbers are those in the request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Action {
+    Restore = 0,
+    /// A dry run of this cluster's own backup.
+    Check = 1,
+    /// A check that also reads every object.
+    Verify = 2,
+    Erase = 3,
+    TakeOver = 4,
+}
 
 /// A restore under way.
 struct Restore<'a> {
@@ -57,6 +78,7 @@ struct Restore<'a> {
     /// The store that is read.
     store: &'a RemoteSegments,
     id: Uuid,
+    action: Action,
     request: &'a RestoreRequest,
     report: &'a Mutex<RestoreResponse>,
 }
@@ -64,20 +86,26 @@ struct Restore<'a> {
 impl Restore<'_> {
     /// Whether the cluster adopts the objects and the topic ids. Otherwise it copies the objects under new ids.
     fn is_in_place(&self) -> bool {
-        self.request.topic.is_none() && std::ptr::eq(self.store, &self.tier.segments)
+        self.request.topic.is_none()
+            && self.until_ms().is_none()
+            && std::ptr::eq(self.store, &self.tier.segments)
+    }
+
+    /// The time to which the restore goes back.
+    fn until_ms(&self) -> Option<i64> {
+        Some(self.request.until_ms).filter(|ms| *ms >= 0)
+    }
+
+    /// The only source whose catalogs count.
+    fn named_source(&self) -> Option<Uuid> {
+        match self.action {
+            Action::Restore => Some(self.request.source_id).filter(|id| !id.is_zero()),
+            _ => self.tier.source_id(),
+        }
     }
 
     fn image(&self) -> Arc<MetadataImage> {
         self.tier.partitions.metadata().image()
-    }
-
-    /// The metadata with all that the controller has committed.
-    #[io::boxed]
-    async fn current_image(&self) -> Result<Arc<MetadataImage>, Failed> {
-        match self.tier.partitions.metadata().catch_up(&self.tier.controller).await {
-            true => Ok(self.image()),
-            false => Err("no controller answers".into()),
-        }
     }
 
     fn tell(&self, progress: impl Into<String>) {
@@ -88,40 +116,31 @@ impl Restore<'_> {
         self.report.lock().notes.push(note.into());
     }
 
+    /// Reports that the store lacks something, or cannot give it.
+    fn note_loss(&self, loss: String) {
+        let mut report = self.report.lock();
+        if report.losses.len() <= LOSSES_MAX && !report.losses.contains(&loss) {
+            let loss = if report.losses.len() < LOSSES_MAX {
+                loss
+            } else {
+                "further losses are not listed".to_owned()
+            };
+            report.notes.push(loss.clone());
+            report.losses.push(loss);
+        }
+    }
+
     /// Goes on without some records if the operator has agreed to that, or if this is a dry run.
     fn accept_loss(&self, loss: String) -> Result<(), Failed> {
         let advice =
             "put the objects back, or give up records with --at-gap keep-older or --at-gap keep-newer";
-        match self.request.at_gap {
-            0 if self.request.is_dry_run => self.note(format!("{loss}; {advice}")),
-            0 => return Err(format!("{loss}; {advice}").into()),
-            _ => self.note(loss),
+        match (self.action, self.request.at_gap) {
+            (Action::Restore, 0) if self.request.is_dry_run => self.note_loss(format!("{loss}; {advice}")),
+            (Action::Restore, 0) => return Err(format!("{loss}; {advice}").into()),
+            _ => self.note_loss(loss),
         }
         Ok(())
     }
-}
-
-/// The results in the order of `work`, of which `at_once` run at a time; or the first error.
-fn all<'a, T: Send + 'a, E: Send + 'a>(
-    work: Vec<BoxFuture<'a, Result<T, E>>>,
-    at_once: usize,
-) -> BoxFuture<'a, Result<Vec<T>, E>> {
-    Box::pin(stream::iter(work).buffered(at_once).try_collect())
-}
-
-/// Repeats a request to a store a few times, unless the object is missing.
-fn retried<'a, T: Send + 'a>(
-    request: impl Fn() -> BoxFuture<'a, Result<T, StoreError>> + Send + 'a,
-) -> BoxFuture<'a, Result<T, StoreError>> {
-    Box::pin(async move {
-        for attempt in 0..4 {
-            match request().await {
-                Err(error) if error.cause != Cause::NotFound => sleep(attempt * PAUSE).await,
-                outcome => return outcome,
-            }
-        }
-        request().await
-    })
 }
 
 /// Repeats a step in the cluster for [`PATIENCE`].
@@ -135,8 +154,4 @@ async fn patiently<'a>(
             outcome => return outcome,
         }
     }
-}
-
-fn is_lost(error: &StoreError) -> bool {
-    matches!(error.cause, Cause::NotFound | Cause::Damaged)
 }

@@ -1,15 +1,15 @@
-//! Which topics are restored, with which ids and settings. Nothing is changed here.
+//! With which id and which settings a topic is restored. Nothing is changed here.
 
 use std::ops::Range;
 
-use backup::{RestoredSettings, Source, id_of_copy, is_same_or_copy, restore_of, settings_of};
+use backup::{RestoredSettings, id_of_copy, is_same_or_copy, restore_of, settings_of};
 use config::StorageMode;
 use metadata::MetadataImage;
 use protocol::private_messages::catalog::CatalogTopic;
 use protocol::private_messages::restore_response::RestoredPartition;
-use types::{ColdSort, Uuid};
+use types::Uuid;
 
-use super::found::{Found, FoundPartition, FoundTopic};
+use super::found::{FoundPartition, FoundTopic};
 use super::survey::Survey;
 use super::{AT_ONCE, Failed, Restore, all};
 
@@ -25,6 +25,8 @@ pub(super) struct PlannedTopic {
     /// −1 for the cluster's default.
     pub(super) replication_factor: i16,
     pub(super) settings: RestoredSettings,
+    /// Whether its records go to the disks of its replicas, and not to the tier.
+    pub(super) fills_replicas: bool,
     /// The topic in the source. It has as many partitions as the next two fields.
     pub(super) source: CatalogTopic,
     pub(super) objects: Vec<FoundPartition>,
@@ -32,70 +34,6 @@ pub(super) struct PlannedTopic {
 }
 
 impl Restore<'_> {
-    /// The topics of the source that the request names, with their objects.
-    pub(super) fn select(
-        &self,
-        image: &MetadataImage,
-        source: Option<&Source>,
-        mut found: Found,
-    ) -> Result<Vec<(CatalogTopic, FoundTopic)>, Failed> {
-        let (named, mut selected) = (self.request.topic.as_ref(), Vec::new());
-        let (topics, catalog_ms) = source.map_or((&[][..], 0), |it| (&it.catalog.topics, it.modified_ms));
-        for topic in topics.iter().filter(|topic| named.is_none_or(|name| *name == topic.name)) {
-            // A local topic may have objects that were about to be deleted.
-            let is_local = StorageMode::of(&settings_of(topic)) == StorageMode::Local;
-            let objects = found.remove(&topic.topic_id).filter(|it| !is_local || it.modified_ms > catalog_ms);
-            selected.push((topic.clone(), objects.unwrap_or_default()));
-        }
-        // An unfinished copy is no source.
-        let is_copy = |id| {
-            !self.is_in_place()
-                && image.topics.by_id(id).is_some_and(|it| restore_of(image, &it.name).is_some())
-        };
-        let mut others: Vec<_> = found.into_iter().filter(|(id, _)| !is_copy(*id)).collect();
-        others.cold_sort_by(|(_, a), (_, b)| (&a.name, b.modified_ms).cmp(&(&b.name, a.modified_ms)));
-        others.dedup_by(|(id, older), (_, newer)| {
-            let is_repeated = older.name == newer.name;
-            if is_repeated {
-                self.note(format!(
-                    "{}: an older topic of this name, with the id {id}, is left out",
-                    older.name
-                ));
-            }
-            is_repeated
-        });
-        for (topic_id, objects) in others {
-            let name = objects.name.clone();
-            if named.is_some() && self.request.source_id.is_zero() && image.topics.by_id(topic_id).is_none() {
-                // The topic was created again after the catalog.
-                selected.retain(|(_, objects)| !objects.partitions.is_empty());
-            }
-            let is_taken = image.topics.by_name(&name).is_some() || topics.iter().any(|it| it.name == name);
-            let choice = if is_taken { format!("{topic_id} --as {name:.245}-new") } else { name.clone() };
-            if source.is_none() || named.is_some() && selected.is_empty() {
-                self.note(format!("{name} is in no catalog: its settings, ACLs and group offsets are missing, and so are its last partitions if they have no objects"));
-                selected.push((
-                    CatalogTopic { name, topic_id, replication_factor: -1, ..Default::default() },
-                    objects,
-                ));
-            } else if named.is_none() && image.topics.by_id(topic_id).is_none() {
-                // Its objects may belong to another cluster that still runs.
-                self.note(format!("{name} is left out, because it is newer than the catalog, deleted, or of another cluster; --topic {choice} copies it"));
-                self.report.lock().left_out.push(name);
-            } else if image.topics.by_id(topic_id).is_none() {
-                self.note(format!("{name}: the topic of the catalog is used, and another of this name, with the id {topic_id}, is left out; --topic {choice} copies it"));
-                self.report.lock().left_out.push(name);
-            }
-        }
-        if selected.is_empty() && source.is_none() {
-            let of_topic = named.map_or_else(String::new, |name| format!(" with the topic {name}"));
-            return Err(
-                format!("{} has no catalog and no segment{of_topic}", self.store.settings().url()).into()
-            );
-        }
-        Ok(selected)
-    }
-
     /// Reports all records of a topic that is not restored, because it has no objects and its name is taken.
     fn report_missing(&self, topic: &CatalogTopic) {
         let storage = StorageMode::of(&settings_of(topic));
@@ -157,6 +95,12 @@ impl Restore<'_> {
                     )
                     .into());
                 }
+                (None, true) if self.until_ms().is_some() && self.request.topic.is_some() => {
+                    return Err(format!(
+                        "{name} exists, and a restore changes no open topic; choose a new name with --as"
+                    )
+                    .into());
+                }
                 (None, is_restored)
                     if is_restored || found.partitions.is_empty() && self.request.topic.is_none() =>
                 {
@@ -199,7 +143,15 @@ impl Restore<'_> {
         let has_records = objects.iter().any(|it| !it.segments.is_empty() || !it.pieces.is_empty());
         let has_cleaned =
             surveys.iter().flat_map(|it| &it.all_segments).any(|segment| segment.cleaned.is_some());
-        let settings = RestoredSettings::new(settings_of(&source), has_records, has_cleaned);
+        let has_only_packs = objects
+            .iter()
+            .all(|it| it.segments.is_empty() && it.pieces.iter().all(|it| it.piece.chain_id > 0));
+        let fills_replicas =
+            has_records && has_only_packs && StorageMode::of(&settings_of(&source)) == StorageMode::Local;
+        let settings = match fills_replicas {
+            true => RestoredSettings::of_local(settings_of(&source)),
+            false => RestoredSettings::new(settings_of(&source), has_records, has_cleaned),
+        };
         if !settings.retention_options.is_empty() {
             self.note(format!(
                 "{name} has no retention until you run: milena topic alter {name} {}",
@@ -215,6 +167,7 @@ impl Restore<'_> {
             id,
             replication_factor: source.replication_factor.min(brokers),
             settings,
+            fills_replicas,
             source,
             objects,
             surveys,

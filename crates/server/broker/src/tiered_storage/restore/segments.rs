@@ -13,9 +13,10 @@ use types::{LeaderEpoch, NodeId, PartitionIndex, TopicIdPartition, Uuid};
 
 use super::plan::PlannedTopic;
 use super::survey::Survey;
+use super::tail::Sink;
 use super::{Failed, Restore, is_lost, patiently, retried};
 
-const SEGMENTS_OF_WRITE: usize = 250;
+pub(super) const SEGMENTS_OF_WRITE: usize = 250;
 
 /// A partition whose tier is complete.
 #[derive(Debug)]
@@ -33,20 +34,24 @@ impl Restore<'_> {
         let (source, pieces, name) =
             (&topic.source, &topic.objects[index].pieces, format!("{}-{index}", topic.name));
         let (mut survey, mut renewed) = (&topic.surveys[index], None);
+        let sink_of = |survey: &Survey| Sink {
+            target: &target,
+            log_start: topic.fills_replicas.then_some(survey.history.offsets.start),
+        };
         let mut log = loop {
-            let history = &survey.history;
+            let (history, sink) = (&survey.history, sink_of(survey));
             let mut log =
                 TailBuilder::new(history.offsets.end, history.epochs.clone(), survey.producers.clone());
             let lost_segment = self.add_segments(&target, survey).await?;
             let lost = match lost_segment.clone() {
-                None => {
-                    self.add_tail(
-                        &target,
-                        survey.tail.iter().map(|index| &pieces[*index]).collect(),
-                        &mut log,
-                    )
-                    .await?
+                // The packs were compared with their indexes. They have the whole topic, which a dry run does not download.
+                None if self.request.is_dry_run
+                    && self.until_ms().is_none()
+                    && survey.tail.iter().any(|it| pieces[*it].piece.chain_id > 0) =>
+                {
+                    break TailBuilder::new(survey.end, Default::default(), Vec::new());
                 }
+                None => self.add_tail(&sink, survey, pieces, &mut log).await?,
                 lost => lost,
             };
             let Some(lost) = lost else { break log };
@@ -54,7 +59,7 @@ impl Restore<'_> {
             let directory = format!("{}-{}/{index}/", source.name, source.topic_id);
             let stored = retried(|| self.store.stored_segments(&directory)).await?;
             let again = self.survey(name.clone(), &source.partitions[index], &stored, pieces).await?;
-            if again.history.segments != history.segments {
+            if !topic.fills_replicas && again.history.segments != history.segments {
                 survey = renewed.insert(again);
             } else if lost_segment.is_some() {
                 return Err(format!("{name}: {lost}").into());
@@ -75,7 +80,7 @@ impl Restore<'_> {
                 format!("{name}: the source's log cannot be continued in leader epoch {epoch}").into()
             );
         }
-        self.add_built(&target, &mut log).await?;
+        self.add_built(&sink_of(survey), &mut log).await?;
         let epochs = log.epochs().entries().map(|(epoch, start)| EpochStart {
             epoch: epoch.0,
             offset: start.0,
@@ -88,6 +93,7 @@ impl Restore<'_> {
                 start_offset,
                 end_offset: log.end().0,
                 epochs: epochs.collect(),
+                is_continued: topic.fills_replicas,
                 ..Default::default()
             },
             report: RestoredPartition {
@@ -97,7 +103,7 @@ impl Restore<'_> {
                 start_offset,
                 end_offset: end.0,
                 source_start: survey.source_offsets.start,
-                source_end: survey.source_offsets.end,
+                source_end: survey.source_offsets.end.max(end.0),
                 is_source_end_unknown: topic.source.partitions[partition as usize].end_offset < 0,
                 segments: survey.history.segments.len() as i32,
                 aborted: (log.end().0 - end.0) as i32,
@@ -203,11 +209,11 @@ impl Restore<'_> {
             .leader_epoch)
     }
 
-    fn finished(&self, segment: &RemoteSegment) -> Event {
+    pub(super) fn finished(&self, segment: &RemoteSegment) -> Event {
         Event::Changed(self.tier.change(segment, SegmentState::CopyFinished))
     }
 }
 
-fn started(segment: &RemoteSegment) -> Event {
+pub(super) fn started(segment: &RemoteSegment) -> Event {
     Event::Started(RemoteSegment { broker: NodeId::NONE, ..segment.clone() })
 }

@@ -12,6 +12,7 @@ use protocol::records::producer_ids_record::ProducerIdsRecord;
 use super::plan::PlannedTopic;
 use super::{AT_ONCE, Failed, Restore, all, patiently};
 use crate::TopicCreation;
+use crate::tiered_storage::backups::Occasion;
 
 /// Producers of the source may still run, also those that got their ids after the catalog was written.
 const PRODUCER_ID_LEAP: i64 = 1_000_000_000;
@@ -19,17 +20,18 @@ const PRODUCER_ID_LEAP: i64 = 1_000_000_000;
 impl Restore<'_> {
     #[io::boxed]
     pub(super) async fn run(&self, creation: &TopicCreation) -> Result<(), Failed> {
-        let (request, mut image) = (self.request, self.current_image().await?);
+        let (request, mut image) = (self.request, self.tier.current_image().await?);
         self.check(&image)?;
         self.tell("listing the store");
-        let (mut source, found) = (self.find_source().await?, self.find_objects().await?);
+        let mut source = self.find_source().await?;
+        let found = self.find_objects(source.as_ref()).await?;
         let is_own = |source: &Source| self.is_in_place() && Some(source.id) == self.tier.source_id();
         // The catalog of a new cluster must not hide the segments of a source without a catalog.
         let is_resumed = found
             .keys()
             .filter_map(|id| image.topics.by_id(*id))
             .any(|it| backup::restore_of(&image, &it.name).is_some());
-        source.take_if(|it| is_own(it) && !found.is_empty() && (is_resumed || !it.has_tiered(None)));
+        source.take_if(|it| is_own(it) && !found.is_empty() && (is_resumed || !it.has_records(None)));
         self.describe_source(source.as_ref())?;
         if source.as_ref().is_some_and(is_own) {
             if !request.is_dry_run {
@@ -39,11 +41,16 @@ impl Restore<'_> {
             self.note("the catalog is this cluster's own, so the report shows what a new cluster would get");
             image = Default::default();
         }
-        let selected = self.select(&image, source.as_ref(), found)?;
+        let selected = self.select(&image, source.as_ref(), found).await?;
         let pieces =
             selected.iter().flat_map(|(_, found)| found.partitions.values()).flat_map(|it| &it.pieces);
-        let writers: Vec<_> =
+        let mut writers: Vec<_> =
             pieces.map(|piece| piece.source).chain(source.as_ref().map(|it| it.id)).collect();
+        writers.dedup();
+        // Without a catalog, all segments are adopted, whoever has written them.
+        if source.is_none() && self.is_in_place() {
+            writers.extend(self.marked_owners().await?);
+        }
         let was_restored = selected.iter().any(|(topic, _)| {
             image
                 .topics
@@ -55,9 +62,7 @@ impl Restore<'_> {
         let topics: Vec<_> = all(plans, AT_ONCE).await?.into_iter().flatten().collect();
         let features = self.missing_features(&topics)?;
         // In place, a restore is unfinished as long as it finds the catalog of its source.
-        if !topics.is_empty() || self.is_in_place() && source.is_some() {
-            self.report_finished(&open).await;
-        }
+        self.report_finished(&open, !topics.is_empty() || self.is_in_place() && source.is_some()).await;
         // What an operator has changed since a restore stays.
         let catalog =
             (!topics.is_empty() || !was_restored).then(|| source.map(|it| it.catalog).unwrap_or_default());
@@ -70,19 +75,26 @@ impl Restore<'_> {
         }
 
         let own = self.tier.become_source(creation).await?;
-        self.tier.check_not_adopted().await?;
+        self.tier.check_owner().await?;
+        if topics.iter().any(|it| it.fills_replicas) {
+            self.check_brokers_take_batches().await?;
+        }
         let owners = if self.is_in_place() { self.claim(own, writers).await? } else { Vec::new() };
         patiently(&|| self.check_ledger(&topics)).await?;
         self.add_records(&features).await?;
         self.mark(&owners, Marker { id: own, ..Default::default() }).await?;
         let rest = async {
             all(topics.iter().map(|topic| self.create(topic)).collect(), AT_ONCE).await?;
-            self.current_image().await?;
+            self.tier.current_image().await?;
             self.fill(&topics, catalog).await?;
             if self.is_in_place() {
                 self.tell("writing the catalog of this cluster");
-                patiently(&|| Box::pin(async move { self.tier.write_catalog(creation).await.map(drop) }))
-                    .await?;
+                patiently(&|| {
+                    Box::pin(
+                        async move { self.tier.write_catalog(creation, Occasion::Regular).await.map(drop) },
+                    )
+                })
+                .await?;
             }
             self.mark(&owners, Marker { id: own, is_complete: true, ..Default::default() }).await
         };
@@ -93,7 +105,7 @@ impl Restore<'_> {
 
     /// Gives closed topics their records, offsets and ACLs, and opens them. `catalog` is `None` if an earlier restore has done all that.
     #[io::boxed]
-    async fn fill(&self, topics: &[PlannedTopic], catalog: Option<Catalog>) -> Result<(), Failed> {
+    pub(super) async fn fill(&self, topics: &[PlannedTopic], catalog: Option<Catalog>) -> Result<(), Failed> {
         let Some(catalog) = catalog else { return Ok(()) };
         let builds = topics
             .iter()
@@ -103,7 +115,7 @@ impl Restore<'_> {
         let mut built: Vec<Vec<_>> =
             topics.iter().map(|topic| partitions.by_ref().take(topic.surveys.len()).collect()).collect();
         self.restore_groups(&catalog.groups, topics, &mut built).await?;
-        let records = self.records_of(&catalog)?;
+        let records = self.records_of(&catalog, topics)?;
         if !self.request.is_dry_run {
             self.add_records(&records).await?;
             let renews_producer_ids = self.request.topic.is_none();
@@ -144,7 +156,7 @@ impl Restore<'_> {
         }
     }
 
-    fn describe_source(&self, source: Option<&Source>) -> Result<(), Failed> {
+    pub(super) fn describe_source(&self, source: Option<&Source>) -> Result<(), Failed> {
         self.report.lock().is_in_place = self.is_in_place();
         match source {
             Some(source) if source.is_succeeded && self.is_in_place() => {
@@ -160,7 +172,7 @@ impl Restore<'_> {
                     (Some(catalog.cluster_id.clone()), catalog.written_ms);
             }
             None if self.is_in_place() => {
-                self.note("without a catalog, nothing tells whether the source still runs; it must never run with this store again, or each cluster deletes the other's segments");
+                self.note("without a catalog, nothing tells whether Apache Kafka or an earlier release still uses these segments; such a source must never run with this store again, or each cluster deletes the other's segments");
             }
             None => {}
         }
@@ -214,9 +226,12 @@ impl Restore<'_> {
     }
 
     /// What the controller adds, which is counted in the report.
-    fn records_of(&self, catalog: &Catalog) -> Result<Vec<MetadataRecord>, Failed> {
-        let names =
-            self.request.topic.as_deref().map(|old| (old, self.request.new_name.as_deref().unwrap_or(old)));
+    fn records_of(&self, catalog: &Catalog, topics: &[PlannedTopic]) -> Result<Vec<MetadataRecord>, Failed> {
+        let names = self
+            .request
+            .topic
+            .as_deref()
+            .map(|named| topics.first().map_or((named, named), |it| (&*it.source.name, &*it.name)));
         let (mut records, mut report) = (restored_records(catalog, names)?, self.report.lock());
         for record in &records {
             match record {
@@ -241,12 +256,14 @@ impl Restore<'_> {
                     catalog.omitted_secrets
                 ));
             }
-            let next_producer_id = catalog.next_producer_id.clamp(0, i64::MAX / 2) + PRODUCER_ID_LEAP;
-            records.push(
-                ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id, ..Default::default() }
-                    .into(),
-            );
+            records.push(producer_ids_after(catalog));
         }
         Ok(records)
     }
+}
+
+/// The record after which this cluster gives out no producer id of the catalog's cluster.
+pub(super) fn producer_ids_after(catalog: &Catalog) -> MetadataRecord {
+    let next_producer_id = catalog.next_producer_id.clamp(0, i64::MAX / 2) + PRODUCER_ID_LEAP;
+    ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id, ..Default::default() }.into()
 }

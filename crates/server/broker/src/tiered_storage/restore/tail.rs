@@ -1,14 +1,17 @@
-//! Turns the tail of a partition into ordinary segments, so that the restored cluster needs no shared object of its source.
+//! Turns the pieces of a partition into ordinary segments, so that the restored cluster needs no shared object and no pack of its source.
 
 use std::io::Cursor;
 
 use bytes::Bytes;
+use futures_util::{StreamExt, stream};
 use record::{BatchHeader, Batches, Pointer, RecordBatch};
 use remote_storage::{Cause, Meter, NewSegment, SharedObjects, StoreError};
 use storage::{TailBuilder, TailSegment};
 use tiering::{RemoteSegment, SegmentId};
+use types::{Offset, ProducerId};
 
 use super::found::FoundPiece;
+use super::survey::Survey;
 use super::{Failed, READS_AT_ONCE, Restore, is_lost, retried};
 use crate::tiered_storage::copy::by_kind;
 
@@ -16,27 +19,52 @@ use crate::tiered_storage::copy::by_kind;
 const SEGMENT_BYTES: usize = 16 << 20;
 /// Neighbours in a shared object are read together up to this size.
 const READ_BYTES: u64 = 1 << 20;
+/// Added to the producer ids in a local log. Its replicas know the producers of all its batches, and would take a new batch of a producer
+/// with the same id for a duplicate.
+const PRODUCER_ID_SHIFT: i64 = 1 << 48;
+
+/// Where the segments of a partition go.
+pub(super) struct Sink<'a> {
+    pub(super) target: &'a SegmentId,
+    /// The start of a local log, whose replicas get the batches; `None` for the tier.
+    pub(super) log_start: Option<Offset>,
+}
 
 /// Consecutive batches of a log: pointers to neighbours in one shared object, or one other batch.
 type Run = Vec<(RecordBatch, Option<Pointer>)>;
 
 impl Restore<'_> {
-    /// Adds the batches of `pieces` to `log`, up to the first that the store has lost, whose error is returned.
+    /// Adds the batches of the survey's pieces to `log`, up to the first that the store has lost, whose error is returned.
     #[io::boxed]
     pub(super) async fn add_tail(
         &self,
-        target: &SegmentId,
-        pieces: Vec<&FoundPiece>,
+        sink: &Sink<'_>,
+        survey: &Survey,
+        pieces: &[FoundPiece],
         log: &mut TailBuilder,
     ) -> Result<Option<StoreError>, Failed> {
-        for FoundPiece { part, objects, .. } in pieces {
+        let target = sink.target;
+        if let Some(start) = sink.log_start.filter(|_| !self.request.is_dry_run) {
+            self.empty_replicas(target.partition, start).await?;
+        }
+        // Timestamps decide only between the last record that is known to be earlier, and the first that is known to be later.
+        let is_too_late = |it: &BatchHeader| {
+            it.base_offset >= survey.end
+                || it.base_offset.0 >= survey.source_offsets.end
+                    && self.until_ms().is_some_and(|ms| it.max_timestamp > ms)
+        };
+        let reads = (0..survey.tail.len())
+            .map(|number| retried(move || self.store.parcel_part(&pieces[survey.tail[number]].part)));
+        let mut contents = stream::iter(reads).buffered(READS_AT_ONCE / 2).enumerate().boxed();
+        while let Some((number, content)) = contents.next().await {
+            let objects = &pieces[survey.tail[number]].objects;
             self.tell(format!(
-                "reading the newest records of {}-{}: offset {}",
+                "reading the records of {}-{}: offset {}",
                 target.topic,
                 target.partition.partition,
                 log.end()
             ));
-            let runs = match retried(|| self.store.parcel_part(part)).await {
+            let runs = match content {
                 Err(error) if is_lost(&error) => return Ok(Some(error)),
                 content => Self::runs(content?, log)?,
             };
@@ -47,13 +75,23 @@ impl Restore<'_> {
                         Err(error) if is_lost(&error) => return Ok(Some(error)),
                         batches => batches?,
                     };
-                    if !batches.iter().all(|(header, body)| log.add(header, body)) {
-                        return Ok(Some(
-                            Cause::Damaged.because("a batch of a tail does not continue the log"),
-                        ));
+                    for (mut header, body) in batches {
+                        if is_too_late(&header) {
+                            return Ok(None);
+                        }
+                        if sink.log_start.is_some() && header.producer_id.0 >= 0 {
+                            header.producer_id =
+                                ProducerId(header.producer_id.0.wrapping_add(PRODUCER_ID_SHIFT) & i64::MAX);
+                            header.crc = header.compute_crc(&body);
+                        }
+                        if !log.add(&header, &body) {
+                            return Ok(Some(
+                                Cause::Damaged.because("a batch of a piece does not continue the log"),
+                            ));
+                        }
                     }
                     if log.bytes() >= SEGMENT_BYTES {
-                        self.add_built(target, log).await?;
+                        self.add_built(sink, log).await?;
                     }
                 }
             }
@@ -89,11 +127,14 @@ impl Restore<'_> {
 
     /// Writes the batches that `log` has in memory as a segment.
     #[io::boxed]
-    pub(super) async fn add_built(&self, target: &SegmentId, log: &mut TailBuilder) -> Result<(), Failed> {
+    pub(super) async fn add_built(&self, sink: &Sink<'_>, log: &mut TailBuilder) -> Result<(), Failed> {
         let started_ms = self.tier.ports.clock.now_ms();
         let Some(built) = log.take(started_ms).filter(|_| !self.request.is_dry_run) else { return Ok(()) };
+        if let Some(log_start) = sink.log_start {
+            return self.fill_replicas(sink.target.partition, log_start, built).await;
+        }
         let segment = RemoteSegment {
-            id: SegmentId { id: self.tier.ports.new_id(), ..target.clone() },
+            id: SegmentId { id: self.tier.ports.new_id(), ..sink.target.clone() },
             start: built.offsets.start,
             end: built.offsets.end,
             bytes: built.batches.len() as u64,

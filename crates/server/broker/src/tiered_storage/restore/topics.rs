@@ -1,25 +1,22 @@
 //! The requests of a restore to the controller and to the replicas.
 
-use std::sync::Arc;
-
 use backup::{EPOCH_LEAP, restore_of};
 use metadata::{MetadataRecord, encode_record};
 use protocol::private_messages::restore_metadata_request::{RestoreMetadataRequest, TopicSetting};
 use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
-use replication::LeaderEpochs;
-use storage::TierStart;
-use types::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition};
+use types::NodeId;
 
 use super::plan::PlannedTopic;
+use super::replicas::may_lead;
 use super::segments::Built;
 use super::{Failed, PATIENCE, Restore, all, patiently};
-use crate::Partitions;
 use crate::leaders::checked;
 
 /// The steps of RestoreMetadata.
 const CREATE: i8 = 0;
 const ADD: i8 = 1;
 const OPEN: i8 = 2;
+pub(super) const RAISE_EPOCHS: i8 = 3;
 /// Each replica takes several syncs of the disk.
 const REPLICAS_OF_REQUEST: usize = 16;
 const RECORDS_OF_REQUEST: usize = 5_000;
@@ -75,7 +72,7 @@ impl Restore<'_> {
     /// Prepares all replicas that may lead. The others will follow their leader like any new replica.
     #[io::boxed]
     async fn try_open(&self, topic: &PlannedTopic, built: &[Built]) -> Result<(), Failed> {
-        let image = self.current_image().await?;
+        let image = self.tier.current_image().await?;
         let partitions = &image.topics.by_id(topic.id).ok_or("it was deleted")?.partitions;
         if restore_of(&image, &topic.name).is_none() {
             return Ok(());
@@ -86,11 +83,7 @@ impl Restore<'_> {
                 .cluster
                 .brokers()
                 .filter_map(|broker| {
-                    let of_broker = some.iter().filter(|(it, _)| {
-                        [&it.isr, &it.eligible_leader_replicas, &it.last_known_eligible]
-                            .iter()
-                            .any(|nodes| nodes.contains(&broker.id))
-                    });
+                    let of_broker = some.iter().filter(|(it, _)| may_lead(it, broker.id));
                     let partitions: Vec<_> = of_broker.map(|(_, built)| built.start.clone()).collect();
                     (!partitions.is_empty()).then(|| {
                         self.ask_broker(
@@ -115,7 +108,7 @@ impl Restore<'_> {
     /// Sends a request without partitions to the brokers in service. Afterwards, they have all committed metadata.
     #[io::boxed]
     pub(super) async fn ask_brokers(&self, request: RestoreReplicasRequest) -> Result<(), Failed> {
-        let image = self.current_image().await?;
+        let image = self.tier.current_image().await?;
         let calls = image
             .cluster
             .unfenced_brokers()
@@ -125,7 +118,11 @@ impl Restore<'_> {
     }
 
     #[io::boxed]
-    async fn ask_broker(&self, node: NodeId, request: RestoreReplicasRequest) -> Result<(), Failed> {
+    pub(super) async fn ask_broker(
+        &self,
+        node: NodeId,
+        request: RestoreReplicasRequest,
+    ) -> Result<(), Failed> {
         let request = RestoreReplicasRequest {
             job_id: self.id,
             metadata_offset: self.image().provenance.offset.0,
@@ -137,7 +134,7 @@ impl Restore<'_> {
     }
 
     #[io::boxed]
-    async fn ask_controller(&self, request: RestoreMetadataRequest) -> Result<(), Failed> {
+    pub(super) async fn ask_controller(&self, request: RestoreMetadataRequest) -> Result<(), Failed> {
         let response = self
             .tier
             .controller
@@ -146,43 +143,4 @@ impl Restore<'_> {
         response.refusals.iter().for_each(|refusal| self.note(format!("this cluster refuses {refusal}")));
         Ok(checked(response.error_code).map_err(|error| response.error_message.unwrap_or(error))?)
     }
-}
-
-/// Lets this broker's replicas of a closed topic begin where remote storage ends, without producers.
-///
-/// # Errors
-/// The reason for the operator.
-#[io::boxed]
-pub async fn restore_replicas(
-    partitions: &Arc<Partitions>,
-    request: RestoreReplicasRequest,
-) -> Result<(), String> {
-    partitions.metadata().applied(Offset(request.metadata_offset)).await;
-    let (image, job) = (partitions.metadata().image(), request.job_id.to_string());
-    for it in request.partitions {
-        let id = TopicIdPartition { topic_id: request.topic_id, partition: PartitionIndex(it.partition) };
-        let topic =
-            image.topics.by_id(id.topic_id).filter(|topic| restore_of(&image, &topic.name) == Some(&job));
-        let epoch = topic
-            .and_then(|topic| topic.partition(id.partition))
-            .ok_or("the topic is not closed by this restore")?
-            .leader_epoch;
-        let partition = partitions.get(&id).ok_or("a log is not open")?;
-        if !(0..=it.end_offset).contains(&it.start_offset) || it.end_offset > i64::MAX / 2 {
-            return Err("the offsets are out of range".to_owned());
-        }
-        let epochs =
-            LeaderEpochs::from_entries(it.epochs.iter().map(|it| (LeaderEpoch(it.epoch), Offset(it.offset))));
-        let start = TierStart {
-            log_start: Offset(it.start_offset),
-            local_start: Offset(it.end_offset),
-            epochs,
-            producers: Vec::new(),
-        };
-        let now_ms = partitions.clock().now_ms();
-        let started =
-            partitions.blocking().run(move || partition.start_restored(epoch, &start, now_ms)).await;
-        started.map_err(|error| error.to_string())?.then_some(()).ok_or("the leader epoch has changed")?;
-    }
-    Ok(())
 }

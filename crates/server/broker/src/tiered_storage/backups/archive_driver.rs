@@ -1,0 +1,145 @@
+//! Copies the committed records of the archived partitions into packs.
+//!
+//! A *round* sets a target for each partition, and writes packs in *passes* until all are reached. In a pass, each topic with new records
+//! gets its turn, so the first copy of a large topic does not delay the others.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::{FutureExt, StreamExt, stream};
+use storage::{ReadRequest, ReadUpTo};
+use tokio::time::{Instant, sleep};
+use types::{ColdSort, LeaderEpoch, Offset, Uuid};
+
+use super::packs::PACK_BYTES;
+use super::pieces::{Piece, partition_of};
+use super::{Failed, PAUSE, next_round};
+use crate::TopicCreation;
+use crate::partition::Partition;
+use crate::tiered_storage::TieredStorage;
+
+/// The packs under way. Each is in memory twice for a moment.
+const LANES: usize = 3;
+const PIECE_BYTES: usize = 1 << 20;
+
+/// What a partition has left to copy.
+struct Backlog {
+    partition: Arc<Partition>,
+    epoch: LeaderEpoch,
+    chain_id: i64,
+    from: Offset,
+    target: Offset,
+}
+
+impl TieredStorage {
+    #[io::boxed]
+    pub(super) async fn write_packs(&self, creation: &TopicCreation) {
+        let mut began = Instant::now();
+        // The state of the registry and of Connect is saved as often as the catalogs that it belongs to.
+        let interval = || self.config().archive_interval.min(self.catalog_interval());
+        loop {
+            next_round(&self.backups.packs_wanted, began, &interval).await;
+            began = Instant::now();
+            let outcome = self.archive_round(creation, began).await;
+            let pause = if outcome.is_ok() { Duration::ZERO } else { PAUSE };
+            self.backups.note("the newest records cannot be saved", outcome);
+            sleep(pause).await;
+        }
+    }
+
+    async fn archive_round(&self, creation: &TopicCreation, began: Instant) -> Result<(), Failed> {
+        let archived = self.select_partitions().await;
+        if archived.is_empty() {
+            return Ok(());
+        }
+        let source = self.become_source(creation).await?;
+        self.check_may_save().await?;
+        self.find_chains(source, &archived).await?;
+        let (mut outcome, mut lanes) = (Ok(()), 1);
+        loop {
+            let mut backlogs: Vec<_> = archived.iter().filter_map(|it| self.backlog(it)).collect();
+            let order = |it: &Backlog| (it.partition.id().topic_id, it.target.0 - it.from.0);
+            backlogs.cold_sort_by(|a, b| order(a).cmp(&order(b)));
+            let topics = backlogs.chunk_by(|a, b| order(a).0 == order(b).0);
+            let shares = topics.flat_map(|of_topic| of_topic.chunks(of_topic.len().div_ceil(lanes)));
+            let packs: Vec<_> = shares.map(|share| self.write_pack(source, share)).collect();
+            if packs.is_empty() {
+                return outcome;
+            }
+            let mut written = stream::iter(packs).buffer_unordered(LANES);
+            while let Some(pack) = written.next().await {
+                outcome = outcome.and(pack);
+            }
+            // A topic that has not fitted into one pack is worth several at once.
+            lanes = LANES;
+            let is_overtaken = self.backups.packs_wanted.notified().now_or_never().is_some();
+            if is_overtaken || began.elapsed() >= self.config().archive_interval {
+                self.backups.packs_wanted.notify_one();
+                return outcome;
+            }
+        }
+    }
+
+    fn backlog(&self, partition: &Arc<Partition>) -> Option<Backlog> {
+        let (epoch, log_start) = (self.saving_epoch(partition)?, partition.log().log_start_offset());
+        let state = self.backups.state.lock();
+        let selected = state.selected.get(&partition.id()).filter(|it| it.epoch == Some(epoch))?;
+        let (chain, target) = (selected.chain.as_ref()?, selected.target);
+        let from = log_start.max(Offset(chain.end_offset));
+        (from < target).then(|| Backlog {
+            partition: partition.clone(),
+            epoch,
+            chain_id: chain.id,
+            from,
+            target,
+        })
+    }
+
+    /// Writes one pack for partitions of one topic. A partition that fails is left until the next round.
+    #[io::boxed]
+    async fn write_pack(&self, source: Uuid, backlogs: &[Backlog]) -> Result<(), Failed> {
+        let postpone =
+            |it: &Backlog| self.with_selected(&it.partition, it.epoch, &mut |it| it.target = Offset(0));
+        let (mut pieces, mut bytes, mut outcome) = (Vec::<Piece>::new(), 0, Ok(()));
+        for backlog @ Backlog { partition, epoch, chain_id, target, .. } in backlogs {
+            let mut from = backlog.from;
+            while from < *target && bytes + PIECE_BYTES <= PACK_BYTES {
+                let request = ReadRequest {
+                    from,
+                    bytes_max: PIECE_BYTES,
+                    up_to: ReadUpTo::HighWatermark,
+                    whole_first_batch: true,
+                };
+                let read = self.read_piece(partition, *epoch, request).await;
+                let read = read.map_err(|Failed(reason)| {
+                    outcome = Err(format!("{}: {reason}", partition.name()).into())
+                });
+                let Ok(Some((mut piece, content))) = read else {
+                    postpone(backlog);
+                    break;
+                };
+                (piece.chain_id, from, bytes) = (*chain_id, Offset(piece.end_offset), bytes + content.len());
+                pieces.push((piece, content));
+            }
+        }
+        if pieces.is_empty() {
+            return outcome;
+        }
+        let rate = || self.config().copy_rate.min(self.segments.settings().upload_rate.unwrap_or(u64::MAX));
+        self.copies.throttle(bytes as u64, rate).await;
+        let written = self.put_pieces(self.pack_id(source, &pieces), pieces).await;
+        for piece in written.inspect_err(|_| backlogs.iter().for_each(postpone))? {
+            let mut state = self.backups.state.lock();
+            let selected = state.selected.get_mut(&partition_of(&piece));
+            if let Some(selected) = selected.filter(|it| it.epoch == Some(LeaderEpoch(piece.leader_epoch)))
+                && let Some(chain) = &mut selected.chain
+            {
+                (chain.end_offset, chain.last_epoch) =
+                    (piece.end_offset, piece.epochs.last().map_or(-1, |it| it.epoch));
+                chain.bytes += i64::from(piece.length);
+                selected.reach(Offset(piece.end_offset));
+            }
+        }
+        outcome
+    }
+}

@@ -1,0 +1,102 @@
+//! The *cut* of a catalog: the offsets of groups at a moment up to which all records are saved afterwards.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use metadata::MetadataImage;
+use protocol::messages::list_transactions_request::ListTransactionsRequest;
+use protocol::private_messages::backup_request::BackupRequest;
+use protocol::private_messages::backup_response::LedPartition;
+use protocol::private_messages::catalog::Catalog;
+use tokio::time::{Instant, sleep};
+use types::NodeId;
+
+use super::steps::SAVE_WAIT;
+use super::{Failed, savers};
+use crate::leaders::checked;
+use crate::tiered_storage::TieredStorage;
+
+const PAUSE: Duration = Duration::from_millis(100);
+/// How long a catalog waits for the markers and the records of its cut.
+const PATIENCE: Duration = Duration::from_secs(15);
+
+impl TieredStorage {
+    /// A catalog with only the offsets of groups, and after them those of partitions.
+    #[io::boxed]
+    pub(super) async fn take_cut(&self) -> Result<Catalog, Failed> {
+        let image = self.current_image().await?;
+        let (groups, mut topics) =
+            (self.group_offsets(&image).await?, backup::catalog_of(&image, false)?.topics);
+        if !groups.is_empty() {
+            self.await_commits(&image).await?;
+        }
+        self.add_log_offsets(&image, &mut topics).await?;
+        Ok(Catalog { groups, topics, ..Default::default() })
+    }
+
+    /// Has all leaders save their records. Returns what they say, and why the store may lack records from before this call.
+    #[io::boxed]
+    pub(super) async fn save_up_to(&self, cut: &Catalog) -> (Vec<LedPartition>, Result<(), Failed>) {
+        let (began, mut ends) = (Instant::now(), None);
+        loop {
+            let (led, answered) = self.ask_leaders().await;
+            // The ends in the cut are not of one moment: a connector's position may be newer than the end of its topic.
+            let ends = ends.get_or_insert_with(|| backup::with_ends(cut, &led));
+            let late = led.iter().find(|it| backup::lags_behind(ends, it));
+            let late = late
+                .map(|it| Failed(format!("the records of {}-{} are not saved yet", it.topic, it.partition)));
+            if late.is_none() || began.elapsed() >= PATIENCE {
+                return (led, late.map_or(answered, Err));
+            }
+            sleep(SAVE_WAIT).await;
+        }
+    }
+
+    /// Begins a round of tails and packs on each broker. Returns the partitions of those that answer, and the first failure.
+    #[io::boxed]
+    pub(in crate::tiered_storage) async fn ask_leaders(&self) -> (Vec<LedPartition>, Result<(), Failed>) {
+        let calls: Vec<_> = savers(&self.partitions.metadata().image())
+            .into_iter()
+            .map(|node| self.ask_leader(node))
+            .collect();
+        let (mut led, mut outcome) = (Vec::new(), Ok(()));
+        for answer in join_all(calls).await {
+            outcome = outcome.and(answer.map(|partitions| led.extend(partitions)));
+        }
+        (led, outcome)
+    }
+
+    #[io::boxed]
+    async fn ask_leader(&self, node: NodeId) -> Result<Vec<LedPartition>, Failed> {
+        if node == self.partitions.metadata().node_id() {
+            self.save_now(SAVE_WAIT).await;
+            return Ok(self.saved_partitions());
+        }
+        let response = self.ask(node, &BackupRequest { saves_now: true, ..Default::default() }).await?;
+        checked(response.error_code).map_err(|error| format!("node {node}: {error}"))?;
+        Ok(response.partitions)
+    }
+
+    /// A transaction's offsets can be visible before its other partitions have their markers, and a restore would abort it there.
+    async fn await_commits(&self, image: &MetadataImage) -> Result<(), Failed> {
+        let request =
+            ListTransactionsRequest { state_filters: vec!["PrepareCommit".to_owned()], ..Default::default() };
+        let began = Instant::now();
+        for node in super::offsets::brokers(image) {
+            let mut committing = self.ask(node, &request).await?.transaction_states;
+            while let Some(first) = committing.first() {
+                if began.elapsed() >= PATIENCE {
+                    return Err(format!(
+                        "the transaction {} does not finish its commit",
+                        first.transactional_id
+                    )
+                    .into());
+                }
+                sleep(PAUSE).await;
+                let still = self.ask(node, &request).await?.transaction_states;
+                committing.retain(|it| still.contains(it));
+            }
+        }
+        Ok(())
+    }
+}

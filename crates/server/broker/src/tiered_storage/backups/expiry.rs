@@ -1,0 +1,156 @@
+//! Deletes the packs that no restore within the backup's period needs, and merges those that are small or mostly expired.
+
+use backup::{Candidate, Ground, chain_of, topic_in};
+use protocol::private_messages::catalog::{Catalog, CatalogPartition};
+use remote_storage::{ListedParcel, ParcelId, ParcelKind};
+use tokio::time::{Instant, sleep};
+use types::Uuid;
+
+use super::packs::{PACK_BYTES, PackName};
+use super::pieces::{self, Piece};
+use super::{Failed, PAUSE};
+use crate::tiered_storage::TieredStorage;
+use crate::tiered_storage::requests::{READS_AT_ONCE, all, unless_lost};
+
+/// A topic's packs below this size are merged, once it has [`SMALL_PACKS_MAX`] of them.
+const SMALL_BYTES: u64 = 1 << 20;
+const SMALL_PACKS_MAX: usize = 64;
+
+/// What becomes of a pack.
+enum Fate {
+    Kept,
+    Merged,
+    Deleted(Ground),
+}
+
+impl TieredStorage {
+    #[io::boxed]
+    pub(super) async fn expire_packs(&self) {
+        // The first time comes sooner, for brokers that never run long.
+        let (mut began, mut divisor) = (Instant::now(), 10);
+        loop {
+            sleep(PAUSE).await;
+            let config = self.config();
+            let interval =
+                config.sweep_interval.min(config.backup_retention / 4).max(config.archive_interval);
+            if began.elapsed() >= interval / divisor {
+                (began, divisor) = (Instant::now(), 1);
+                let has_catalog = self.backups.state.lock().catalog_ms.is_some();
+                let outcome = match self.source_id() {
+                    Some(source) if has_catalog && self.is_keeper(&self.partitions.metadata().image()) => {
+                        self.expire_all(source).await
+                    }
+                    _ => Ok(()),
+                };
+                self.backups.note("expired records cannot be deleted from the backup", outcome);
+            }
+        }
+    }
+
+    async fn expire_all(&self, source: Uuid) -> Result<(), Failed> {
+        let catalogs = self.list_catalogs(source).await?;
+        let horizon = self.last_intact(&catalogs[..self.catalogs_before_period(&catalogs)]).await?;
+        let listed = self.segments.list_parcels(ParcelKind::Pack, Some(source)).await?;
+        let topic_of = |pack: &ListedParcel| PackName::of(pack).map(|it| it.topic_id);
+        let (topics, mut outcome): (Vec<_>, _) =
+            (listed.chunk_by(|a, b| topic_of(a) == topic_of(b)).collect(), Ok(()));
+        for packs in topics {
+            outcome = outcome.and(self.expire_topic(packs, &horizon).await);
+        }
+        outcome
+    }
+
+    #[io::boxed]
+    async fn expire_topic(&self, packs: &[ListedParcel], horizon: &Catalog) -> Result<(), Failed> {
+        let Some(PackName { topic, topic_id, .. }) = PackName::of(&packs[0]) else { return Ok(()) };
+        if let Some(ground) = (Candidate::Packs { topic_id, horizon }).ground() {
+            let _turn = self.backups.packs_turn.lock().await;
+            return Ok(self
+                .delete_parcels(&packs.iter().map(|it| it.id.clone()).collect::<Vec<_>>(), ground)
+                .await?);
+        }
+        // The indexes of a topic that keeps everything are not read.
+        let has_shrunk = |it: &CatalogPartition| {
+            it.start_offset > 0 || chain_of(&it.chain).is_some_and(|it| it.replaces_from < it.id)
+        };
+        let may_expire =
+            topic_in(horizon, topic, topic_id).is_some_and(|it| it.partitions.iter().any(has_shrunk));
+        let merges_small = packs.iter().filter(|it| it.bytes < SMALL_BYTES).count() >= SMALL_PACKS_MAX;
+        let (mut merged, mut merged_bytes) = (Vec::new(), 0);
+        for some in packs.chunks(READS_AT_ONCE) {
+            let fates =
+                some.iter().map(|pack| self.fate(pack, Some(horizon).filter(|_| may_expire))).collect();
+            for (pack, fate) in some.iter().zip(all(fates, READS_AT_ONCE).await?) {
+                match fate {
+                    Fate::Deleted(ground) => {
+                        let _turn = self.backups.packs_turn.lock().await;
+                        self.delete_parcels(std::slice::from_ref(&pack.id), ground).await?;
+                    }
+                    Fate::Kept if !merges_small || pack.bytes >= SMALL_BYTES => {}
+                    Fate::Kept | Fate::Merged => {
+                        merged.push(&pack.id);
+                        merged_bytes += pack.bytes;
+                    }
+                }
+                if merged_bytes >= PACK_BYTES as u64 / 2 {
+                    self.merge(&std::mem::take(&mut merged), horizon).await?;
+                    merged_bytes = 0;
+                }
+            }
+        }
+        self.merge(&merged, horizon).await
+    }
+
+    #[io::boxed]
+    async fn fate(&self, pack: &ListedParcel, horizon: Option<&Catalog>) -> Result<Fate, Failed> {
+        let is_later_than_pack =
+            |horizon: &&Catalog| PackName::of(pack).is_some_and(|it| it.saved_ms < horizon.written_ms);
+        let Some(horizon) = horizon.filter(is_later_than_pack) else { return Ok(Fate::Kept) };
+        let Some(opened) = unless_lost(pieces::open(&self.segments, pack).await)? else {
+            return Ok(Fate::Kept);
+        };
+        let (mut needed, mut expired, mut last_ground) = (0, 0, None);
+        for (piece, _) in &opened.pieces {
+            match (Candidate::PackPiece { piece, horizon }).ground() {
+                None => needed += i64::from(piece.length),
+                ground => (expired, last_ground) = (expired + i64::from(piece.length), ground),
+            }
+        }
+        Ok(match last_ground {
+            Some(ground) if needed == 0 => Fate::Deleted(ground),
+            Some(_) if needed <= expired => Fate::Merged,
+            _ => Fate::Kept,
+        })
+    }
+
+    /// Replaces packs by one with their needed pieces. A damaged pack stays.
+    #[io::boxed]
+    async fn merge(&self, packs: &[&ParcelId], horizon: &Catalog) -> Result<(), Failed> {
+        let _turn = self.backups.packs_turn.lock().await;
+        let (mut needed, mut replaced) = (Vec::<Piece>::new(), Vec::new());
+        for some in packs.chunks(READS_AT_ONCE) {
+            let downloads: Vec<_> = some.iter().map(|id| pieces::download(&self.segments, id)).collect();
+            for (id, downloaded) in some.iter().zip(futures_util::future::join_all(downloads).await) {
+                let Some(pieces) = unless_lost(downloaded)? else { continue };
+                needed.extend(
+                    pieces
+                        .into_iter()
+                        .filter(|(piece, _)| Candidate::PackPiece { piece, horizon }.ground().is_none()),
+                );
+                replaced.push(ParcelId::clone(id));
+            }
+        }
+        if needed.is_empty() {
+            return Ok(());
+        }
+        // A cluster that may not delete would write the same pack again and again.
+        self.check_may_record_deletions().await?;
+        let id = self.pack_id(replaced[0].source, &needed);
+        self.put_pieces(id.clone(), needed.clone()).await?;
+        let is_read_back = pieces::download(&self.segments, &id).await? == needed;
+        let ground = Candidate::MergedPacks { is_read_back }
+            .ground()
+            .ok_or_else(|| id.damaged("it has other records"))?;
+        Ok(self.delete_parcels(&replaced, ground).await?)
+    }
+}

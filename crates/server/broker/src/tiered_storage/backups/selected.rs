@@ -1,0 +1,213 @@
+//! Which of the partitions that this broker leads are archived, and where their chains end.
+
+use std::sync::Arc;
+
+use backup::{ChainedLog, Content, Selection, Treatment, chain_of, partition_in};
+use config::INTERNAL_TOPICS;
+use protocol::private_messages::chain::Chain;
+use record::Batches;
+use storage::{ReadRequest, ReadUpTo};
+use types::{LeaderEpoch, Offset, Uuid};
+
+use super::Failed;
+use crate::partition::Partition;
+use crate::replayed::each_record;
+use crate::tiered_storage::TieredStorage;
+
+/// A partition in one leader epoch.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Selected {
+    pub(super) epoch: Option<LeaderEpoch>,
+    /// `None` until a compacted log has a record that tells.
+    content: Option<Content>,
+    /// `None` until the catalog is read.
+    pub(super) chain: Option<Chain>,
+    /// Whether an operator has asked for a new chain.
+    pub(super) is_renewed: bool,
+    /// The high watermark at the start of the last round; 0 if nothing is to be copied.
+    pub(super) target: Offset,
+    /// The oldest target that the chain has not reached, and its time.
+    milestone: Option<(Offset, i64)>,
+    /// When this broker first had to save the partition.
+    since_ms: Option<i64>,
+}
+
+impl Selected {
+    /// The time up to which all records are saved.
+    pub(super) fn complete_ms(&self) -> Option<i64> {
+        self.chain
+            .as_ref()
+            .map(|it| if it.complete_ms >= 0 { it.complete_ms } else { it.id })
+            .or(self.since_ms)
+    }
+
+    /// Notes that nothing below `offset` is left to copy.
+    pub(super) fn reach(&mut self, offset: Offset) {
+        if let Some(chain) = &mut self.chain
+            && let Some((_, at_ms)) =
+                self.milestone.take_if(|(end, _)| *end <= offset.max(Offset(chain.end_offset)))
+        {
+            chain.complete_ms = at_ms;
+        }
+    }
+}
+
+impl TieredStorage {
+    pub(in crate::tiered_storage) fn selection(&self) -> Selection {
+        Selection(self.config.1.borrow().as_ref().map(|node| node.backup_topics.clone()).unwrap_or_default())
+    }
+
+    pub(super) fn may_save_secrets(&self) -> bool {
+        self.segments.encrypts() || self.config().saves_plaintext_secrets
+    }
+
+    /// What becomes of a partition, and what is known about its chain.
+    pub(super) fn treatment(&self, selection: &Selection, partition: &Partition) -> (Treatment, Selected) {
+        let epoch = self.saving_epoch(partition);
+        let known =
+            self.backups.state.lock().selected.get(&partition.id()).filter(|it| it.epoch == epoch).cloned();
+        let known = known.unwrap_or_default();
+        // Whoever makes a topic tiered has chosen to put it into the store.
+        let may_have_secrets = self.may_save_secrets() || partition.log().is_tiered();
+        (
+            selection.treatment(
+                &partition.name().topic,
+                known.content.unwrap_or(Content::Records),
+                may_have_secrets,
+            ),
+            known,
+        )
+    }
+
+    /// Sets the targets of a round, and returns the archived partitions. One that cannot be read does not stop the others.
+    #[io::boxed]
+    pub(super) async fn select_partitions(&self) -> Vec<Arc<Partition>> {
+        let (selection, mut archived, mut outcome) = (self.selection(), Vec::new(), Ok(()));
+        for partition in self.partitions.all() {
+            let epoch = self.saving_epoch(&partition);
+            let Some(epoch) = epoch.filter(|_| !INTERNAL_TOPICS.contains(&&*partition.name().topic)) else {
+                continue;
+            };
+            let (now_ms, offsets) = (self.ports.clock.now_ms(), partition.log().offsets());
+            let content = match self.treatment(&selection, &partition).1.content {
+                None => self.find_content(&partition, epoch).await,
+                known => Ok(known),
+            };
+            self.with_selected(&partition, epoch, &mut |it| {
+                it.content = it.content.or(content.clone().ok().flatten())
+            });
+            let is_archived = self.treatment(&selection, &partition).0 == Treatment::Archived;
+            self.with_selected(&partition, epoch, &mut |it| {
+                if !is_archived {
+                    return *it = Selected { epoch: it.epoch, content: it.content, ..Selected::default() };
+                }
+                it.since_ms.get_or_insert(now_ms);
+                if content.is_ok() {
+                    it.target = it.target.max(offsets.high_watermark);
+                    it.milestone.get_or_insert((it.target, now_ms));
+                    it.reach(offsets.log_start);
+                }
+            });
+            match content {
+                Ok(_) => archived.extend(is_archived.then_some(partition)),
+                Err(Failed(reason)) => outcome = Err(format!("{}: {reason}", partition.name()).into()),
+            }
+        }
+        self.backups.note("a compacted topic cannot be read", outcome);
+        archived
+    }
+
+    /// Gives each partition the chain that gets its next records. A new leader finds it in the newest catalog.
+    #[io::boxed]
+    pub(super) async fn find_chains(&self, source: Uuid, archived: &[Arc<Partition>]) -> Result<(), Failed> {
+        let mut catalog = None;
+        for partition in archived {
+            let Some(epoch) = self.saving_epoch(partition) else { continue };
+            let (id, log, mut current) = (partition.id(), partition.log(), None);
+            self.with_selected(partition, epoch, &mut |it| current.clone_from(&it.chain));
+            if current.is_none() {
+                if catalog.is_none() {
+                    catalog = Some(self.newest_catalog(source).await?);
+                }
+                let known = catalog
+                    .as_ref()
+                    .and_then(|it| partition_in(it, &partition.name().topic, id.topic_id, id.partition.0));
+                current = known.and_then(|it| chain_of(&it.chain));
+            }
+            let (config, offsets, epochs) = (log.config(), log.offsets(), &log.leader_epochs());
+            let stored =
+                if log.is_tiered() { partition.tier_summary().map(|it| it.stored.bytes) } else { Some(0) };
+            let compaction = stored
+                .filter(|_| config.cleanup_policy.compact)
+                .map(|it| (it + log.data_bytes(), config.delete_retention_ms));
+            let log = ChainedLog { start: offsets.log_start, end: offsets.log_end, epochs, compaction };
+            if let Some(lost) = current.as_ref().filter(|it| !log.continues(it)) {
+                tracing::warn!(code = "remote-storage", partition = %partition.name(), saved_end = lost.end_offset, "the log lacks records that the backup has; `milena restore --until` brings them back");
+            }
+            let now_ms = self.ports.clock.now_ms();
+            self.with_selected(partition, epoch, &mut |it| {
+                let next = if std::mem::take(&mut it.is_renewed) {
+                    ChainedLog::new_chain
+                } else {
+                    ChainedLog::chain
+                };
+                let has_positions = it.content == Some(Content::Positions);
+                it.chain = Some(Chain { has_positions, ..next(&log, current.as_ref(), now_ms) });
+                it.milestone.get_or_insert((it.target, now_ms));
+                it.reach(log.start);
+            });
+        }
+        Ok(())
+    }
+
+    /// Does nothing if a later epoch has begun.
+    pub(super) fn with_selected(
+        &self,
+        partition: &Partition,
+        epoch: LeaderEpoch,
+        change: &mut dyn FnMut(&mut Selected),
+    ) {
+        let mut state = self.backups.state.lock();
+        let selected = state.selected.entry(partition.id()).or_default();
+        if selected.epoch < Some(epoch) {
+            *selected = Selected { epoch: Some(epoch), ..Selected::default() };
+        }
+        if selected.epoch == Some(epoch) {
+            change(selected);
+        }
+    }
+
+    /// `None` for a compacted log without a record.
+    async fn find_content(
+        &self,
+        partition: &Arc<Partition>,
+        epoch: LeaderEpoch,
+    ) -> Result<Option<Content>, Failed> {
+        let (topic, log) = (&*partition.name().topic, partition.log());
+        let has_schemas =
+            log.is_tiered() && self.config.1.borrow().as_ref().is_some_and(|it| it.schemas_topic == topic);
+        let mut content = Content::of_name(topic).or(has_schemas.then_some(Content::State));
+        content = content.or((!log.config().cleanup_policy.compact).then_some(Content::Records));
+        let mut from = log.log_start_offset();
+        while content.is_none() && from < log.high_watermark() {
+            let request = ReadRequest {
+                from,
+                bytes_max: 4096,
+                up_to: ReadUpTo::HighWatermark,
+                whole_first_batch: true,
+            };
+            let Some((piece, batches)) = self.read_piece(partition, epoch, request).await? else { break };
+            let first_record = move || {
+                let mut found = None;
+                for batch in Batches::new(batches).map_while(Result::ok) {
+                    each_record(&batch, from, &mut |it| {
+                        found.get_or_insert_with(|| Content::of_record(it.key.unwrap_or_default(), it.value));
+                    })?;
+                }
+                Ok::<_, String>(found)
+            };
+            (content, from) = (self.ports.blocking.run(first_record).await?, Offset(piece.end_offset));
+        }
+        Ok(content)
+    }
+}

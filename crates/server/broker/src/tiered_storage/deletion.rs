@@ -1,0 +1,85 @@
+//! Every deletion in the store. Each needs a [`Ground`] from the rule in the crate `backup`, and a recent look at the owner marker.
+
+use std::sync::Arc;
+
+use backup::{Candidate, Ground, Standing};
+use remote_storage::{Cause, Meter, ParcelId, SharedObjects, StoreError};
+use tiering::RemoteSegment;
+
+use super::TieredStorage;
+use super::owner::FORGETFUL;
+use crate::partition::TierError;
+
+/// The owner marker is looked at again after so many objects.
+const PARCELS_AT_ONCE: usize = 500;
+
+impl TieredStorage {
+    /// Deletes the objects of those `segments` of one partition whose deletion the ledger records, and the open uploads of `unfinished`.
+    #[io::boxed]
+    pub(super) async fn delete_segments(
+        &self,
+        segments: &[Arc<RemoteSegment>],
+        unfinished: &[Arc<RemoteSegment>],
+        meter: &Meter,
+    ) -> Result<(), TierError> {
+        let (mut doomed, mut last_ground) = (Vec::new(), None);
+        for segment in segments {
+            let shard = self.ledger.shard(segment.id.partition)?;
+            let state = shard.state();
+            let candidate =
+                Candidate::Segment { id: segment.id.id, tier: state.ledger.tier(&segment.id.partition) };
+            if let Some(ground) = candidate.ground() {
+                doomed.push(segment.clone());
+                last_ground = Some(ground);
+            }
+        }
+        let Some(ground) = last_ground else { return Ok(()) };
+        self.check_ground(ground).await?;
+        for segment in unfinished {
+            self.segments.abort_uploads(segment, meter).await?;
+        }
+        Ok(self.segments.delete(&doomed).await?)
+    }
+
+    /// Deletes the shared objects of the generations below `floor`. Returns whether any others may be left.
+    #[io::boxed]
+    pub(crate) async fn delete_shared_objects(
+        &self,
+        objects: &SharedObjects,
+        floor: i64,
+    ) -> Result<bool, StoreError> {
+        let Some(ground) = (Candidate::SharedObjects { floor }).ground() else { return Ok(true) };
+        self.check_ground(ground).await?;
+        objects.delete_below(floor).await
+    }
+
+    /// Deletes catalogs, tails or packs.
+    #[io::boxed]
+    pub(super) async fn delete_parcels(&self, ids: &[ParcelId], ground: Ground) -> Result<(), StoreError> {
+        for some in ids.chunks(PARCELS_AT_ONCE) {
+            self.check_ground(ground).await?;
+            tracing::debug!(first = %some[0], objects = some.len(), ?ground, "objects are deleted");
+            self.segments.delete_parcels(some).await?;
+        }
+        Ok(())
+    }
+
+    /// Fails unless this cluster was the owner at its last look. An outage of the store does not delay the records of deletions.
+    #[io::boxed]
+    pub(super) async fn check_may_record_deletions(&self) -> Result<(), StoreError> {
+        let standing = match self.ownership.known() {
+            Some(standing) => standing,
+            None => self.check_owner().await?,
+        };
+        if standing == Standing::Owner { Ok(()) } else { Err(refusal(standing)) }
+    }
+
+    async fn check_ground(&self, ground: Ground) -> Result<(), StoreError> {
+        let standing = self.check_owner().await?;
+        if ground.holds_for(standing) { Ok(()) } else { Err(refusal(standing)) }
+    }
+}
+
+fn refusal(standing: Standing) -> StoreError {
+    standing.replacement().map_or_else(|| Cause::Denied.because(FORGETFUL), |it| Cause::Denied.because(it))
+}

@@ -1,0 +1,120 @@
+//! A *look* reads the markers, and then the ledger and the metadata as far as the markers say.
+
+use std::time::Duration;
+
+use backup::{Evidence, Replacement, Standing};
+use protocol::private_messages::marker::Marker;
+use remote_storage::{Cause, StoreError};
+use tokio::time::{Instant, sleep};
+use types::Offset;
+
+use super::Memory;
+use super::markers::{self, ADOPTION, ANSWER_WAIT, CLAIM, OWNER};
+use crate::tiered_storage::TieredStorage;
+
+const PAUSE: Duration = Duration::from_millis(500);
+
+impl TieredStorage {
+    /// Looks, and the first time makes sure that no twin runs.
+    #[io::boxed]
+    pub(super) async fn settle(&self, memory: &mut Memory) -> Result<Standing, StoreError> {
+        let settled = match self.look(memory).await {
+            Ok(standing) if !memory.is_settled && standing.replacement().is_none() => {
+                self.ask_for_twin(memory, standing).await
+            }
+            looked => looked,
+        };
+        memory.failure = settled.clone().err().map(|error| (Instant::now(), error));
+        self.ownership.standing.send_modify(|standing| _ = standing.get_or_insert(None));
+        settled
+    }
+
+    /// A snapshot of a running cluster has its latest stamp. A claim has the original write another one, which the snapshot lacks.
+    async fn ask_for_twin(
+        &self,
+        memory: &mut Memory,
+        mut standing: Standing,
+    ) -> Result<Standing, StoreError> {
+        let may_run = |marker: &&Marker| !marker.is_stopped && marker.metadata_offset < self.registration().0;
+        if let Some(stamp) = memory.marker.as_ref().filter(may_run).map(|it| it.id) {
+            let claim = Marker { id: *memory.claim.insert(self.ports.new_id()), ..Default::default() };
+            match markers::write(&self.segments, markers::id(memory.source, CLAIM), &claim).await {
+                // Only deletions can make room.
+                Err(error) if error.cause == Cause::Full => {}
+                written => written?,
+            }
+            let began = Instant::now();
+            while began.elapsed() < ANSWER_WAIT && memory.marker.as_ref().is_some_and(|it| it.id == stamp) {
+                sleep(PAUSE).await;
+                standing = self.look(memory).await?;
+            }
+        }
+        memory.is_settled = true;
+        if standing.replacement().is_none() {
+            // From now on, older disks are known as such. The driver repeats a stamp that fails.
+            _ = self.write_stamp(memory, standing, false).await;
+        }
+        Ok(standing)
+    }
+
+    #[io::boxed]
+    pub(super) async fn look(&self, memory: &mut Memory) -> Result<Standing, StoreError> {
+        let (began, source) = (Instant::now(), memory.source);
+        let read = |name| markers::read(&self.segments, markers::id(source, name));
+        let (adoption, marker) = futures_util::future::try_join(read(ADOPTION), read(OWNER)).await?;
+        let standing = match (adoption, &marker, memory.looked) {
+            (Some(adoption), ..) => Standing::Replaced(Replacement::Adopted(adoption.id)),
+            (None, None, _) => Standing::Owner,
+            // Logs grow, but what they had lost does not come back.
+            (
+                None,
+                Some(_),
+                Some((_, known @ (Standing::Forgetful | Standing::Replaced(Replacement::Overtaken)))),
+            ) if marker == memory.marker => known,
+            (None, Some(marker), looked) => self.judge(marker, looked.is_none()).await.map_err(|reason| {
+                Cause::Other
+                    .because(format!("it is not known whether this cluster owns its objects: {reason}"))
+            })?,
+        };
+        (memory.looked, memory.marker) = (Some((began, standing)), marker);
+        self.publish(standing);
+        Ok(standing)
+    }
+
+    async fn judge(&self, marker: &Marker, is_first: bool) -> Result<Standing, String> {
+        let shards = self.ledger.shards().map_err(|error| error.to_string())?;
+        let has_stamp = || shards[0].state().stamps.contains(&marker.id);
+        if !has_stamp() {
+            self.ledger.read_to_end(&shards[0]).await.map_err(|error| error.to_string())?;
+        }
+        let mut ledger_ends = Vec::new();
+        for (shard, end) in shards.iter().zip(&marker.ledger_ends) {
+            let is_read = shard.state().next.0 >= *end;
+            let is_read = is_read || self.ledger.read_to_end(shard).await.is_ok();
+            ledger_ends.push(is_read.then(|| shard.state().next));
+        }
+        let metadata = self.partitions.metadata();
+        let applied = || metadata.image().provenance.offset;
+        if applied().0 < marker.metadata_offset && !metadata.catch_up(&self.controller).await {
+            return Err("no controller answers".to_owned());
+        }
+        let metadata_offset =
+            if is_first && self.is_only_broker() { self.registration().plus(-1) } else { applied() };
+        // A retention of the ledger can have removed all stamps. That is reported, and moves no log start.
+        let has_stamp = has_stamp() || {
+            let state = shards[0].state();
+            state.has_unknown() && state.stamps.is_empty()
+        };
+        Ok(Standing::of(marker, Evidence { has_stamp, ledger_ends: &ledger_ends, metadata_offset }))
+    }
+
+    /// The offset at which the metadata log has this process.
+    fn registration(&self) -> Offset {
+        let metadata = self.partitions.metadata();
+        Offset(metadata.image().cluster.broker(metadata.node_id()).map_or(i64::MAX, |it| it.epoch.0))
+    }
+
+    pub(in crate::tiered_storage) fn is_only_broker(&self) -> bool {
+        self.partitions.metadata().image().cluster.brokers().count() == 1
+    }
+}

@@ -1,0 +1,55 @@
+//! Markers are the messages between clusters with the same objects.
+//!
+//! | marker | written by | says |
+//! |---|---|---|
+//! | `owner` | the owner | its latest stamp, and how far its ledger and its metadata were |
+//! | `claim` | a restore, a take-over, a starting broker | a random id, which asks whether an owner runs |
+//! | `answer` | the owner, with a new stamp | the id of the claim |
+//! | `adoption` | a restore | the source id of the new owner |
+
+use std::time::Duration;
+
+use protocol::private_messages::marker::Marker;
+use remote_storage::{Cause, ParcelId, ParcelKind, RemoteSegments, StoreError};
+use types::Uuid;
+
+pub(in crate::tiered_storage) const OWNER: &str = "owner";
+pub(in crate::tiered_storage) const CLAIM: &str = "claim";
+pub(in crate::tiered_storage) const ANSWER: &str = "answer";
+pub(in crate::tiered_storage) const ADOPTION: &str = "adoption";
+/// How often a source looks for a claim.
+pub(in crate::tiered_storage) const CLAIM_INTERVAL: Duration = Duration::from_secs(2);
+/// How long a claim waits for its answer.
+pub(in crate::tiered_storage) const ANSWER_WAIT: Duration = CLAIM_INTERVAL.saturating_mul(3);
+
+pub(in crate::tiered_storage) fn id(source: Uuid, name: &str) -> ParcelId {
+    ParcelId { kind: ParcelKind::Marker, source, name: name.to_owned() }
+}
+
+#[io::boxed]
+pub(in crate::tiered_storage) async fn read(
+    store: &RemoteSegments,
+    id: ParcelId,
+) -> Result<Option<Marker>, StoreError> {
+    match store.open_parcel(&id, None).await {
+        Err(error) if error.cause == Cause::NotFound => Ok(None),
+        Err(error) if error.cause == Cause::Denied => {
+            match store.list_parcels(ParcelKind::Marker, Some(id.source)).await {
+                Ok(listed) if listed.iter().all(|it| it.id != id) => Ok(None),
+                // Without the right to list, S3 denies a missing object.
+                Err(unlisted) if unlisted.cause == Cause::Denied => Ok(None),
+                _ => Err(error),
+            }
+        }
+        opened => backup::decode(opened?.0).map(Some).map_err(|error| id.damaged(error)),
+    }
+}
+
+#[io::boxed]
+pub(in crate::tiered_storage) async fn write(
+    store: &RemoteSegments,
+    id: ParcelId,
+    marker: &Marker,
+) -> Result<(), StoreError> {
+    store.put_parcel(id, vec![backup::encode(marker).expect("a marker has no text")]).await
+}

@@ -1,0 +1,137 @@
+//! Finds out whether this cluster owns the objects under its source id. The rule is `backup::Standing`.
+//!
+//! | file | what |
+//! |---|---|
+//! | `markers` | the objects through which clusters tell each other |
+//! | `look` | compares the markers with the ledger; asks at the start whether a twin runs |
+//! | `stamp_driver` | writes stamps, and answers claims |
+//!
+//! *Invariant:* a broker begins a deletion, a catalog, a tail or a pack only within [`LEASE`] of a look that has found it the owner.
+
+mod look;
+pub(super) mod markers;
+mod stamp_driver;
+
+use std::time::Duration;
+
+use backup::{Replacement, Standing};
+use protocol::private_messages::marker::Marker;
+use remote_storage::{Cause, StoreError};
+use tokio::sync::{MutexGuard, watch};
+use tokio::time::Instant;
+use types::Uuid;
+
+use super::TieredStorage;
+
+/// How long a broker relies on its last look at the markers.
+const LEASE: Duration = Duration::from_secs(5);
+pub(super) const FORGETFUL: &str = "the metadata have lost their latest changes, so a missing topic may never have been deleted; check the topics and their retention, and run: milena backup --take-over";
+
+#[derive(Debug, Default)]
+pub(super) struct Ownership {
+    /// Held during a look or a stamp.
+    memory: tokio::sync::Mutex<Memory>,
+    /// `None` until a look has ended, and `Some(None)` until one has succeeded.
+    standing: watch::Sender<Option<Option<Standing>>>,
+}
+
+/// What this process knows about one source id.
+#[derive(Debug, Default)]
+struct Memory {
+    source: Uuid,
+    /// When the last successful look began, and its result.
+    looked: Option<(Instant, Standing)>,
+    /// When the last look ended, if it failed.
+    failure: Option<(Instant, StoreError)>,
+    /// The owner marker at the last look.
+    marker: Option<Marker>,
+    /// Whether it is certain that no twin ran when this process started.
+    is_settled: bool,
+    /// A stamp that may be in the ledger, but not in the store yet.
+    unpublished: Option<Uuid>,
+    /// The last claim that this process has written or answered.
+    claim: Option<Uuid>,
+}
+
+impl Ownership {
+    /// The result of the last successful look.
+    pub(super) fn known(&self) -> Option<Standing> {
+        self.standing.borrow().flatten()
+    }
+
+    /// Waits until a look has ended.
+    pub(super) async fn looked(&self) {
+        _ = self.standing.subscribe().wait_for(Option::is_some).await;
+    }
+}
+
+impl TieredStorage {
+    /// Why this cluster is not the owner, as far as it is known.
+    pub(super) fn replacement(&self) -> Option<Replacement> {
+        self.ownership.known()?.replacement()
+    }
+
+    /// Fails if this cluster may not write to the store, or if the store does not tell. After a crash, the first call takes seconds.
+    #[io::boxed]
+    pub(super) async fn check_owner(&self) -> Result<Standing, StoreError> {
+        let asked_at = Instant::now();
+        let Some(mut memory) = self.owner_memory().await else { return Ok(Standing::Owner) };
+        // Those who have waited for a failing look do not repeat it one after another.
+        if let Some((_, error)) = memory.failure.as_ref().filter(|(at, _)| *at > asked_at) {
+            return Err(error.clone());
+        }
+        match memory.looked {
+            Some((at, standing))
+                if at.elapsed() < LEASE && (memory.is_settled || standing.replacement().is_some()) =>
+            {
+                allowed(standing)
+            }
+            _ => allowed(self.settle(&mut memory).await?),
+        }
+    }
+
+    /// Like [`Self::check_owner`] for objects with new names, which harm nobody: a store that takes objects but gives none must not fill
+    /// the disks.
+    #[io::boxed]
+    pub(super) async fn check_not_replaced(&self) -> Result<(), StoreError> {
+        _ = self.check_owner().await;
+        self.ownership.known().map_or(Ok(()), |standing| allowed(standing).map(drop))
+    }
+
+    /// `None` without a ledger, and for the format that cannot be restored.
+    async fn owner_memory(&self) -> Option<MutexGuard<'_, Memory>> {
+        let source = self.source_id().filter(|_| self.has_backups())?;
+        let mut memory = self.ownership.memory.lock().await;
+        if memory.source != source {
+            *memory = Memory { source, ..Memory::default() };
+        }
+        Some(memory)
+    }
+
+    /// Acts on the result of a look.
+    fn publish(&self, standing: Standing) {
+        let earlier = self
+            .ownership
+            .standing
+            .send_replace(Some(Some(standing)))
+            .flatten()
+            .and_then(Standing::replacement);
+        match (earlier, standing.replacement()) {
+            (None, Some(reason)) => {
+                tracing::error!(code = "remote-storage", %reason, "this cluster does not own its objects: it changes none, and takes no records for them")
+            }
+            (Some(_), None) => {
+                tracing::info!("this cluster owns its objects again");
+                self.hold_led_partitions();
+            }
+            _ => {}
+        }
+        self.partitions.context().bucket.set_fence(standing.replacement().map(|it| (it, self.selection())));
+        let deletes = if standing == Standing::Forgetful { Err(FORGETFUL.into()) } else { Ok(()) };
+        self.backups.note("nothing is deleted from the store", deletes);
+    }
+}
+
+fn allowed(standing: Standing) -> Result<Standing, StoreError> {
+    standing.replacement().map_or(Ok(standing), |reason| Err(Cause::Denied.because(reason)))
+}

@@ -1,0 +1,110 @@
+//! Which topics are restored, and which objects in the store are left out.
+
+use backup::{Source, is_wanted, restore_of, settings_of};
+use config::StorageMode;
+use metadata::MetadataImage;
+use protocol::private_messages::catalog::CatalogTopic;
+use types::ColdSort;
+
+use super::found::{Found, FoundTopic};
+use super::{AT_ONCE, Failed, Restore, all};
+use crate::tiered_storage::backups::packs::PackName;
+
+impl Restore<'_> {
+    /// The topics of the source that the request names, with their segments and pieces.
+    #[io::boxed]
+    pub(super) async fn select(
+        &self,
+        image: &MetadataImage,
+        source: Option<&Source>,
+        found: Found,
+    ) -> Result<Vec<(CatalogTopic, FoundTopic)>, Failed> {
+        let (mut selected, catalog_ms) =
+            (self.choose(image, source, found)?, source.map_or(0, |it| it.catalog.written_ms));
+        all(selected.iter_mut().map(|(_, found)| self.read_packs(found, catalog_ms)).collect(), AT_ONCE)
+            .await?;
+        Ok(selected)
+    }
+
+    fn choose(
+        &self,
+        image: &MetadataImage,
+        source: Option<&Source>,
+        mut found: Found,
+    ) -> Result<Vec<(CatalogTopic, FoundTopic)>, Failed> {
+        let (named, mut selected) = (self.request.topic.as_ref(), Vec::new());
+        let (topics, catalog_ms) = source.map_or((&[][..], 0), |it| (&it.catalog.topics, it.modified_ms));
+        let is_of_past = source.is_some_and(|it| it.is_of_past);
+        for topic in topics.iter().filter(|it| is_wanted(named.map(String::as_str), &it.name, it.topic_id)) {
+            let mut objects = found.remove(&topic.topic_id).unwrap_or_default();
+            // A local topic may have segments that were about to be deleted, and the tier does not keep the past.
+            let is_local = StorageMode::of(&settings_of(topic)) == StorageMode::Local;
+            if is_local && objects.modified_ms <= catalog_ms || is_of_past && !objects.packs.is_empty() {
+                objects.partitions.clear();
+            }
+            let had_records = topic.partitions.iter().any(|it| it.end_offset > it.start_offset);
+            if named.is_some() && is_of_past && had_records && !objects.has_objects() {
+                return Err(format!(
+                    "the backup has no records of {}: it was not in milena.backup.topics, its period has ended, or it was erased",
+                    topic.name
+                )
+                .into());
+            }
+            selected.push((topic.clone(), objects));
+        }
+        // Deleted topics are not missed, nor are those that were created after the requested time.
+        source.iter().flat_map(|it| &it.catalog.deleted).for_each(|it| _ = found.remove(&it.topic_id));
+        if let Some(until_ms) = self.until_ms().filter(|_| source.is_some()) {
+            found.retain(|_, it| {
+                it.packs.iter().filter_map(PackName::of).any(|pack| pack.saved_ms <= until_ms)
+            });
+        }
+        // An unfinished copy is no source.
+        let is_copy = |id| {
+            !self.is_in_place()
+                && image.topics.by_id(id).is_some_and(|it| restore_of(image, &it.name).is_some())
+        };
+        let mut others: Vec<_> = found.into_iter().filter(|(id, _)| !is_copy(*id)).collect();
+        others.cold_sort_by(|(_, a), (_, b)| (&a.name, b.modified_ms).cmp(&(&b.name, a.modified_ms)));
+        others.dedup_by(|(id, older), (_, newer)| {
+            let is_repeated = older.name == newer.name;
+            if is_repeated {
+                self.note(format!(
+                    "{}: an older topic of this name, with the id {id}, is left out",
+                    older.name
+                ));
+            }
+            is_repeated
+        });
+        for (topic_id, objects) in others {
+            let name = objects.name.clone();
+            if named.is_some() && self.request.source_id.is_zero() && image.topics.by_id(topic_id).is_none() {
+                // The topic was created again after the catalog.
+                selected.retain(|(_, objects)| objects.has_objects());
+            }
+            let is_taken = image.topics.by_name(&name).is_some() || topics.iter().any(|it| it.name == name);
+            let choice = if is_taken { format!("{topic_id} --as {name:.245}-new") } else { name.clone() };
+            if source.is_none() || named.is_some() && selected.is_empty() {
+                self.note(format!("{name} is in no catalog: its settings, ACLs and group offsets are missing, and so are its last partitions if they have no objects"));
+                selected.push((
+                    CatalogTopic { name, topic_id, replication_factor: -1, ..Default::default() },
+                    objects,
+                ));
+            } else if named.is_none() && image.topics.by_id(topic_id).is_none() {
+                // Its objects may belong to another cluster that still runs.
+                self.note(format!("{name} is left out, because it is newer than the catalog, deleted, or of another cluster; --topic {choice} copies it"));
+                self.report.lock().left_out.push(name);
+            } else if image.topics.by_id(topic_id).is_none() {
+                self.note(format!("{name}: the topic of the catalog is used, and another of this name, with the id {topic_id}, is left out; --topic {choice} copies it"));
+                self.report.lock().left_out.push(name);
+            }
+        }
+        if selected.is_empty() && source.is_none() {
+            let of_topic = named.map_or_else(String::new, |name| format!(" with the topic {name}"));
+            return Err(
+                format!("{} has no catalog and no segment{of_topic}", self.store.settings().url()).into()
+            );
+        }
+        Ok(selected)
+    }
+}
