@@ -87,6 +87,11 @@ pub fn choose_chain(pieces: &[&TailPiece], known: &CatalogPartition, until_ms: i
     packed.chunk_by(|a, b| a.chain_id == b.chain_id).max_by_key(rank).map(|chain| chain[0].chain_id)
 }
 
+/// Whether a `later` piece is of a log that has lost the last record of an `earlier` one.
+pub fn contradicts(later: &TailPiece, earlier: &TailPiece) -> bool {
+    epoch_before(later, earlier.end_offset) > epoch_before(earlier, earlier.end_offset)
+}
+
 #[cfg(test)]
 mod tests {
     use protocol::private_messages::tail_index::TailEpoch;

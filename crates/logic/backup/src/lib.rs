@@ -34,7 +34,7 @@ mod succession;
 mod topic;
 
 pub use catalog::{catalog_of, decode, encode, in_requests, restored_records};
-pub use chain::{ChainedLog, chain_of, choose_chain};
+pub use chain::{ChainedLog, chain_of, choose_chain, contradicts};
 pub use deletion::{Candidate, Ground};
 pub use extent::{EPOCH_LEAP, dividing_epoch, source_offsets};
 pub use history::{AtGap, History, newest_segment};
@@ -43,5 +43,7 @@ pub use ownership::{Evidence, Replacement, Standing};
 pub use route::{Route, uncovered};
 pub use selection::{Content, Selection, Treatment};
 pub use source::{Source, choose_source, is_wanted};
-pub use succession::{complete, hold_back, lags_behind, limit_by_next, partition_in, topic_in, with_ends};
+pub use succession::{
+    complete, hold_back, lags_behind, limit_by_next, partition_in, topic_in, unled_partition, with_ends,
+};
 pub use topic::{RestoredSettings, audit_topic, id_of_copy, is_same_or_copy, restore_of, settings_of};

@@ -46,7 +46,7 @@ impl Content {
             "connector-",
             "session-key",
             "target-state-",
-            "tasks-count-",
+            "tasks-fencing-",
             "restart-connector-",
             "logger-cluster-",
         ];

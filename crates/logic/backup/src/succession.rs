@@ -5,11 +5,14 @@
 
 use std::collections::BTreeMap;
 
+use config::StorageMode;
 use protocol::private_messages::backup_response::LedPartition;
 use protocol::private_messages::catalog::{Catalog, CatalogPartition, CatalogTopic, DeletedTopic};
 use types::{ColdCollect, Uuid};
 
 use crate::chain::chain_of;
+use crate::selection::Selection;
+use crate::topic::settings_of;
 
 /// How long catalogs name a deleted topic after the backup's period.
 const REMEMBERED_MS: i64 = 7 * 24 * 3_600_000;
@@ -66,7 +69,16 @@ pub fn lags_behind(cut: &Catalog, led: &LedPartition) -> bool {
     led.unsaved_ms >= 0 && known.is_some_and(|it| led.saved_end < it.end_offset)
 }
 
-/// Lowers a cut whose records are not all saved to that of the previous catalog.
+/// A diskless or selected partition that has had no leader since the cut. Its last records may be on a lost disk only.
+pub fn unled_partition(cut: &Catalog, led: &[LedPartition], selection: &Selection) -> Option<String> {
+    let is_saved =
+        |it: &&CatalogTopic| selection.has(&it.name) || StorageMode::of(&settings_of(it)).may_have_pointers();
+    with_ends(cut, led).topics.iter().filter(is_saved).find_map(|topic| {
+        Some(format!("{}-{}", topic.name, topic.partitions.iter().position(|it| it.end_offset < 0)?))
+    })
+}
+
+/// Lowers a cut whose records are not all saved to that of the previous catalog. An offset that is new becomes the log start.
 pub fn hold_back(cut: &mut Catalog, previous: &Catalog) {
     let earlier: BTreeMap<_, _> = previous
         .groups
@@ -75,15 +87,21 @@ pub fn hold_back(cut: &mut Catalog, previous: &Catalog) {
             group.offsets.iter().map(move |it| ((&group.group_id, it.topic_id, it.partition), it))
         })
         .cold_collect();
+    let topics: BTreeMap<_, _> = cut.topics.drain(..).map(|it| (it.topic_id, it.partitions)).cold_collect();
     for group in &mut cut.groups {
         for offset in &mut group.offsets {
             let lower = earlier.get(&(&group.group_id, offset.topic_id, offset.partition));
-            if let Some(lower) = lower.filter(|it| it.offset < offset.offset) {
-                offset.clone_from(lower);
+            match lower {
+                Some(lower) if lower.offset < offset.offset => offset.clone_from(lower),
+                Some(_) => {}
+                None => {
+                    let known = topics.get(&offset.topic_id).and_then(|it| it.get(offset.partition as usize));
+                    (offset.offset, offset.metadata) =
+                        (known.map_or(0, |it| it.start_offset.clamp(0, offset.offset.max(0))), String::new());
+                }
             }
         }
     }
-    cut.topics.clear();
 }
 
 /// Completes a catalog with its cut, with what the leaders have saved, and with what only the previous catalog knows. `period_ms` is
@@ -110,11 +128,14 @@ pub fn complete(
                 partition.chain = earlier.chain;
             }
             if partition.start_offset < 0 {
-                partition.start_offset = earlier.start_offset;
+                (partition.start_offset, partition.saved_end) =
+                    (earlier.start_offset, partition.saved_end.max(earlier.saved_end));
             }
             if chain_of(&partition.chain).is_some_and(|it| it.has_positions) {
-                partition.cut_offset =
-                    at_cut.map(|it| it.end_offset).filter(|end| *end >= 0).unwrap_or(earlier.cut_offset);
+                partition.cut_offset = at_cut
+                    .map(|it| it.end_offset)
+                    .filter(|end| *end >= 0)
+                    .unwrap_or(earlier.cut_offset.max(0));
             }
         }
     }

@@ -48,7 +48,8 @@ impl Backup {
                 Err(_) if is_checked => {}
                 Err(error) => self.check_error = Some(error),
             }
-            let is_whole = is_checked && self.names_in(&[State::Missing]).next().is_none();
+            let is_whole =
+                is_checked && self.losses.is_empty() && self.names_in(&[State::Missing]).next().is_none();
             if is_whole || self.check_error.as_ref().is_some_and(is_busy) {
                 return Ok(());
             }

@@ -28,7 +28,10 @@ pub(super) fn show(backup: Backup, arguments: &BackupArguments, caller: &Caller<
     let Backup { status, partitions, losses, .. } = backup;
     let report = Value::object([
         ("store", status.store.into()),
-        ("complete", (reasons.is_empty() && of_local.is_none() && omissions.is_empty()).into()),
+        (
+            "complete",
+            (reasons.is_empty() && of_local.is_none() && omissions.is_empty() && losses.is_empty()).into(),
+        ),
         ("omissions", Value::list(omissions.clone())),
         ("losses", Value::list(losses.clone())),
         ("partitions", Value::list(partitions.iter().map(|(name, seen)| row(name, seen)))),
@@ -36,8 +39,8 @@ pub(super) fn show(backup: Backup, arguments: &BackupArguments, caller: &Caller<
     let view = View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] };
     caller.show(&arguments.ask, Report::one(report, view))?;
     let failures = status.failures.values().map(ToString::to_string);
-    failures.chain(status.problems).chain(losses).for_each(|problem| caller.warn(problem));
-    for reason in of_local.into_iter().chain(omissions) {
+    failures.chain(status.problems).for_each(|problem| caller.warn(problem));
+    for reason in of_local.into_iter().chain(omissions).chain(losses) {
         match arguments.require_all {
             true => reasons.push(reason),
             false => caller.warn(reason),

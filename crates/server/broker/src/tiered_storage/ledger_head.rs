@@ -7,10 +7,12 @@ use tiering::Event;
 use types::{TopicIdPartition, Uuid};
 
 use super::TieredStorage;
-use super::ledger_topic::Shard;
+use super::ledger_topic::{STAMPS_MAX, Shard};
 use crate::partition::{Partition, TierError};
 
 const SEGMENTS_PER_BATCH: usize = 200;
+/// Far fewer than a shard remembers, so that they push out no stamp that is written meanwhile.
+const RESTATED_STAMPS: usize = STAMPS_MAX / 4;
 /// A batch is made again if another event has come first.
 const ATTEMPTS: usize = 50;
 const PAUSE: Duration = Duration::from_millis(20);
@@ -34,8 +36,8 @@ impl TieredStorage {
         }
         let (partitions, now_ms) = (self.partitions.clone(), self.ports.clock.now_ms());
         let node = partitions.metadata().node_id();
-        let mut events: Vec<_> =
-            shard.state().stamps.iter().map(|id| Event::stamp(*id, node, now_ms)).collect();
+        let stamps: Vec<_> = shard.state().stamps.iter().rev().take(RESTATED_STAMPS).rev().copied().collect();
+        let mut events: Vec<_> = stamps.into_iter().map(|id| Event::stamp(id, node, now_ms)).collect();
         events.push(Event::complete_from(from, node, now_ms));
         self.ledger.write(shard, events).await?;
         let delete = move || {

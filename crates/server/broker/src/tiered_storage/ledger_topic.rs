@@ -23,7 +23,7 @@ use crate::replayed::{Replayed, each_record, read_to_end};
 use crate::{Peers, TopicCreation};
 
 /// The owner marker has the latest stamp, or after a delayed put one of the previous ones.
-const STAMPS_MAX: usize = 64;
+pub(super) const STAMPS_MAX: usize = 64;
 
 /// Reads and writes `__remote_log_metadata`, and keeps a [`Shard`] for each partition of that topic.
 #[derive(Debug)]
@@ -53,6 +53,8 @@ pub(super) struct ShardState {
     rebuilt: Option<(Offset, Ledger)>,
     /// The first offset that is not applied.
     pub(super) next: Offset,
+    /// The records below this offset were deleted before they could be read.
+    pub(super) skipped_to: Offset,
     /// The latest stamps, oldest first.
     pub(super) stamps: VecDeque<Uuid>,
     /// The number of other events that are applied.
@@ -100,7 +102,7 @@ impl Replayed for Shard {
 
     fn skip_to(&self, start: Offset) {
         let mut state = self.state_mut();
-        (state.next, state.rebuilt) = (start, Some((start, Ledger::default())));
+        (state.next, state.skipped_to, state.rebuilt) = (start, start, Some((start, Ledger::default())));
     }
 }
 

@@ -97,13 +97,13 @@ impl TieredStorage {
         }
     }
 
-    /// Writes a catalog, or nothing if the offsets of a group cannot be had. Returns the number of secrets that it leaves out.
+    /// Writes a catalog, or nothing if the offsets of a group cannot be had. Returns what it leaves out, in sentences.
     #[io::boxed]
     pub(in crate::tiered_storage) async fn write_catalog(
         &self,
         creation: &TopicCreation,
         occasion: Occasion,
-    ) -> Result<i32, Failed> {
+    ) -> Result<Vec<String>, Failed> {
         self.segments.source("")?;
         let source = self.become_source(creation).await?;
         self.check_owner().await?;
@@ -118,11 +118,20 @@ impl TieredStorage {
         };
         // Before the metadata, which then have every topic of the previous catalog that is not deleted.
         let earlier = self.list_catalogs(source).await?;
-        let previous = self.last_intact(&earlier).await?;
-        if saved.is_err() || led.iter().any(|it| backup::lags_behind(&cut, it)) {
+        let mut previous = self.last_intact(&earlier).await?;
+        previous.deleted.append(&mut self.backups.state.lock().never_catalogued);
+        let late = led
+            .iter()
+            .find(|it| backup::lags_behind(&cut, it))
+            .map(|it| format!("{}-{}", it.topic, it.partition));
+        let late = late.or_else(|| backup::unled_partition(&cut, &led, &self.selection()));
+        let saved = late.map_or(saved, |name| Err(format!("the records of {name} are not saved yet").into()));
+        let mut omissions = Vec::new();
+        if let Err(Failed(reason)) = &saved {
             backup::hold_back(&mut cut, &previous);
+            omissions.extend((!cut.groups.is_empty()).then(|| format!("{OLD_OFFSETS}: {reason}")));
         }
-        self.backups.note(OLD_OFFSETS, saved);
+        self.backups.note(OLD_OFFSETS, if cut.groups.is_empty() { Ok(()) } else { saved });
         let image = self.current_image().await?;
         let mut catalog = backup::catalog_of(&image, self.may_save_secrets())?;
         self.add_log_offsets(&image, &mut catalog.topics).await?;
@@ -156,7 +165,13 @@ impl TieredStorage {
             "old catalogs cannot be deleted",
             self.delete_catalogs(&earlier, catalog.has_archive).await,
         );
-        Ok(catalog.omitted_secrets)
+        let secrets = Some(catalog.omitted_secrets).filter(|count| *count > 0);
+        omissions.extend(
+            secrets.map(|count| {
+                format!("passwords and secret settings are not saved without encryption: {count}")
+            }),
+        );
+        Ok(omissions)
     }
 
     /// `earlier` are all but the newest.

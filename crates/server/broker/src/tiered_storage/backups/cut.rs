@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use metadata::MetadataImage;
 use protocol::messages::list_transactions_request::ListTransactionsRequest;
+use protocol::messages::list_transactions_response::TransactionState;
 use protocol::private_messages::backup_request::BackupRequest;
 use protocol::private_messages::backup_response::LedPartition;
 use protocol::private_messages::catalog::Catalog;
@@ -79,11 +80,9 @@ impl TieredStorage {
 
     /// A transaction's offsets can be visible before its other partitions have their markers, and a restore would abort it there.
     async fn await_commits(&self, image: &MetadataImage) -> Result<(), Failed> {
-        let request =
-            ListTransactionsRequest { state_filters: vec!["PrepareCommit".to_owned()], ..Default::default() };
         let began = Instant::now();
         for node in super::offsets::brokers(image) {
-            let mut committing = self.ask(node, &request).await?.transaction_states;
+            let mut committing = self.committing(node).await?;
             while let Some(first) = committing.first() {
                 if began.elapsed() >= PATIENCE {
                     return Err(format!(
@@ -93,10 +92,17 @@ impl TieredStorage {
                     .into());
                 }
                 sleep(PAUSE).await;
-                let still = self.ask(node, &request).await?.transaction_states;
+                let still = self.committing(node).await?;
                 committing.retain(|it| still.contains(it));
             }
         }
         Ok(())
+    }
+
+    async fn committing(&self, node: NodeId) -> Result<Vec<TransactionState>, Failed> {
+        let state_filters = vec!["PrepareCommit".to_owned()];
+        let listed = self.ask(node, &ListTransactionsRequest { state_filters, ..Default::default() }).await?;
+        checked(listed.error_code).map_err(|error| format!("the transactions of node {node}: {error}"))?;
+        Ok(listed.transaction_states)
     }
 }

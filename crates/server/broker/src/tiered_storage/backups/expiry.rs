@@ -1,7 +1,7 @@
 //! Deletes the packs that no restore within the backup's period needs, and merges those that are small or mostly expired.
 
 use backup::{Candidate, Ground, chain_of, topic_in};
-use protocol::private_messages::catalog::{Catalog, CatalogPartition};
+use protocol::private_messages::catalog::{Catalog, CatalogPartition, DeletedTopic};
 use remote_storage::{ListedParcel, ParcelId, ParcelKind};
 use tokio::time::{Instant, sleep};
 use types::Uuid;
@@ -54,6 +54,26 @@ impl TieredStorage {
         let topic_of = |pack: &ListedParcel| PackName::of(pack).map(|it| it.topic_id);
         let (topics, mut outcome): (Vec<_>, _) =
             (listed.chunk_by(|a, b| topic_of(a) == topic_of(b)).collect(), Ok(()));
+        // After the listing, so that the metadata know the topics of all packs.
+        let (image, newest) = (self.current_image().await?, self.last_intact(&catalogs).await?);
+        let is_unknown = |it: &PackName<'_>| {
+            image.topics.by_id(it.topic_id).is_none()
+                && topic_in(&newest, it.topic, it.topic_id).is_none()
+                && newest.deleted.iter().all(|deleted| deleted.topic_id != it.topic_id)
+        };
+        let deleted = |it: PackName<'_>| DeletedTopic {
+            name: it.topic.to_owned(),
+            topic_id: it.topic_id,
+            last_catalog_ms: newest.written_ms,
+            ..Default::default()
+        };
+        let unknown = topics
+            .iter()
+            .filter_map(|packs| PackName::of(&packs[0]))
+            .filter(is_unknown)
+            .map(deleted)
+            .collect();
+        self.backups.state.lock().never_catalogued = unknown;
         for packs in topics {
             outcome = outcome.and(self.expire_topic(packs, &horizon).await);
         }

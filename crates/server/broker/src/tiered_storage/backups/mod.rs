@@ -30,6 +30,7 @@ use std::time::Duration;
 
 use metadata::{MetadataImage, TIERING_FEATURE};
 use protocol::Request;
+use protocol::private_messages::catalog::DeletedTopic;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 use types::{LeaderEpoch, Mutex, NodeId, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, Uuid};
@@ -68,6 +69,8 @@ struct State {
     selected: BTreeMap<TopicIdPartition, selected::Selected>,
     /// What this broker led when its stop began. No other leader may follow who would save the last records.
     led_at_stop: BTreeMap<TopicIdPartition, LeaderEpoch>,
+    /// Deleted topics that have packs, but were never in a catalog. The next one records their deletion.
+    never_catalogued: Vec<DeletedTopic>,
     /// Why a log that has lost records does not go on.
     waiting_logs: Vec<String>,
     /// What fails, and why.

@@ -49,14 +49,9 @@ impl TieredStorage {
         let mut omissions = Vec::new();
         if request.writes_catalog {
             let cut = Some(request.cut).filter(|it| !it.is_empty()).map(backup::decode).transpose()?;
-            let secrets = self
+            omissions = self
                 .write_catalog(creation, cut.map(Box::new).map_or(Occasion::Regular, Occasion::Backup))
                 .await?;
-            if secrets > 0 {
-                omissions.push(format!(
-                    "passwords and secret settings are not saved without encryption: {secrets}"
-                ));
-            }
             if let Err(Failed(reason)) =
                 self.check_groups_are_listed(&self.partitions.metadata().image()).await
             {

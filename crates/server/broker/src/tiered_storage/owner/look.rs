@@ -1,5 +1,6 @@
 //! A *look* reads the markers, and then the ledger and the metadata as far as the markers say.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use backup::{Evidence, Replacement, Standing};
@@ -9,7 +10,7 @@ use tokio::time::{Instant, sleep};
 use types::Offset;
 
 use super::Memory;
-use super::markers::{self, ADOPTION, ANSWER_WAIT, CLAIM, OWNER};
+use super::markers::{self, ADOPTION, ANSWER, ANSWER_WAIT, CLAIM, OWNER};
 use crate::tiered_storage::TieredStorage;
 
 const PAUSE: Duration = Duration::from_millis(500);
@@ -48,6 +49,13 @@ impl TieredStorage {
                 sleep(PAUSE).await;
                 standing = self.look(memory).await?;
             }
+            if memory.marker.as_ref().is_some_and(|it| it.id == stamp)
+                && markers::read(&self.segments, markers::id(memory.source, ANSWER)).await? == Some(claim)
+            {
+                return Err(Cause::Other.because(
+                    "an owner runs, and cannot write the stamp that tells whether it is this cluster",
+                ));
+            }
         }
         memory.is_settled = true;
         if standing.replacement().is_none() {
@@ -76,6 +84,10 @@ impl TieredStorage {
                     .because(format!("it is not known whether this cluster owns its objects: {reason}"))
             })?,
         };
+        if memory.looked.is_none() || standing != Standing::Owner {
+            let was_stopped = standing == Standing::Owner && marker.as_ref().is_some_and(|it| it.is_stopped);
+            self.ownership.was_stopped.store(was_stopped, Ordering::Relaxed);
+        }
         (memory.looked, memory.marker) = (Some((began, standing)), marker);
         self.publish(standing);
         Ok(standing)
@@ -100,10 +112,11 @@ impl TieredStorage {
         }
         let metadata_offset =
             if is_first && self.is_only_broker() { self.registration().plus(-1) } else { applied() };
-        // A retention of the ledger can have removed all stamps. That is reported, and moves no log start.
+        // A retention of the ledger, or the restatement of an earlier release, can have removed all stamps.
         let has_stamp = has_stamp() || {
             let state = shards[0].state();
-            state.has_unknown() && state.stamps.is_empty()
+            state.stamps.is_empty()
+                && marker.ledger_ends.first().is_some_and(|end| *end <= state.skipped_to.0)
         };
         Ok(Standing::of(marker, Evidence { has_stamp, ledger_ends: &ledger_ends, metadata_offset }))
     }

@@ -12,6 +12,7 @@ mod look;
 pub(super) mod markers;
 mod stamp_driver;
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use backup::{Replacement, Standing};
@@ -33,6 +34,7 @@ pub(super) struct Ownership {
     memory: tokio::sync::Mutex<Memory>,
     /// `None` until a look has ended, and `Some(None)` until one has succeeded.
     standing: watch::Sender<Option<Option<Standing>>>,
+    was_stopped: AtomicBool,
 }
 
 /// What this process knows about one source id.
@@ -57,6 +59,11 @@ impl Ownership {
     /// The result of the last successful look.
     pub(super) fn known(&self) -> Option<Standing> {
         self.standing.borrow().flatten()
+    }
+
+    /// Whether this broker is the only one, and has started on the disks of an orderly stop.
+    pub(super) fn was_stopped(&self) -> bool {
+        self.was_stopped.load(Ordering::Relaxed)
     }
 
     /// Waits until a look has ended.

@@ -1,14 +1,17 @@
 //! Which topics are restored, and which objects in the store are left out.
 
-use backup::{Source, is_wanted, restore_of, settings_of};
+use backup::{Source, chain_of, is_wanted, restore_of, settings_of};
 use config::StorageMode;
 use metadata::MetadataImage;
-use protocol::private_messages::catalog::CatalogTopic;
+use protocol::private_messages::catalog::{CatalogPartition, CatalogTopic};
 use types::ColdSort;
 
 use super::found::{Found, FoundTopic};
 use super::{AT_ONCE, Failed, Restore, all};
 use crate::tiered_storage::backups::packs::PackName;
+
+/// The longest time from reading the topics to storing their catalog. Packs from before that are of a topic that was deleted by then.
+const CATALOG_MS_MAX: i64 = 300_000;
 
 impl Restore<'_> {
     /// The topics of the source that the request names, with their segments and pieces.
@@ -37,9 +40,14 @@ impl Restore<'_> {
         let is_of_past = source.is_some_and(|it| it.is_of_past);
         for topic in topics.iter().filter(|it| is_wanted(named.map(String::as_str), &it.name, it.topic_id)) {
             let mut objects = found.remove(&topic.topic_id).unwrap_or_default();
+            let has_all = |it: &CatalogPartition| {
+                chain_of(&it.chain)
+                    .is_some_and(|chain| chain.complete_ms >= 0 && chain.end_offset >= it.saved_end)
+            };
+            let is_archived = !objects.packs.is_empty() && topic.partitions.iter().all(has_all);
             // A local topic may have segments that were about to be deleted, and the tier does not keep the past.
             let is_local = StorageMode::of(&settings_of(topic)) == StorageMode::Local;
-            if is_local && objects.modified_ms <= catalog_ms || is_of_past && !objects.packs.is_empty() {
+            if is_local && objects.modified_ms <= catalog_ms || is_of_past && is_archived {
                 objects.partitions.clear();
             }
             let had_records = topic.partitions.iter().any(|it| it.end_offset > it.start_offset);
@@ -54,6 +62,7 @@ impl Restore<'_> {
         }
         // Deleted topics are not missed, nor are those that were created after the requested time.
         source.iter().flat_map(|it| &it.catalog.deleted).for_each(|it| _ = found.remove(&it.topic_id));
+        found.retain(|_, it| !it.partitions.is_empty() || it.modified_ms > catalog_ms - CATALOG_MS_MAX);
         if let Some(until_ms) = self.until_ms().filter(|_| source.is_some()) {
             found.retain(|_, it| {
                 it.packs.iter().filter_map(PackName::of).any(|pack| pack.saved_ms <= until_ms)

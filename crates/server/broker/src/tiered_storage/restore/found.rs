@@ -8,7 +8,7 @@ use protocol::private_messages::tail_index::TailPiece;
 use remote_storage::{Cause, ListedParcel, ParcelKind, ParcelPart, SharedObjects, StoredSegment};
 use types::Uuid;
 
-use super::{Action, Failed, READS_AT_ONCE, Restore, all, retried};
+use super::{Action, Failed, PACK_IS_GONE, READS_AT_ONCE, Restore, all, retried};
 use crate::tiered_storage::backups::packs::PackName;
 use crate::tiered_storage::backups::pieces::{self, Opened};
 
@@ -121,7 +121,7 @@ impl Restore<'_> {
                 let is_newer = PackName::of(pack).is_some_and(|it| it.saved_ms > catalog_ms)
                     && self.until_ms().is_none();
                 match opened {
-                    Err(error) if error.cause == Cause::NotFound => {}
+                    Err(error) if error.cause == Cause::NotFound => return Err(PACK_IS_GONE.into()),
                     Err(error) if error.cause == Cause::Damaged && is_newer => {
                         self.accept_loss(error.to_string())?
                     }

@@ -8,10 +8,11 @@ use protocol::private_messages::restore_response::RestoreResponse;
 use tokio::sync::{Notify, watch};
 use types::{Mutex, Uuid};
 
-use super::{Action, Failed, Restore};
+use super::{Action, Failed, PACK_IS_GONE, Restore};
 use crate::TopicCreation;
 use crate::tiered_storage::TieredStorage;
 
+const LISTINGS_MAX: u32 = 5;
 const ANSWER_WAIT: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
@@ -46,7 +47,7 @@ async fn run_restores(tier: &TieredStorage, creation: &TopicCreation) {
         let Job { request, report, .. } = &*job;
         // The settings of closed topics show this id, so it is not the one that opens the report.
         let id = tier.ports.new_id();
-        let restore = async {
+        let attempt = || async {
             let actions = [Action::Restore, Action::Check, Action::Verify, Action::Erase, Action::TakeOver];
             let action = actions
                 .into_iter()
@@ -62,7 +63,16 @@ async fn run_restores(tier: &TieredStorage, creation: &TopicCreation) {
                 Action::TakeOver => job.take_over().await,
             }
         };
-        let outcome = restore.await.map_err(|Failed(reason)| reason);
+        let mut listings_left = LISTINGS_MAX;
+        let outcome = loop {
+            listings_left -= 1;
+            match attempt().await.map_err(|Failed(reason)| reason) {
+                Err(reason) if reason.starts_with(PACK_IS_GONE) && listings_left > 0 => {
+                    *report.lock() = RestoreResponse::default()
+                }
+                outcome => break outcome,
+            }
+        };
         if !request.is_dry_run {
             // The client may be gone.
             report

@@ -55,6 +55,8 @@ pub use replicas::restore_replicas;
 
 /// How many partitions or topics are worked on at once.
 const AT_ONCE: usize = 4;
+/// A source that runs merges packs. The job then begins again, with a new listing.
+const PACK_IS_GONE: &str = "a pack has gone since the store was listed";
 const LOSSES_MAX: usize = 1000;
 const PAUSE: Duration = Duration::from_millis(200);
 /// How long a step waits for leaders, coordinators and the controller.

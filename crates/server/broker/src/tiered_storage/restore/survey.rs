@@ -64,13 +64,16 @@ impl Restore<'_> {
         let limit = Some(known.cut_offset)
             .filter(|it| *it >= 0 && self.action == Action::Restore)
             .unwrap_or(i64::MAX);
-        let of_chain = |id| {
-            pieces
-                .iter()
-                .map(|it| &it.piece)
-                .enumerate()
-                .filter(move |(_, it)| Some(it.chain_id) == id && it.start_offset < limit)
+        let indexed = || pieces.iter().map(|it| &it.piece).enumerate();
+        let saved_by_then = indexed()
+            .map(|(_, it)| it)
+            .filter(|it| it.saved_ms <= until_ms && it.chain_id == chain.unwrap_or(0));
+        let last = saved_by_then.max_by_key(|it| (it.epochs.last().map(|it| it.epoch), it.end_offset));
+        let is_usable = |it: &TailPiece| {
+            it.start_offset < limit
+                && (it.saved_ms <= until_ms || last.is_none_or(|last| !backup::contradicts(it, last)))
         };
+        let of_chain = |id| indexed().filter(move |(_, it)| Some(it.chain_id) == id && is_usable(it));
         // Those of the archive come first, so that an index means the same in both routes.
         let (indexes, pieces): (Vec<_>, Vec<_>) = of_chain(chain).chain(of_chain(Some(0))).unzip();
         let earlier: Vec<_> = pieces.iter().copied().filter(|it| it.saved_ms <= until_ms).collect();

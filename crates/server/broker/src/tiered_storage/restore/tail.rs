@@ -12,7 +12,7 @@ use types::{Offset, ProducerId};
 
 use super::found::FoundPiece;
 use super::survey::Survey;
-use super::{Failed, READS_AT_ONCE, Restore, is_lost, retried};
+use super::{Failed, PACK_IS_GONE, READS_AT_ONCE, Restore, is_lost, retried};
 use crate::tiered_storage::copy::by_kind;
 
 /// A new segment is in memory until it is written.
@@ -57,7 +57,7 @@ impl Restore<'_> {
             .map(|number| retried(move || self.store.parcel_part(&pieces[survey.tail[number]].part)));
         let mut contents = stream::iter(reads).buffered(READS_AT_ONCE / 2).enumerate().boxed();
         while let Some((number, content)) = contents.next().await {
-            let objects = &pieces[survey.tail[number]].objects;
+            let FoundPiece { piece, objects, .. } = &pieces[survey.tail[number]];
             self.tell(format!(
                 "reading the records of {}-{}: offset {}",
                 target.topic,
@@ -65,6 +65,9 @@ impl Restore<'_> {
                 log.end()
             ));
             let runs = match content {
+                Err(error) if error.cause == Cause::NotFound && piece.chain_id > 0 => {
+                    return Err(PACK_IS_GONE.into());
+                }
                 Err(error) if is_lost(&error) => return Ok(Some(error)),
                 content => Self::runs(content?, log)?,
             };

@@ -1,0 +1,188 @@
+//! Appends to a held log what the store has beyond its end. A log that has gone another way than the store stays as it is.
+
+use std::sync::Arc;
+
+use backup::{AtGap, History, Route, chain_of, choose_chain, newest_segment};
+use bytes::Bytes;
+use protocol::private_messages::catalog::CatalogPartition;
+use storage::{Log, TailBuilder, TierStart};
+use types::{LeaderEpoch, Offset};
+
+use super::saved::{Pieces, Saved};
+use crate::partition::Partition;
+use crate::tiered_storage::TieredStorage;
+use crate::tiered_storage::backups::Failed;
+use crate::tiered_storage::requests::retried;
+
+impl TieredStorage {
+    /// Fails unless the log then has all that the store is known to have had.
+    pub(super) async fn refill(
+        &self,
+        partition: &Arc<Partition>,
+        epoch: LeaderEpoch,
+        saved: &mut Saved<'_>,
+    ) -> Result<(), Failed> {
+        if self.has_backups() {
+            self.ownership.looked().await;
+        }
+        // It takes no records, and is held again after a take-over.
+        if self.replacement().is_some() {
+            return Ok(());
+        }
+        let log = partition.log();
+        if log.is_tiered() {
+            self.resume_after_tier(partition, epoch).await?;
+        }
+        let has_tails = log.config().storage_mode.may_have_pointers();
+        if !self.has_backups() || !has_tails && !self.may_be_archived(partition) && !self.has_loss(partition)
+        {
+            return Ok(());
+        }
+        let known = saved.known(partition).await?;
+        let is_short = || log.log_end_offset().0 < known.saved_end && is_known_by(&known, log);
+        if is_short() {
+            self.note_loss(partition);
+        }
+        if self.ownership.was_stopped() && log.log_end_offset() > Offset(0) && !self.has_loss(partition) {
+            return Ok(());
+        }
+        let mut pieces = if has_tails { saved.tails(partition).await? } else { Pieces::new() };
+        if chain_of(&known.chain).is_some() || self.selection().has(&partition.name().topic) {
+            let mut packed = saved.packs(partition).await?;
+            let is_ahead = packed.iter().any(|(it, _)| {
+                it.end_offset > log.log_end_offset().0
+                    && Some(LeaderEpoch(it.leader_epoch)) >= log.latest_epoch()
+            });
+            if is_ahead {
+                self.note_loss(partition);
+                packed = saved.packs(partition).await?;
+            }
+            let chain = choose_chain(&packed.iter().map(|(it, _)| it).collect::<Vec<_>>(), &known, i64::MAX);
+            pieces.extend(packed.into_iter().filter(|(it, _)| Some(it.chain_id) == chain));
+        }
+        // The log of this leader can have no record of a later one.
+        pieces.retain(|(it, _)| it.leader_epoch <= epoch.0);
+        if !self.resume_with_pieces(partition, epoch, &known, &pieces).await? || is_short() {
+            self.note_loss(partition);
+            return Err(format!("the store lacks offset {}", log.log_end_offset()).into());
+        }
+        Ok(())
+    }
+
+    /// Aborts the open transactions, whose markers may be among the lost records. An only broker has all their coordinators, and ends each
+    /// as these know it (`txn_markers`).
+    #[io::boxed]
+    pub(super) async fn end_refill(
+        &self,
+        partition: &Arc<Partition>,
+        epoch: LeaderEpoch,
+    ) -> Result<(), Failed> {
+        let (log, now_ms) = (partition.log(), self.ports.clock.now_ms());
+        let end = log.log_end_offset();
+        let mut markers = TailBuilder::new(end, log.leader_epochs(), log.producers());
+        if !self.is_only_broker() {
+            markers.abort_transactions(epoch, now_ms).ok_or("its open transactions cannot be aborted")?;
+        }
+        if let Some(markers) = markers.take(now_ms) {
+            self.append_to_held(partition, epoch, markers.batches, log.log_start_offset()).await?;
+        }
+        let aborted_transactions = markers.end().0 - end.0;
+        tracing::warn!(code = "remote-storage", partition = %partition.name(), %end, aborted_transactions, "the log had lost records, and goes on after those in the store; any later ones are lost");
+        Ok(())
+    }
+
+    /// Does nothing unless the log is a beginning of the one in the tier.
+    async fn resume_after_tier(&self, partition: &Arc<Partition>, epoch: LeaderEpoch) -> Result<(), Failed> {
+        let (shard, log) = (self.ledger.current(partition.id()).await?, partition.log());
+        let (end, latest) = (log.log_end_offset(), log.latest_epoch());
+        let later: Vec<_> = shard
+            .state()
+            .ledger
+            .tier(&partition.id())
+            .finished_after(end)
+            .map(|it| it.segment.clone())
+            .collect();
+        let Some(newest) =
+            newest_segment(&later).filter(|it| (latest..Some(epoch)).contains(&Some(it.last_epoch())))
+        else {
+            return Ok(());
+        };
+        self.note_loss(partition);
+        let mut start = self.start_after(partition, newest, log.log_start_offset()).await?;
+        if latest.zip(start.epochs.epoch_at(end.plus(-1))).is_some_and(|(own, copied)| own != copied) {
+            return Ok(());
+        }
+        start.log_start =
+            start.log_start.max(start.epochs.first_entry().map_or(Offset(0), |(_, offset)| offset));
+        self.resume_at(partition, epoch, start).await
+    }
+
+    /// Returns false if pieces are left beyond a gap.
+    async fn resume_with_pieces(
+        &self,
+        partition: &Arc<Partition>,
+        epoch: LeaderEpoch,
+        known: &CatalogPartition,
+        pieces: &Pieces,
+    ) -> Result<bool, Failed> {
+        let (log, indexes): (_, Vec<_>) = (partition.log(), pieces.iter().map(|(it, _)| it).collect());
+        // Only what was written since the log's last record can know a later log start.
+        let latest = log.latest_epoch().map_or(-1, |it| it.0);
+        let starts = indexes.iter().filter(|it| it.leader_epoch >= latest).map(|it| it.log_start);
+        let log_start =
+            Offset(starts.chain(is_known_by(known, log).then_some(known.start_offset)).fold(0, i64::max));
+        if log_start > log.log_end_offset() {
+            let start = TierStart {
+                log_start,
+                local_start: log_start,
+                epochs: Default::default(),
+                producers: Vec::new(),
+            };
+            self.resume_at(partition, epoch, start).await?;
+        }
+        let own = History { epochs: log.leader_epochs(), ..History::empty_at(log.log_end_offset()) };
+        let route = Route::of(own, &indexes, AtGap::KeepOlder);
+        for index in route.tail {
+            self.note_loss(partition);
+            let batches = retried(|| self.segments.parcel_part(&pieces[index].1)).await?;
+            self.append_to_held(partition, epoch, batches, log_start).await?;
+        }
+        if self.has_loss(partition) {
+            // Deleted records do not come back with the tier.
+            self.append_to_held(partition, epoch, Bytes::new(), log_start).await?;
+        }
+        Ok(route.history.gaps.is_empty())
+    }
+
+    async fn append_to_held(
+        &self,
+        partition: &Arc<Partition>,
+        epoch: LeaderEpoch,
+        batches: Bytes,
+        log_start: Offset,
+    ) -> Result<(), Failed> {
+        let (partition, now_ms) = (partition.clone(), self.ports.clock.now_ms());
+        Ok(self.ports.blocking.run(move || partition.resume_with(epoch, &batches, log_start, now_ms)).await?)
+    }
+
+    async fn resume_at(
+        &self,
+        partition: &Arc<Partition>,
+        epoch: LeaderEpoch,
+        start: TierStart,
+    ) -> Result<(), Failed> {
+        self.note_loss(partition);
+        let (partition, now_ms) = (partition.clone(), self.ports.clock.now_ms());
+        Ok(self.ports.blocking.run(move || partition.resume_at(epoch, &start, now_ms)).await?)
+    }
+}
+
+/// Whether a catalog describes this log. A partition without a leader has the offsets of an earlier catalog, of an unknown epoch.
+fn is_known_by(known: &CatalogPartition, log: &Log) -> bool {
+    let epoch = if known.end_offset < 0 {
+        chain_of(&known.chain).map(|it| it.last_epoch)
+    } else {
+        Some(known.leader_epoch)
+    };
+    log.latest_epoch().map(|it| it.0) <= epoch
+}
