@@ -124,6 +124,7 @@ SUITES = [
     "diskless_way_back",
     "diskless_clients",
     "restore",
+    "backup",
     "cluster_secured",
     "audit",
     "cluster_switched",

@@ -40,7 +40,9 @@ class StoreProxy(http.server.ThreadingHTTPServer):
         self.faults_left: int | None = None
         self.lock = threading.Lock()
         self.counts: collections.Counter[str] = collections.Counter()
-        self.listings = 0
+        self.shared_listings = 0
+        # Buckets that refuse the signatures for other regions than theirs.
+        self.regions: dict[str, str] = {}
         # The seconds by which all requests with a method are delayed.
         self.delays: dict[str, float] = {}
         # Requests with `held` in their paths wait while `free` is not set, and set `holds`.
@@ -96,7 +98,10 @@ class Forwarder(http.server.BaseHTTPRequestHandler):
     def forward(self) -> None:
         proxy, body = self.server, self.rfile.read(int(self.headers.get("Content-Length", 0)))
         proxy.counts[self.command] += 1
-        proxy.listings += "list-type" in self.path
+        proxy.shared_listings += "list-type" in self.path and "shared" in self.path
+        region = proxy.regions.get(re.split("[/?]", self.path)[1])
+        if region and f"/{region}/s3/" not in self.headers.get("Authorization", ""):
+            return self.refuse(301, "PermanentRedirect", ("x-amz-bucket-region", region))
         if proxy.held in self.path and not proxy.free.is_set():
             proxy.holds.set()
             proxy.free.wait()
@@ -107,9 +112,7 @@ class Forwarder(http.server.BaseHTTPRequestHandler):
         if fault == "away":
             return
         if fault in REFUSALS:
-            status, code = REFUSALS[fault]
-            text = f"<Error><Code>{code}</Code><Message>a fault of the test</Message></Error>".encode()
-            return self.answer(status, [("Content-Length", str(len(text)))], text)
+            return self.refuse(*REFUSALS[fault])
         time.sleep(SLOW_SECONDS if fault == "slow" else proxy.delays.get(self.command, 0))
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", proxy.behind, timeout=120)) as server:
             server.request(self.command, self.path, body, dict(self.headers))
@@ -128,6 +131,10 @@ class Forwarder(http.server.BaseHTTPRequestHandler):
                 content[random.randrange(len(content))] ^= 1 << random.randrange(8)
         if fault != "unanswered":
             self.answer(response.status, headers, content)
+
+    def refuse(self, status: int, code: str, *headers: tuple[str, str]) -> None:
+        text = f"<Error><Code>{code}</Code><Message>a fault of the test</Message></Error>".encode()
+        self.answer(status, [("Content-Length", str(len(text))), *headers], text)
 
     def answer(self, status: int, headers: list[tuple[str, str]], content: bytes | bytearray) -> None:
         self.send_response_only(status)

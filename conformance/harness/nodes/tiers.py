@@ -197,8 +197,9 @@ class TieredCluster(Cluster):
         await_value(lambda: self.offsets(topic, partition), Offsets(*expected), f"the offsets of {topic}-{partition}")
 
     def objects(self, topic: str) -> list[str]:
-        """The names of a topic's objects."""
-        return sorted(key for key in self.store.keys() if re.search(rf"(^|/){re.escape(topic)}-", key))
+        """The names of the objects of a topic's segments."""
+        of_segments = (key for key in self.store.keys() if "milena" not in key.split("/"))
+        return sorted(key for key in of_segments if re.search(rf"(^|/){re.escape(topic)}-", key))
 
     def segments(self, topic: str) -> list[int]:
         """The base offsets of the topic's segments in the store."""

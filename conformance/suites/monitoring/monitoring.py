@@ -16,7 +16,7 @@ from harness import processes
 from harness.checks import case, equal, true
 from harness.clients import streams, wire
 from harness.clients.libraries import CLIENTS
-from harness.nodes import brokers, kafka
+from harness.nodes import brokers, kafka, moves
 from harness.nodes.clusters import Cluster
 from harness.nodes.diskless import DisklessCluster
 from harness.services import prometheus
@@ -58,7 +58,7 @@ def run(world):
                 with case("a collector gets the numbers of the page"):
                     collected(collector)
                 fired = faults(server, cluster, disks, crowded)
-    fired |= diskless_faults()
+    fired |= diskless_faults() | backup_faults()
     with case("each alert has fired, except those of buses"):
         equal(sorted(fired), sorted(name for name in prometheus.alerts() if not name.startswith("Bus")), "alerts")
 
@@ -133,6 +133,43 @@ def diskless_faults():
                 fired.add(name)
         with case("the alerts of diskless topics end when the store works again"):
             moved.rename(cluster.store.root)
+            processes.wait_until(is_silent, 90, "silence", pause=0.3)
+    return fired
+
+
+def backup_faults() -> set[str]:
+    """A node loses its store for a while, and then starts from an older disk; the names of the alerts that have fired."""
+    fired = set()
+    with (
+        DisklessCluster(1, overrides={"milena.backup.topics": "*"}) as cluster,
+        prometheus.Prometheus({"milena": [cluster.broker(1).settings["milena.http.listener"]]}) as server,
+    ):
+        node, healthy = cluster.broker(1), "milena_backup_unsaved_age_seconds + milena_backup_faults == 0"
+        is_silent = lambda: server.series(healthy) and server.firing().isdisjoint(("BackupBehind", "BackupFault"))
+        cluster.create_topic("orders", [[1]])
+        cluster.write("orders", 0, 1)
+        with case("no alert of backups fires when all records are saved"):
+            moves.milena(cluster, "backup", "--require-all")
+            processes.wait_until(is_silent, 90, "silence", pause=0.3)
+        with case("alert BackupBehind"):
+            moved = cluster.store.root.rename(cluster.scratch / "moved")
+            cluster.write("orders", 1, 2)
+            server.await_alert("BackupBehind", 180)
+            fired.add("BackupBehind")
+        with case("BackupBehind ends when the store works again"):
+            moved.rename(cluster.store.root)
+            processes.wait_until(is_silent, 90, "silence", pause=0.3)
+        with case("alert BackupFault"):
+            with node.away():
+                older = shutil.copytree(node.data, node.scratch / "older")
+            moves.milena(cluster, "backup")
+            with node.away():
+                shutil.rmtree(node.data)
+                older.rename(node.data)
+            server.await_alert("BackupFault")
+            fired.add("BackupFault")
+        with case("BackupFault ends when the older disk takes over"):
+            moves.milena(cluster, "backup", "--take-over", "--yes")
             processes.wait_until(is_silent, 90, "silence", pause=0.3)
     return fired
 

@@ -8,11 +8,9 @@ import json
 import os
 import re
 import shlex
-import shutil
 import struct
 import subprocess
 import time
-from collections.abc import Iterator
 from typing import Any
 
 from harness import processes, results
@@ -23,6 +21,7 @@ from harness.nodes import brokers, moves
 from harness.nodes.clusters import random_id
 from harness.nodes.diskless import USERS, DisklessCluster, pointers
 from harness.nodes.registries import Registry
+from harness.nodes.sites import Site
 from harness.nodes.tiers import SECONDS, TIERED, Bucket, TieredCluster, await_value, records
 from harness.scenes import play
 from harness.security import protection
@@ -32,64 +31,6 @@ from suites.diskless.parts.protected import PASSWORD, SecuredDisklessCluster
 from suites.tiered_storage.cluster_tiered_mixed import encryption
 
 MILENA_ONLY = "Kafka cannot restore a cluster from its store"
-SETTINGS = {
-    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    "super.users": "User:ANONYMOUS",
-    "milena.backup.tail.interval.ms": 500,
-}
-
-
-class Site(DisklessCluster):
-    """A cluster with a prefix of its own. With `like`, an empty one with the cluster id and the settings of that one."""
-
-    def __init__(self, size: int, store: Bucket, like: "Site | None" = None):
-        super().__init__(size, store, like.overrides if like else {**SETTINGS, "rsm.config.key.prefix": f"{random_id()}/"})
-        self.prefix = str(self.overrides["rsm.config.key.prefix"])
-        self.restoring = f"restore --from s3://{BUCKET}/{self.prefix}"
-        if like:
-            self.id, self.features = like.id, ()
-
-    def do(self, line: str) -> Any:
-        return moves.milena(self, *line.split())
-
-    def restore(self, options: str = "") -> dict[str, dict[str, Any]]:
-        """The report by partition."""
-        report = self.do(f"{self.restoring} {options}")
-        return {f"{it['topic']}-{it['partition']}": it for it in report["partitions"]}
-
-    def keys(self) -> list[str]:
-        return sorted(key for key in self.store.keys() if key.startswith(self.prefix))
-
-    def read(self, topic: str, isolation: str = "committed") -> list[bytes]:
-        options = ("-X", f"isolation.level=read_{isolation}", "-X", "check.crcs=true", "-X", "fetch.wait.max.ms=50")
-        return sorted(kcat.consume(self, topic, *options, format="%p %o %T %k %h %s\\n"))
-
-    def contents(self, *topics: str) -> list[list[bytes]]:
-        return [self.read(topic, isolation) for topic in topics for isolation in ("committed", "uncommitted")]
-
-    def positions(self, group: str, tool: str = "kafka-consumer-groups") -> list[tuple[str, ...]]:
-        return sorted(re.findall(rf"(?m)^{group} +(\S+) +(\d+) +(\d+)", self.tool(tool, "--describe", "--group", group)))
-
-    def erase(self) -> None:
-        self.check_logs()
-        for node in self.nodes:
-            node.kill()
-            shutil.rmtree(node.data)
-
-    @contextlib.contextmanager
-    def in_transaction(self, topic: str) -> Iterator[None]:
-        """A transaction of one record stays open."""
-        (end,) = self.end_offsets(topic, 1)
-        options = ("-X", f"transactional.id={topic}", "-X", "transaction.timeout.ms=600000")
-        producer = kcat.start(self, "-P", "-t", topic, "-p", 0, *options, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)
-        try:
-            # kcat reads whole blocks.
-            producer.stdin.write(b"undecided\n" + b" " * 8192)
-            producer.stdin.flush()
-            await_value(lambda: self.end_offsets(topic, 1), [end + 1], "the end with the open transaction")
-            yield
-        finally:
-            processes.kill(producer)
 
 
 class SecuredSite(SecuredDisklessCluster, Site):
@@ -195,7 +136,10 @@ def disaster(store: Bucket) -> None:
 
 def running(store: Bucket) -> None:
     """a source that runs is copied with `--as` but not adopted; one that comes back after its adoption changes no segment"""
-    with Site(1, store) as old, Site(1, store, old) as new:
+    old = Site(1, store)
+    # A regular catalog would have the copy or not, by chance.
+    old.overrides["milena.backup.interval.ms"] = 0
+    with old, Site(1, store, old) as new:
         old.diskless_topic("orders", [[1]])
         old.send("orders", 0, 3)
         kcat.produce(old, "orders", records(0, 30_000))
@@ -299,7 +243,7 @@ def secured(store: Bucket) -> None:
 
 
 def schemas(store: Bucket) -> None:
-    """`backup` names the command that saves `_schemas`; after it, a restored registry has the same ids, and gives none again"""
+    """`backup` saves `_schemas` unasked, local or tiered; a restored registry has the same ids, and gives none again"""
     registry = Registry()
 
     def register(kind: str) -> int:
@@ -308,18 +252,21 @@ def schemas(store: Bucket) -> None:
     def serving(site: Site) -> contextlib.AbstractContextManager[Registry]:
         return registry.alone({"kafkastore.bootstrap.servers": f"PLAINTEXT://{site.bootstrap}"})
 
-    with Site(1, store) as old:
-        with serving(old):
-            ids = {kind: register(kind) for kind in ("int", "long")}
-            old.do(search("milena (topic storage _schemas tiered)", old.refusal("backup", "--require-all"))[1])
-            ids["string"] = register("string")
-        true(old.do("backup")["complete"], "the backup is complete")
-        old.erase()
-    with Site(1, store, old) as new:
-        equal(new.do(new.restoring)["missing"], 0, "the missing records")
-        with serving(new):
-            equal({kind: registry.call("GET", f"/subjects/{kind}/versions/1")["id"] for kind in ids}, ids, "the ids")
-            true(register("bytes") > max(ids.values()), "a new schema has a new id")
+    for is_tiered in (False, True):
+        with Site(1, store) as old:
+            with serving(old):
+                ids = {kind: register(kind) for kind in ("int", "long")}
+                old.do("backup --require-all")
+                if is_tiered:
+                    old.switch("_schemas", "tiered")
+                ids["string"] = register("string")
+            true(old.do("backup")["complete"], "the backup is complete")
+            old.erase()
+        with Site(1, store, old) as new:
+            equal(new.do(new.restoring)["missing"], 0, "the missing records")
+            with serving(new):
+                equal({kind: registry.call("GET", f"/subjects/{kind}/versions/1")["id"] for kind in ids}, ids, "the ids")
+                true(register("bytes") > max(ids.values()), "a new schema has a new id")
 
 
 def newest_schemas(store: Bucket) -> None:

@@ -40,8 +40,8 @@ def recovers(cluster: DisklessCluster, topic: str, end: int) -> None:
 
 def await_collector(proxy: StoreProxy) -> None:
     """Returns after some whole rounds of the collector."""
-    wanted = proxy.listings + 4
-    processes.wait_until(lambda: proxy.listings >= wanted, SECONDS, "the shared objects are listed", pause=0.2)
+    wanted = proxy.shared_listings + 4
+    processes.wait_until(lambda: proxy.shared_listings >= wanted, SECONDS, "the shared objects are listed", pause=0.2)
 
 
 def slow(cluster: DisklessCluster, proxy: StoreProxy) -> None:
