@@ -10,7 +10,7 @@ const SEEDED_TOKIO: &str = "build.rustflags=['--cfg','tokio_unstable']";
 /// The arguments of the simulation.
 #[derive(Args)]
 pub struct Options {
-    /// `[SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered | --groups] [--keep-going] [--trace] [--log]`.
+    /// `[SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered | --groups | --diskless | --backup] [--keep-going] [--trace] [--log]`.
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<String>,
 }

@@ -39,8 +39,8 @@ mod transactions;
 mod wire;
 
 pub use cluster::{
-    Measurement, Scenario, measure, run_cluster, run_diskless, run_groups, run_growth, run_quorum,
-    run_scenario, run_tiered,
+    Measurement, Scenario, measure, run_backup, run_cluster, run_diskless, run_groups, run_growth,
+    run_quorum, run_scenario, run_tiered,
 };
 pub use invariants::Violation;
 pub use plan::Size;

@@ -1,4 +1,4 @@
-//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered | --groups | --diskless]`.
+//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered | --groups | --diskless | --backup]`.
 
 use std::process::ExitCode;
 
@@ -36,6 +36,9 @@ struct Options {
     /// Runs a cluster in three zones, whose topics switch between diskless, tiered and local.
     #[arg(long, conflicts_with_all = ["long", "cluster", "quorum", "growth", "tiered", "groups", "scenario"])]
     diskless: bool,
+    /// Runs backups, accidents of operators, and restores.
+    #[arg(long, conflicts_with_all = ["long", "cluster", "quorum", "growth", "tiered", "groups", "diskless", "scenario"])]
+    backup: bool,
     /// Measures diskless topics in simulated time, without random faults.
     #[arg(long, requires = "diskless")]
     measure: Option<Measurement>,
@@ -71,6 +74,7 @@ fn main() -> ExitCode {
             None if options.growth => sim::run_growth(seed),
             None if options.tiered => sim::run_tiered(seed),
             None if options.groups => sim::run_groups(seed),
+            None if options.backup => sim::run_backup(seed),
             None if options.diskless => match options.measure {
                 Some(what) => sim::measure(what, seed, |figure| println!("seed {seed}: {figure}")),
                 None => sim::run_diskless(seed),

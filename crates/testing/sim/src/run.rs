@@ -65,7 +65,8 @@ counts! {
     batches_filled_again searches_by_time batches_at_stand_ins deliveries_at_stand_ins zones_lost long_outages
     switches_from_local switches_to_diskless drains_finished recalls_finished segments_cleaned table_scans
     tombstones_removed ledger_heads_deleted
-    partitions_restored records_restored
+    partitions_restored records_restored backups_complete backups_incomplete directories_lost take_overs
+    strangers_refused restores_in_place deletions_undone topics_erased topics_expired
 }
 
 /// A run that broke a promise.

@@ -10,8 +10,8 @@
 //! `committed_metadata_stays`, in one of three).
 
 use sim::{
-    Counts, Failure, Report, Scenario, run_cluster, run_diskless, run_groups, run_growth, run_quorum,
-    run_scenario, run_tiered,
+    Counts, Failure, Report, Scenario, run_backup, run_cluster, run_diskless, run_groups, run_growth,
+    run_quorum, run_scenario, run_tiered,
 };
 
 /// Seeds of the test tier: so many in each of the tests below, so that they run in parallel.
@@ -77,6 +77,17 @@ fn diskless_topics_and_their_restores_keep_every_promise() {
     assert!(counts.shared_objects_deleted > 50 && counts.batches_at_stand_ins > 5, "{counts:?}");
     assert!(counts.drains_finished > 0 && counts.segments_cleaned > 0, "{counts:?}");
     assert!(counts.batches_filled_again > 0 && counts.records_restored > 0, "{counts:?}");
+}
+
+#[test]
+fn saved_records_outlast_the_accidents_of_operators() {
+    let mut counts = Counts::default();
+    for seed in 0..12 {
+        counts.add(&run_backup(seed).unwrap_or_else(|failure| panic!("{failure}")).counts);
+    }
+    assert!(counts.backups_complete > 10 && counts.records_restored > 50, "{counts:?}");
+    assert!(counts.directories_lost > 0 && counts.strangers_refused > 0, "{counts:?}");
+    assert!(counts.restores_in_place > 0 && counts.deletions_undone > 0, "{counts:?}");
 }
 
 #[test]

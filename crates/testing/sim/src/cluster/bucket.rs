@@ -27,6 +27,8 @@ const OBJECTS_OF_PAGE: usize = 100;
 #[derive(Clone)]
 pub(super) struct Bucket {
     content: Arc<Mutex<Content>>,
+    /// The keys that this handle and its clones were asked to put or delete.
+    journal: Arc<Mutex<Vec<Key>>>,
     seed: u64,
     put_median: Duration,
 }
@@ -40,6 +42,8 @@ pub(super) struct Content {
     pub(super) is_losing: bool,
     /// Every second read of a shared object gets the bytes of the one before it.
     pub(super) is_confused: bool,
+    /// Listings are not in the order of the keys.
+    pub(super) is_unordered: bool,
     /// The batches of the segments that nobody has checked yet.
     pub(super) new_segments: Vec<(Key, Bytes)>,
     /// The reads of shared objects, by machine and object.
@@ -73,7 +77,28 @@ pub(super) fn shared_id(key: &Key) -> Option<&str> {
 
 impl Bucket {
     pub(super) fn new(seed: u64, put_median: Duration) -> Self {
-        Self { content: Arc::default(), seed, put_median }
+        Self { content: Arc::default(), journal: Arc::default(), seed, put_median }
+    }
+
+    /// The same bucket for another cluster.
+    pub(super) fn with_own_journal(&self) -> Self {
+        Self { journal: Arc::default(), ..self.clone() }
+    }
+
+    /// Another bucket with the objects that this one has now.
+    pub(super) fn copy(&self) -> Self {
+        let (copy, content) = (Self::new(self.seed, self.put_median), self.content());
+        *copy.content() = Content {
+            objects: content.objects.clone(),
+            is_unordered: content.is_unordered,
+            ..Content::default()
+        };
+        copy
+    }
+
+    /// The keys of the puts and deletions since the last call.
+    pub(super) fn take_journal(&self) -> Vec<Key> {
+        std::mem::take(&mut self.journal.lock())
     }
 
     pub(super) fn content(&self) -> MutexGuard<'_, Content> {
@@ -146,6 +171,7 @@ impl ObjectStore for Access {
     async fn put(&self, key: &Key, bytes: Bytes) -> Result<(), StoreError> {
         let (key, latency) = (key.clone(), self.latency(key.as_str()).await);
         let stored = Stored { bytes, modified_ms: self.clock.now_ms(), writer: self.is_over.clone() };
+        self.bucket.journal.lock().push(key.clone());
         self.change(latency, |content| content.insert(key, stored)).await;
         Ok(())
     }
@@ -173,6 +199,7 @@ impl ObjectStore for Access {
     async fn delete(&self, keys: &[Key]) -> Result<(), StoreError> {
         let Some(first) = keys.first() else { return Ok(()) };
         let (keys, latency) = (keys.to_vec(), self.latency(first.as_str()).await / 2);
+        self.bucket.journal.lock().extend_from_slice(&keys);
         self.change(latency, move |content| keys.iter().for_each(|key| content.remove(key))).await;
         Ok(())
     }
@@ -184,13 +211,19 @@ impl ObjectStore for Access {
     async fn list(&self, prefix: &str, after: Option<String>) -> Result<Page, StoreError> {
         sleep(self.latency(prefix).await / 2).await;
         let content = self.bucket.content();
-        let is_wanted = |key: &str| key.starts_with(prefix) && Some(key) > after.as_deref();
-        let listed = content.objects.iter().filter(|(key, _)| is_wanted(key.as_str())).take(OBJECTS_OF_PAGE);
+        let rank = |key: &str| content.is_unordered.then(|| digest(key.as_bytes()));
+        let after = after.as_deref().map(|key| (rank(key), key));
+        let is_wanted = |key: &str| key.starts_with(prefix) && Some((rank(key), key)) > after;
+        let mut listed: Vec<_> = content.objects.iter().filter(|(key, _)| is_wanted(key.as_str())).collect();
+        listed.sort_by_cached_key(|(key, _)| rank(key.as_str()));
         let objects: Vec<_> = listed
+            .into_iter()
+            .take(OBJECTS_OF_PAGE)
             .map(|(key, it)| Object {
                 key: key.clone(),
                 bytes: it.bytes.len() as u64,
                 modified_ms: it.modified_ms,
+                is_frozen: false,
             })
             .collect();
         Ok(Page { next: objects.get(OBJECTS_OF_PAGE - 1).map(|last| last.key.to_string()), objects })

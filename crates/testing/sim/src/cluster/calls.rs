@@ -29,6 +29,23 @@ pub(super) enum KeyType {
     Transaction = 1,
 }
 
+/// The isolation levels of Fetch.
+#[derive(Clone, Copy)]
+pub(super) enum Isolation {
+    Uncommitted = 0,
+    Committed = 1,
+}
+
+impl Isolation {
+    /// The offset up to which a consumer may read.
+    pub(super) fn end(self, data: &PartitionData) -> i64 {
+        match self {
+            Self::Uncommitted => data.high_watermark,
+            Self::Committed => data.last_stable_offset,
+        }
+    }
+}
+
 impl Client {
     /// The known coordinator, or the one that a random node names.
     pub(super) async fn find_coordinator(&mut self, key_type: KeyType, key: String) -> Result<Place, Lost> {
@@ -112,17 +129,27 @@ impl Client {
         id: PartitionId,
         from: i64,
     ) -> Result<PartitionData, Lost> {
+        self.fetch(id, from, Isolation::Committed).await
+    }
+
+    /// One fetch.
+    pub(super) async fn fetch(
+        &mut self,
+        id: PartitionId,
+        from: i64,
+        isolation: Isolation,
+    ) -> Result<PartitionData, Lost> {
         let leader = self.leader(id).await?;
         let mut request =
             fetch_request(id.0, self.cluster.ledger.borrow().name(id.0), &[(id.1, from)], 1 << 20);
-        request.isolation_level = 1;
+        request.isolation_level = isolation as i8;
         // Pointers have to be filled first, so an answer may be empty before the end.
         let may_wait = self.cluster.plan.is_diskless;
         if may_wait {
             (request.max_wait_ms, request.min_bytes) = (200, 1);
         }
         let is_early =
-            |data: &PartitionData| may_wait && from < data.last_stable_offset && content(data).is_empty();
+            |data: &PartitionData| may_wait && from < isolation.end(data) && content(data).is_empty();
         let mut told =
             self.call(leader.node, &request).await?.responses.into_iter().flat_map(|it| it.partitions);
         told.find(|data| data.error_code == 0 && !is_early(data))

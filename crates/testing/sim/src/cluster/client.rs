@@ -135,7 +135,7 @@ impl Client {
 
     /// Any node.
     pub(super) fn draw_node(&self) -> Place {
-        1 + self.entropy.below(plan::NODES as u64) as Place
+        1 + self.entropy.below(self.cluster.plan.brokers.min(plan::NODES as Place) as u64) as Place
     }
 
     /// Waits for a random time.

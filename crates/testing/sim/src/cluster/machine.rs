@@ -119,6 +119,16 @@ impl Machine {
         self.disk.borrow().clone()
     }
 
+    /// Its next process gets this disk.
+    pub(super) fn replace_disk(&self, disk: SimulatedDisk) {
+        *self.disk.borrow_mut() = disk;
+    }
+
+    /// Gives it the wall clock of others, unless it has one.
+    pub(super) fn share_clock(&self, clock: Clock) {
+        self.clock.get_or_init(|| clock);
+    }
+
     /// Its wall clock.
     pub(super) fn clock(&self) -> Clock {
         self.clock.get_or_init(|| Clock::following(BEGIN_MS)).clone()

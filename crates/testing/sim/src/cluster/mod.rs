@@ -17,6 +17,7 @@
 //! | `growth` | brokers that join, get their share, and are drained |
 //! | `tier` | the object store, its faults, and what must hold for it |
 //! | `diskless`, `bucket` | runs with diskless topics, with their own list of invariants; and their store |
+//! | `backup` | runs with backups, accidents and restores, with their own list of invariants |
 //! | `queue`, `streams` | a share group and a streams group, and what must hold for them |
 //! | `client`, `calls` | the common part of all clients |
 //! | `producer`, `reader`, `committer`, `transactor`, `administrator`, `shedder` | the clients |
@@ -44,6 +45,7 @@
 //! also `tasks_have_one_owner`, `heartbeats_are_refused_for_a_reason`, `internal_topics_are_made` and `streams_groups_become_stable`.
 
 mod administrator;
+mod backup;
 mod bucket;
 mod calls;
 mod client;
@@ -105,12 +107,12 @@ struct Cluster {
     bucket: Bucket,
     began_at: OnceCell<Instant>,
     entropy: Entropy,
-    trace: Trace,
+    trace: Rc<Trace>,
     ledger: RefCell<Ledger>,
-    counts: RefCell<Counts>,
-    violation: RefCell<Option<Violation>>,
+    counts: Rc<RefCell<Counts>>,
+    violation: Rc<RefCell<Option<Violation>>>,
     /// Notified when a promise was broken.
-    broken: Notify,
+    broken: Rc<Notify>,
     /// The last broker that has confirmed an acknowledgement of the share group.
     confirmer: watch::Sender<Place>,
     /// Clients start no new operations.
@@ -132,11 +134,11 @@ impl Cluster {
             bucket: Bucket::new(seed, plan.put_median),
             began_at: OnceCell::new(),
             entropy: fork(),
-            trace: Trace::new(),
+            trace: Rc::new(Trace::new()),
             ledger: RefCell::default(),
-            counts: RefCell::default(),
-            violation: RefCell::default(),
-            broken: Notify::new(),
+            counts: Rc::default(),
+            violation: Rc::default(),
+            broken: Rc::default(),
             confirmer: watch::Sender::default(),
             is_ending: Cell::new(false),
             plan,
@@ -252,6 +254,14 @@ pub fn run_diskless(seed: u64) -> Result<Report, Box<Failure>> {
             Err(Box::new(Failure { seed, trace: [report.trace, failure.trace].concat(), ..*failure }))
         }
     }
+}
+
+/// An operator makes backups, has accidents, and restores.
+///
+/// # Errors
+/// As [`run_cluster`].
+pub fn run_backup(seed: u64) -> Result<Report, Box<Failure>> {
+    run_story(seed, backup::plan::draw, " --backup".to_owned(), backup::tell)
 }
 
 /// Measures diskless topics in simulated time, and passes each figure to `show`.

@@ -30,7 +30,9 @@ pub(super) const CONTROLLER_PORT: u16 = 9093;
 const JUMP_MS_MAX: u64 = 3 * 3_600_000;
 
 /// The plan of a run.
+#[derive(Clone)]
 pub(super) struct Plan {
+    pub(super) cluster_id: String,
     pub(super) troubles: Vec<PlannedFault>,
     /// The machines that have a broker, at some time.
     pub(super) brokers: Place,
@@ -126,6 +128,7 @@ impl Plan {
         ];
         let draw = |values: &[&'static str]| values[entropy.below(values.len() as u64) as usize];
         Self {
+            cluster_id: CLUSTER_ID.to_owned(),
             troubles: (0..1 + entropy.below(5)).map(|_| PlannedFault::draw(entropy)).collect(),
             brokers: NODES as Place,
             partitions: 1 + entropy.below(3) as i32,
@@ -359,7 +362,7 @@ impl Plan {
             .for_each(|(key, value)| properties.set(*key, *value));
         let (mut config, _) =
             NodeConfig::from_properties(properties, "localhost").expect("every value drawn is a valid one");
-        config.cluster_id = Some(CLUSTER_ID.to_owned());
+        config.cluster_id = Some(self.cluster_id.clone());
         config
     }
 }

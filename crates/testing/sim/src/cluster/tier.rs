@@ -154,7 +154,7 @@ fn events(cluster: &Cluster) -> Result<Vec<Event>, String> {
     Ok(events)
 }
 
-/// The committed events in a replica of the ledger.
+/// The committed events in a replica of the ledger, without the owner's stamps.
 pub(super) fn events_from(log: &Log, from: Offset) -> Result<Vec<Event>, String> {
     let mut events = Vec::new();
     for batch in Batches::new(whole::content(log, from, log.high_watermark())?.into()) {
@@ -165,5 +165,6 @@ pub(super) fn events_from(log: &Log, from: Offset) -> Result<Vec<Event>, String>
             events.push(Event::decode(value).map_err(|error| error.to_string())?);
         }
     }
+    events.retain(|event| event.as_stamp().is_none());
     Ok(events)
 }

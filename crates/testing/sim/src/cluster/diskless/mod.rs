@@ -23,7 +23,7 @@ mod calm;
 mod comparer;
 mod ending;
 pub(super) mod measure;
-mod operator;
+pub(super) mod operator;
 mod pipeline;
 pub(super) mod plan;
 mod restore;

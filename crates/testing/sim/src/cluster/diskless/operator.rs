@@ -32,7 +32,7 @@ pub(super) fn modes(image: &MetadataImage) -> Vec<(&str, StorageMode)> {
 }
 
 /// Sets the level of both features.
-pub(super) async fn set_features(client: &mut Client, level: i16) {
+pub(in crate::cluster) async fn set_features(client: &mut Client, level: i16) {
     let update = |feature: &str| FeatureUpdateKey {
         feature: feature.to_owned(),
         max_version_level: level,
@@ -112,7 +112,7 @@ pub(super) async fn move_replicas(client: &mut Client) -> Result<(), Lost> {
 }
 
 /// Lets half a generation pass, with 256 records about the quotas of users who do not exist. Idle records would each cost a round of the quorum.
-pub(super) async fn age_metadata(client: &mut Client) -> Result<(), Lost> {
+pub(in crate::cluster) async fn age_metadata(client: &mut Client) -> Result<(), Lost> {
     let value = (1 + client.entropy.below(1 << 30)) as f64;
     let keys = ["producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"];
     let entry = |user: u8| EntryData {

@@ -13,10 +13,10 @@ use crate::transactions::TOPICS;
 /// The topic of producers and readers, which begins as a diskless one.
 pub(super) const MAIN: &str = "t";
 /// What a diskless topic has; a tiered one has only the first.
-pub(super) const DISKLESS: [(&str, &str); 2] =
+pub(in crate::cluster) const DISKLESS: [(&str, &str); 2] =
     [(StorageMode::TIERED_KEY, "true"), (StorageMode::DISKLESS_KEY, "true")];
 
-pub(super) fn any<T: Copy>(entropy: &Entropy, values: &[T]) -> T {
+pub(in crate::cluster) fn any<T: Copy>(entropy: &Entropy, values: &[T]) -> T {
     values[entropy.below(values.len() as u64) as usize]
 }
 

@@ -1,0 +1,89 @@
+//! Starts and ends all nodes of a cluster, and copies their disks.
+
+use std::io::IoSlice;
+use std::path::Path;
+use std::rc::Rc;
+
+use io::Disk;
+use io::disk::{OpenMode, SimulatedDisk};
+
+use crate::cluster::client::Client;
+use crate::cluster::diskless::plan::any;
+use crate::cluster::machine::End;
+use crate::cluster::plan::{DIRECTORIES, Plan};
+use crate::cluster::waiting::until;
+use crate::cluster::{Cluster, whole};
+
+pub(super) const ENDS: [End; 3] = [End::CleanStop, End::Death, End::PowerCut];
+
+/// Another cluster of the same run, with empty disks. Only the bucket connects the two.
+pub(super) fn beside(first: &Cluster, plan: Plan) -> Cluster {
+    Cluster {
+        clock: first.clock().into(),
+        bucket: first.bucket.with_own_journal(),
+        trace: first.trace.clone(),
+        counts: first.counts.clone(),
+        violation: first.violation.clone(),
+        broken: first.broken.clone(),
+        ..Cluster::new(first.entropy.next_u64(), |_| plan)
+    }
+}
+
+/// Starts the nodes that are down. Returns a client that knows no earlier leaders.
+pub(super) async fn start(cluster: &Rc<Cluster>, who: &str) -> Client {
+    for machine in &cluster.machines {
+        machine.share_clock(cluster.clock());
+        machine.start(cluster);
+    }
+    until(cluster, "nodes_come_up_again", || {
+        let is_up =
+            cluster.machines.iter().all(|it| it.served().is_some()) && whole::image(cluster).is_some();
+        (!is_up).then(|| format!("a node of the {who} does not serve"))
+    })
+    .await;
+    Client::new(cluster, who.to_owned())
+}
+
+/// The controller is the last one.
+pub(super) async fn end(cluster: &Cluster, end: End) {
+    for machine in cluster.machines.iter().rev() {
+        machine.end(cluster, end).await;
+    }
+}
+
+pub(super) async fn end_somehow(cluster: &Cluster) {
+    end(cluster, any(&cluster.entropy, &ENDS)).await;
+}
+
+/// Snapshots of all disks at one moment.
+pub(super) fn copy_disks(cluster: &Cluster) -> Vec<SimulatedDisk> {
+    cluster.machines.iter().map(|machine| copy(&machine.disk())).collect()
+}
+
+/// Gives the machines, which are down, copies of these disks.
+pub(super) fn insert_disks(cluster: &Cluster, disks: &[SimulatedDisk]) {
+    cluster.machines.iter().zip(disks).for_each(|(machine, disk)| machine.replace_disk(copy(disk)));
+}
+
+fn copy(original: &SimulatedDisk) -> SimulatedDisk {
+    let copy = SimulatedDisk::default();
+    let [from, to] = [original, &copy].map(|it| Disk::Simulated(it.clone()));
+    copy_directory(&from, &to, Path::new(DIRECTORIES[0])).expect("the disks work");
+    copy
+}
+
+fn copy_directory(from: &Disk, to: &Disk, directory: &Path) -> std::io::Result<()> {
+    to.create_directory(directory)?;
+    for entry in from.read_directory(directory)? {
+        let path = directory.join(&entry.name);
+        if entry.is_directory {
+            copy_directory(from, to, &path)?;
+        } else {
+            let file = to.open(&path, OpenMode::CreateNew)?;
+            file.append(&mut [IoSlice::new(&from.read(&path)?)], 0)?;
+            file.set_modified_ms(from.modified_ms(&path)?)?;
+            file.sync()?;
+        }
+    }
+    directory.ancestors().try_for_each(|it| to.sync_directory(it))
+}
