@@ -28,6 +28,8 @@ pub enum Candidate<'a> {
     PackPiece { piece: &'a TailPiece, horizon: &'a Catalog },
     /// All packs of a topic.
     Packs { topic_id: Uuid, horizon: &'a Catalog },
+    /// All packs of a topic in an adopted source. `last` is the last catalog of that source, or of one that has followed it.
+    InheritedPacks { topic_id: Uuid, last: &'a Catalog, horizon: &'a Catalog },
     /// Packs whose needed pieces were written to another pack, which `is_read_back` with equal bytes.
     MergedPacks { is_read_back: bool },
     /// The packs of a topic that an operator erases.
@@ -60,6 +62,20 @@ impl Candidate<'_> {
             Self::PackPiece { piece, horizon } => ground_of_piece(piece, horizon),
             Self::Packs { topic_id, horizon } => {
                 horizon.deleted.iter().any(|it| it.topic_id == topic_id).then_some(DELETED)
+            }
+            Self::InheritedPacks { last, horizon, .. } if horizon.written_ms <= last.written_ms => None,
+            Self::InheritedPacks { topic_id, last, horizon } => {
+                let topic = horizon.topics.iter().find(|it| it.topic_id == topic_id);
+                let is_copied = topic.is_some_and(|topic| {
+                    topic
+                        .partitions
+                        .iter()
+                        .all(|it| chain_of(&it.chain).is_some_and(|it| it.complete_ms >= 0))
+                });
+                let deleted = [last, horizon]
+                    .into_iter()
+                    .find_map(|horizon| Self::Packs { topic_id, horizon }.ground());
+                deleted.or(is_copied.then_some(REPLACED))
             }
             Self::MergedPacks { is_read_back } => is_read_back.then_some(REPLACED),
             Self::Catalog { newer, has_archive, is_before_horizon } => {
@@ -110,6 +126,11 @@ mod tests {
             Candidate::TailPiece { piece, tier, log_start: Offset(9) },
             Candidate::PackPiece { piece, horizon },
             Candidate::Packs { topic_id: id, horizon },
+            Candidate::InheritedPacks {
+                topic_id: id,
+                last: horizon,
+                horizon: &Catalog { written_ms: 1, ..Default::default() },
+            },
             Candidate::Catalog { newer: 1000, has_archive: true, is_before_horizon: false },
         ] {
             assert_eq!(candidate.ground(), None, "{candidate:?}");

@@ -150,9 +150,8 @@ impl Partition {
         let CheckedAppend { batch, origin, acks, now_ms } = checked;
         let _writing = self.writing();
         let leader_epoch = self.check_for_append(acks)?;
-        if origin == AppendOrigin::Client {
-            self.check_fence()?;
-        }
+        // Even a marker would lead the log another way than the one in the store.
+        self.check_fence()?;
         let context = AppendContext {
             guard: terms.guard,
             transaction_version: terms.transaction_version,

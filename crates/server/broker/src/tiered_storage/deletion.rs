@@ -41,15 +41,17 @@ impl TieredStorage {
         Ok(self.segments.delete(&doomed).await?)
     }
 
-    /// Deletes the shared objects of the generations below `floor`. Returns whether any others may be left.
+    /// Deletes the shared objects of the generations below `floor`. Returns whether any others are left.
     #[io::boxed]
     pub(crate) async fn delete_shared_objects(
         &self,
         objects: &SharedObjects,
         floor: i64,
     ) -> Result<bool, StoreError> {
-        let Some(ground) = (Candidate::SharedObjects { floor }).ground() else { return Ok(true) };
-        self.check_ground(ground).await?;
+        // Nothing is below a floor without a ground, but the listing shows whether the store works.
+        if let Some(ground) = (Candidate::SharedObjects { floor }).ground() {
+            self.check_ground(ground).await?;
+        }
         objects.delete_below(floor).await
     }
 

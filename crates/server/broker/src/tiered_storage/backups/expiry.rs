@@ -6,10 +6,11 @@ use remote_storage::{ListedParcel, ParcelId, ParcelKind};
 use tokio::time::{Instant, sleep};
 use types::Uuid;
 
-use super::packs::{PACK_BYTES, PackName};
+use super::packs::{PACK_BYTES, PackName, by_topic};
 use super::pieces::{self, Piece};
 use super::{Failed, PAUSE};
 use crate::tiered_storage::TieredStorage;
+use crate::tiered_storage::owner::markers;
 use crate::tiered_storage::requests::{READS_AT_ONCE, all, unless_lost};
 
 /// A topic's packs below this size are merged, once it has [`SMALL_PACKS_MAX`] of them.
@@ -51,9 +52,7 @@ impl TieredStorage {
         let catalogs = self.list_catalogs(source).await?;
         let horizon = self.last_intact(&catalogs[..self.catalogs_before_period(&catalogs)]).await?;
         let listed = self.segments.list_parcels(ParcelKind::Pack, Some(source)).await?;
-        let topic_of = |pack: &ListedParcel| PackName::of(pack).map(|it| it.topic_id);
-        let (topics, mut outcome): (Vec<_>, _) =
-            (listed.chunk_by(|a, b| topic_of(a) == topic_of(b)).collect(), Ok(()));
+        let (topics, mut outcome) = (by_topic(&listed), Ok(()));
         // After the listing, so that the metadata know the topics of all packs.
         let (image, newest) = (self.current_image().await?, self.last_intact(&catalogs).await?);
         let is_unknown = |it: &PackName<'_>| {
@@ -77,17 +76,41 @@ impl TieredStorage {
         for packs in topics {
             outcome = outcome.and(self.expire_topic(packs, &horizon).await);
         }
-        outcome
+        outcome.and(self.expire_inherited(source, &horizon).await)
+    }
+
+    /// The packs of adopted sources go topic by topic, a period after this cluster has copied or deleted the topic.
+    #[io::boxed]
+    async fn expire_inherited(&self, own: Uuid, horizon: &Catalog) -> Result<(), Failed> {
+        let mut last_catalogs = Vec::new();
+        for source in markers::with_predecessors(&self.segments, own).await?.split_off(1) {
+            let catalogs = self.segments.list_parcels(ParcelKind::Catalog, Some(source)).await?;
+            // Its key for encryption may be gone.
+            last_catalogs.push(self.last_intact(&catalogs).await.unwrap_or_default());
+            let listed = self.segments.list_parcels(ParcelKind::Pack, Some(source)).await?;
+            for packs in by_topic(&listed) {
+                let Some(PackName { topic_id, .. }) = PackName::of(&packs[0]) else { continue };
+                let ground = last_catalogs
+                    .iter()
+                    .find_map(|last| Candidate::InheritedPacks { topic_id, last, horizon }.ground());
+                if let Some(ground) = ground {
+                    self.delete_packs(packs, ground).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn delete_packs(&self, packs: &[ListedParcel], ground: Ground) -> Result<(), Failed> {
+        let _turn = self.backups.packs_turn.lock().await;
+        Ok(self.delete_parcels(&packs.iter().map(|it| it.id.clone()).collect::<Vec<_>>(), ground).await?)
     }
 
     #[io::boxed]
     async fn expire_topic(&self, packs: &[ListedParcel], horizon: &Catalog) -> Result<(), Failed> {
         let Some(PackName { topic, topic_id, .. }) = PackName::of(&packs[0]) else { return Ok(()) };
         if let Some(ground) = (Candidate::Packs { topic_id, horizon }).ground() {
-            let _turn = self.backups.packs_turn.lock().await;
-            return Ok(self
-                .delete_parcels(&packs.iter().map(|it| it.id.clone()).collect::<Vec<_>>(), ground)
-                .await?);
+            return self.delete_packs(packs, ground).await;
         }
         // The indexes of a topic that keeps everything are not read.
         let has_shrunk = |it: &CatalogPartition| {
@@ -102,10 +125,7 @@ impl TieredStorage {
                 some.iter().map(|pack| self.fate(pack, Some(horizon).filter(|_| may_expire))).collect();
             for (pack, fate) in some.iter().zip(all(fates, READS_AT_ONCE).await?) {
                 match fate {
-                    Fate::Deleted(ground) => {
-                        let _turn = self.backups.packs_turn.lock().await;
-                        self.delete_parcels(std::slice::from_ref(&pack.id), ground).await?;
-                    }
+                    Fate::Deleted(ground) => self.delete_packs(std::slice::from_ref(pack), ground).await?,
                     Fate::Kept if !merges_small || pack.bytes >= SMALL_BYTES => {}
                     Fate::Kept | Fate::Merged => {
                         merged.push(&pack.id);

@@ -31,6 +31,12 @@ impl<'a> PackName<'a> {
     }
 }
 
+/// Divides a listing among its topics.
+pub(super) fn by_topic(packs: &[ListedParcel]) -> Vec<&[ListedParcel]> {
+    let topic_of = |pack: &ListedParcel| PackName::of(pack).map(|it| it.topic_id);
+    packs.chunk_by(|a, b| topic_of(a) == topic_of(b)).collect()
+}
+
 impl TieredStorage {
     /// A new name for a pack of at least one piece.
     pub(super) fn pack_id(&self, source: Uuid, pieces: &[Piece]) -> ParcelId {

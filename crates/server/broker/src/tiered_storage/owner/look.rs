@@ -69,10 +69,11 @@ impl TieredStorage {
     pub(super) async fn look(&self, memory: &mut Memory) -> Result<Standing, StoreError> {
         let (began, source) = (Instant::now(), memory.source);
         let read = |name| markers::read(&self.segments, markers::id(source, name));
-        let (adoption, marker) = futures_util::future::try_join(read(ADOPTION), read(OWNER)).await?;
+        let (adoption, marker) = (read(ADOPTION).await?, read(OWNER).await?);
         let standing = match (adoption, &marker, memory.looked) {
             (Some(adoption), ..) => Standing::Replaced(Replacement::Adopted(adoption.id)),
-            (None, None, _) => Standing::Owner,
+            // Markers also seem to be missing when all rights are revoked.
+            (None, None, looked) => looked.map_or(Standing::Owner, |(_, known)| known),
             // Logs grow, but what they had lost does not come back.
             (
                 None,

@@ -13,6 +13,8 @@ use protocol::private_messages::marker::Marker;
 use remote_storage::{Cause, ParcelId, ParcelKind, RemoteSegments, StoreError};
 use types::Uuid;
 
+use crate::tiered_storage::requests::retried;
+
 pub(in crate::tiered_storage) const OWNER: &str = "owner";
 pub(in crate::tiered_storage) const CLAIM: &str = "claim";
 pub(in crate::tiered_storage) const ANSWER: &str = "answer";
@@ -52,4 +54,23 @@ pub(in crate::tiered_storage) async fn write(
     marker: &Marker,
 ) -> Result<(), StoreError> {
     store.put_parcel(id, vec![backup::encode(marker).expect("a marker has no text")]).await
+}
+
+/// `own`, and after it the sources whose objects it has adopted, also through others.
+#[io::boxed]
+pub(in crate::tiered_storage) async fn with_predecessors(
+    store: &RemoteSegments,
+    own: Uuid,
+) -> Result<Vec<Uuid>, StoreError> {
+    let (mut adoptions, mut sources) = (Vec::new(), vec![own]);
+    for listed in retried(|| store.list_parcels(ParcelKind::Marker, None)).await? {
+        if listed.id.name == ADOPTION {
+            let adoption = retried(|| read(store, listed.id.clone())).await?;
+            adoptions.extend(adoption.filter(|it| it.is_complete).map(|it| (listed.id.source, it.id)));
+        }
+    }
+    while let Some(index) = adoptions.iter().position(|(_, adopter)| sources.contains(adopter)) {
+        sources.push(adoptions.swap_remove(index).0);
+    }
+    Ok(sources)
 }

@@ -83,8 +83,11 @@ impl TieredStorage {
     pub(super) async fn check_owner(&self) -> Result<Standing, StoreError> {
         let asked_at = Instant::now();
         let Some(mut memory) = self.owner_memory().await else { return Ok(Standing::Owner) };
-        // Those who have waited for a failing look do not repeat it one after another.
-        if let Some((_, error)) = memory.failure.as_ref().filter(|(at, _)| *at > asked_at) {
+        // Those who have waited for a failing look do not repeat it one after another, and a store that is away gets few requests.
+        let is_current = |(at, error): &&(Instant, StoreError)| {
+            *at > asked_at || error.cause != Cause::Other && at.elapsed() < markers::CLAIM_INTERVAL
+        };
+        if let Some((_, error)) = memory.failure.as_ref().filter(is_current) {
             return Err(error.clone());
         }
         match memory.looked {

@@ -8,7 +8,7 @@ use super::{Failed, Restore, patiently, retried};
 use crate::TopicCreation;
 use crate::tiered_storage::backups::Occasion;
 use crate::tiered_storage::backups::packs::PackName;
-use crate::tiered_storage::owner::markers::{self, ADOPTION};
+use crate::tiered_storage::owner::markers;
 
 impl Restore<'_> {
     #[io::boxed]
@@ -21,7 +21,7 @@ impl Restore<'_> {
         self.ask_brokers(Default::default()).await?;
         let (led, answered) = self.tier.ask_leaders().await;
         answered?;
-        let (sources, mut topics) = (self.with_predecessors(own).await?, Vec::new());
+        let (sources, mut topics) = (markers::with_predecessors(self.store, own).await?, Vec::new());
         for pack in retried(|| self.store.list_parcels(ParcelKind::Pack, None)).await? {
             let name = PackName::of(&pack).filter(|it| is_wanted(Some(named), it.topic, it.topic_id));
             topics.extend(
@@ -85,20 +85,5 @@ impl Restore<'_> {
             report.bytes += packs.iter().map(|it| it.bytes.cast_signed()).sum::<i64>();
         }
         Ok(())
-    }
-
-    /// `own`, and the sources whose objects it has adopted, also through others.
-    async fn with_predecessors(&self, own: Uuid) -> Result<Vec<Uuid>, Failed> {
-        let (mut adoptions, mut sources) = (Vec::new(), vec![own]);
-        for listed in retried(|| self.store.list_parcels(ParcelKind::Marker, None)).await? {
-            if listed.id.name == ADOPTION {
-                let adoption = retried(|| markers::read(self.store, listed.id.clone())).await?;
-                adoptions.extend(adoption.map(|it| (listed.id.source, it.id)));
-            }
-        }
-        while let Some(index) = adoptions.iter().position(|(_, adopter)| sources.contains(adopter)) {
-            sources.push(adoptions.swap_remove(index).0);
-        }
-        Ok(sources)
     }
 }

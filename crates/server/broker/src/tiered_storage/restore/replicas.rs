@@ -50,7 +50,8 @@ impl Restore<'_> {
         log_start: Offset,
         next: TailSegment,
     ) -> Result<(), Failed> {
-        let (start_offset, end_offset, batches) = (log_start.0, next.offsets.start.0, next.batches);
+        let (start_offset, end_offset, batches) =
+            (log_start.0, next.offsets.start.max(log_start).0, next.batches);
         let step =
             ReplicaStart { start_offset, end_offset, is_continued: true, batches, ..Default::default() };
         patiently(&|| self.ask_replicas(id, step.clone())).await

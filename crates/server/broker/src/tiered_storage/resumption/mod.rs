@@ -7,9 +7,11 @@
 //! |---|---|
 //! | `saved` | reads the catalog and the pieces, once for all held logs |
 //! | `refill` | appends what a log lacks |
+//! | `transactions` | aborts the transactions whose end is lost |
 
 mod refill;
 mod saved;
+mod transactions;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -115,12 +117,11 @@ impl TieredStorage {
                 }
                 if self.has_loss(partition)
                     && self.replacement().is_none()
-                    && let Err(Failed(reason)) = self.end_refill(partition, epoch).await
+                    && let Err(Failed(reason)) = self.abort_cut_transactions(partition, epoch).await
                 {
-                    reasons.push(format!(
-                        "{} cannot go on after the records in the store: {reason}",
-                        partition.name()
-                    ));
+                    let reason =
+                        format!("{} cannot go on after the records in the store: {reason}", partition.name());
+                    reasons.extend((Instant::now() >= deadline).then_some(reason));
                     continue;
                 }
                 gate.gone.lock().remove(&partition.id());

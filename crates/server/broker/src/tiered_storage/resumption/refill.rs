@@ -5,7 +5,7 @@ use std::sync::Arc;
 use backup::{AtGap, History, Route, chain_of, choose_chain, newest_segment};
 use bytes::Bytes;
 use protocol::private_messages::catalog::CatalogPartition;
-use storage::{Log, TailBuilder, TierStart};
+use storage::{Log, TierStart};
 use types::{LeaderEpoch, Offset};
 
 use super::saved::{Pieces, Saved};
@@ -66,28 +66,6 @@ impl TieredStorage {
             self.note_loss(partition);
             return Err(format!("the store lacks offset {}", log.log_end_offset()).into());
         }
-        Ok(())
-    }
-
-    /// Aborts the open transactions, whose markers may be among the lost records. An only broker has all their coordinators, and ends each
-    /// as these know it (`txn_markers`).
-    #[io::boxed]
-    pub(super) async fn end_refill(
-        &self,
-        partition: &Arc<Partition>,
-        epoch: LeaderEpoch,
-    ) -> Result<(), Failed> {
-        let (log, now_ms) = (partition.log(), self.ports.clock.now_ms());
-        let end = log.log_end_offset();
-        let mut markers = TailBuilder::new(end, log.leader_epochs(), log.producers());
-        if !self.is_only_broker() {
-            markers.abort_transactions(epoch, now_ms).ok_or("its open transactions cannot be aborted")?;
-        }
-        if let Some(markers) = markers.take(now_ms) {
-            self.append_to_held(partition, epoch, markers.batches, log.log_start_offset()).await?;
-        }
-        let aborted_transactions = markers.end().0 - end.0;
-        tracing::warn!(code = "remote-storage", partition = %partition.name(), %end, aborted_transactions, "the log had lost records, and goes on after those in the store; any later ones are lost");
         Ok(())
     }
 
@@ -154,7 +132,7 @@ impl TieredStorage {
         Ok(route.history.gaps.is_empty())
     }
 
-    async fn append_to_held(
+    pub(super) async fn append_to_held(
         &self,
         partition: &Arc<Partition>,
         epoch: LeaderEpoch,
