@@ -12,7 +12,9 @@ use crate::call::Call;
 use crate::error::ClientError;
 use crate::network_client::AutoCreate;
 
-pub use super::backup_steps::BackupCut;
+/// The offsets of all groups at one moment. Example: [`Admin::take_backup_cut`].
+#[derive(Clone, Debug, Default)]
+pub struct BackupCut(pub(super) bytes::Bytes);
 
 /// What a restore would find now. Example: [`Admin::backup_status`].
 #[derive(Clone, Debug, Default)]

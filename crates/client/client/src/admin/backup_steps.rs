@@ -2,17 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
 use protocol::private_messages::backup_request::{BackupRequest, WantedCopy};
 use types::{NodeId, Offset, TopicPartition};
 
 use super::Admin;
-use super::backup::BackupStatus;
+use super::backup::{BackupCut, BackupStatus};
 use crate::error::ClientError;
-
-/// The offsets of all groups at one moment. Example: [`Admin::take_backup_cut`].
-#[derive(Clone, Debug, Default)]
-pub struct BackupCut(Bytes);
 
 impl Admin {
     /// Has a broker read the offsets of all groups. If records are saved after this call, a catalog with these

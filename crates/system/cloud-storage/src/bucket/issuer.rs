@@ -11,7 +11,7 @@ use web::client::{Client, HttpAddress, Pool, ProxySettings, Reach};
 
 use super::credentials::{for_header, no_header};
 use super::refusal::{self, is_transient, to_repeat, to_report, unanswered};
-use super::transport::CONNECT_TIMEOUT;
+use super::route::CONNECT_TIMEOUT;
 
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: usize = 1 << 20;

@@ -1,6 +1,7 @@
 //! Where the requests to a bucket go. For the source of a restore, this changes if S3 says that the bucket is in another region.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use net::tls::ClientTls;
 use object_store::client::HttpRequestBody;
@@ -9,7 +10,7 @@ use remote_storage::{READ_BYTES_MAX, SettingError};
 use types::Mutex;
 use web::client::{Client, HttpAddress, Pool, Reach};
 
-use super::transport::CONNECT_TIMEOUT;
+pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The connections to an endpoint, and what a signature for it has.
 #[derive(Debug)]

@@ -19,8 +19,9 @@ use remote_storage::settings::{
 use super::credentials::{InFile, Kept};
 use super::deletions::Deletions;
 use super::issuer::IssuerTransport;
+use super::route::CONNECT_TIMEOUT;
 use super::signer::Signer;
-use super::transport::{CONNECT_TIMEOUT, Transport};
+use super::transport::Transport;
 use super::uploads::Uploads;
 
 pub(super) struct Service {

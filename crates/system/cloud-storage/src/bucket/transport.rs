@@ -4,7 +4,6 @@
 //! *Invariant:* these requests go only to the bucket, and never to a link-local address. No redirect is followed.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use async_trait::async_trait;
 use http_body_util::BodyExt;
@@ -24,8 +23,6 @@ use super::frozen::{Frozen, Listing};
 use super::refusal::{self, elements, header, is_transient, to_repeat, to_report, unanswered};
 use super::route::{Route, Routes};
 use super::signer::Signer;
-
-pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug)]
 pub(super) struct Transport {

@@ -49,7 +49,7 @@ fn the_metrics_and_doctor_show_the_age_of_unsaved_records() {
     // A round that the backup has begun may still take the first record.
     wait_until("a record waits", &|| {
         put(&node, "t", 0..1);
-        node.ask(&["doctor"]).out.contains("the oldest unsaved record") && age() > Some(0.0)
+        node.ask(&["doctor", "--all"]).out.contains("the oldest unsaved record") && age() > Some(0.0)
     });
     node.done(&words(BACKUP));
     wait_until("no record waits", &|| age() == Some(0.0));

@@ -65,7 +65,7 @@ fn diskless_topics_get_catalogs_unasked_or_doctor_warns() {
     );
     put(&old, "table --partition 0 --key k", 0..1);
     put(&old, "t", 0..5);
-    wait_until("a catalog is written", &|| old.ask(&["doctor"]).out.contains("the newest catalog"));
+    wait_until("a catalog is written", &|| old.ask(&["doctor", "--all"]).out.contains("the newest catalog"));
     let await_end_of_t = |end: u32| {
         let expected = json!([["t", 0, end, 0], ["table", 0, 1, 0], ["table", 0, 0, 0]]);
         wait_until("the topics are saved", &|| extents(&new, &site.restore("--dry-run")) == expected);
