@@ -96,7 +96,7 @@ def fill(terminal: Terminal) -> None:
     terminal.type("milena topic create lines; echo before > in.txt")
     source = {"connector.class": "FileStreamSource", "file": "in.txt", "topic": "lines"}
     terminal.worker.create({"name": "lines-in", "config": source})
-    terminal.worker.wait_until("lines-in", lambda: terminal.worker.offsets("lines-in"), "the source has an offset")
+    terminal.worker.wait_until("lines-in", lambda: terminal.worker.offsets("lines-in")["offsets"], "the source has an offset")
 
 
 def state(terminal: Terminal) -> dict[str, Any]:
