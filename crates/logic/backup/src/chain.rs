@@ -70,6 +70,8 @@ pub fn choose_chain(pieces: &[&TailPiece], known: &CatalogPartition, until_ms: i
     let mut packed: Vec<&TailPiece> = pieces.iter().copied().filter(|it| it.chain_id > 0).collect();
     packed.cold_sort_by(|a, b| a.chain_id.cmp(&b.chain_id));
     let saved = chain_of(&known.chain).filter(|it| it.end_offset > known.start_offset);
+    // Earlier chains may have other records in the same epochs.
+    let own_from = saved.as_ref().filter(|it| it.complete_ms >= 0).map_or(0, |it| it.replaces_from);
     let rank = |chain: &&[&TailPiece]| {
         let earlier = || chain.iter().filter(|it| it.saved_ms <= until_ms);
         let start = earlier().map(|it| it.log_start).fold(known.start_offset.max(0), i64::max);
@@ -82,7 +84,12 @@ pub fn choose_chain(pieces: &[&TailPiece], known: &CatalogPartition, until_ms: i
         });
         let reach = earlier().map(|it| (epoch_before(it, it.end_offset), it.end_offset)).max();
         // Among the chains that began later, the first has had the least compaction.
-        (has_saved, reach, if reach.is_some() { chain[0].chain_id } else { -chain[0].chain_id })
+        (
+            has_saved,
+            chain[0].chain_id >= own_from,
+            reach,
+            if reach.is_some() { chain[0].chain_id } else { -chain[0].chain_id },
+        )
     };
     packed.chunk_by(|a, b| a.chain_id == b.chain_id).max_by_key(rank).map(|chain| chain[0].chain_id)
 }

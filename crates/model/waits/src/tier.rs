@@ -64,6 +64,11 @@ pub enum TierWait {
         /// The first offset that is in no listed segment.
         offset: i64,
     },
+    /// The cluster does not own its objects.
+    NotOwner {
+        /// Why not, and what helps.
+        reason: String,
+    },
     /// Objects in the directory of the partition belong to no known segment.
     Strays {
         /// Their size.
@@ -154,6 +159,12 @@ impl From<&TierWait> for Explanation {
                     "no listed segment has offset {offset}; has that topic had remote.storage.enable=true, or a retention?"
                 ),
                 "the lost segments of that topic, which brokers do not restore from remote storage; or `milena partition delete-records`",
+            ),
+            TierWait::NotOwner { reason } => Self::of(
+                "partition.tier-not-owned",
+                "producers are refused, because this cluster does not own its objects in remote storage",
+                reason.clone(),
+                "the move of the clients to the owner, or `milena backup --take-over`",
             ),
             TierWait::Strays { bytes } => Self::of(
                 "partition.tier-stray-objects",

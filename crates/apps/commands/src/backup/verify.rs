@@ -44,12 +44,18 @@ pub(super) async fn verify(admin: &Admin, ask: &AskArguments, caller: &Caller<'_
         ask,
         Report::one(report, View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] }),
     )?;
-    if let Some(shortfall) = restore::shortfall(&found) {
+    if let Some(shortfall) = restore::shortfall(&found).filter(|_| found.losses.is_empty()) {
         caller.warn(shortfall);
     }
     let losses: Vec<_> = named(&found.losses).collect();
     match losses.is_empty() {
         true => Ok(()),
-        false => Err(Failure::runtime("backup", format!("the backup is damaged: {}", losses.join("; ")))),
+        false => Err(Failure::runtime(
+            "backup",
+            format!(
+                "the backup is damaged: {}. Put the objects back; or move damaged packs away, and run milena backup, which archives existing topics again",
+                losses.join("; ")
+            ),
+        )),
     }
 }

@@ -9,6 +9,7 @@
 //! | `settings` | the topics that a change of settings affects |
 
 mod amount;
+mod backup_period;
 mod measure;
 mod retention;
 mod settings;

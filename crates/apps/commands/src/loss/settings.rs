@@ -56,6 +56,9 @@ async fn warn_of_resource(
         ResourceType::Broker => ConfigSource::DynamicBroker,
         _ => return Ok(()),
     };
+    if source != ConfigSource::DynamicTopic {
+        super::backup_period::warn(admin, caller, changes).await;
+    }
     let Some(risky) = changes.iter().find(|it| retention::topic_key(&it.name).is_some()) else {
         return Ok(());
     };

@@ -152,6 +152,9 @@ impl Partition {
 
     /// What waits for remote storage, and what is wrong there.
     pub(crate) fn tier_waits(&self) -> Vec<TierWait> {
+        if let Err(reason) = self.check_fence() {
+            return vec![TierWait::NotOwner { reason: reason.to_string() }];
+        }
         let Some(state) = self.known_tier().map(TierStatus::lock) else { return Vec::new() };
         let is_told = |(work, failure): &(&TierWork, &Failure)| {
             **work != TierWork::Read || failure.last.elapsed() < READ_TOLD

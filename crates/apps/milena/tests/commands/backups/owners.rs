@@ -1,8 +1,12 @@
 //! Only the cluster that owns the objects in a store changes them.
 
+use std::fs;
 use std::process::Command;
 
-use super::{BACKUP, DISKLESS, FEATURES, Site, all_done, await_fault, lines, put, read, wait_until, words};
+use super::{
+    ARCHIVE_ALL, BACKUP, DISKLESS, FEATURES, LOCAL, Site, all_done, await_fault, lines, put, read,
+    wait_until, words,
+};
 use crate::commands::node::Node;
 use crate::commands::tiers::metric;
 
@@ -11,6 +15,7 @@ fn assert_is_no_owner(node: &Node) {
     await_fault(node);
     assert!(metric(node, "milena_backup_faults") >= Some(1.0));
     node.refused(&["backup"], 1, "error[backup]");
+    assert!(node.ask(&words("why partition t-0")).out.contains("producers are refused"));
     let told = node.ask_with_input(&words("produce t --timeout 1s"), b"late\n");
     assert_ne!(told.code, Some(0), "{told:?}");
 }
@@ -67,4 +72,29 @@ fn a_replaced_cluster_takes_no_records() {
     new.done(&words(&site.restore("--require-all")));
     assert_is_no_owner(&site.start("old", &[]));
     assert_eq!(read(&new, "t"), lines(0..5));
+}
+
+#[test]
+fn an_older_disk_that_takes_records_while_the_store_is_away_mixes_no_histories() {
+    let site = Site::new();
+    let real = site.start("real", &[ARCHIVE_ALL]);
+    real.done(&words(LOCAL));
+    put(&real, "t", 0..3);
+    real.done(&words(BACKUP));
+    real.stop();
+    let copied = Command::new("cp").arg("-a").args([site.path("real"), site.path("older")]).status();
+    assert!(copied.expect("cp runs").success());
+    let real = site.start("real", &[ARCHIVE_ALL]);
+    put(&real, "t", 100..103);
+    real.done(&words(BACKUP));
+    real.stop();
+
+    let mut command = super::node_command(site.0.path(), "older", "bucket", &[ARCHIVE_ALL]);
+    fs::rename(site.path("bucket"), site.path("away")).expect("moved");
+    let older = Node::start_by(&mut command);
+    put(&older, "t", 3..8);
+    fs::rename(site.path("away"), site.path("bucket")).expect("moved");
+    await_fault(&older);
+    all_done(&older, &["backup --take-over --yes", BACKUP, &site.restore("--topic t --as u --require-all")]);
+    assert_eq!(read(&older, "u"), lines(0..8));
 }

@@ -71,6 +71,8 @@ struct State {
     led_at_stop: BTreeMap<TopicIdPartition, LeaderEpoch>,
     /// Deleted topics that have packs, but were never in a catalog. The next one records their deletion.
     never_catalogued: Vec<DeletedTopic>,
+    /// The partitions whose chains may be of another history, or gone. Each begins a chain that replaces none.
+    unchained: Vec<TopicIdPartition>,
     /// Why a log that has lost records does not go on.
     waiting_logs: Vec<String>,
     /// What fails, and why.
@@ -91,6 +93,14 @@ impl Backups {
     pub(super) fn new(peers: Peers) -> Self {
         let (state, tails_wanted, packs_wanted, catalog_turn, packs_turn) = Default::default();
         Self { peers, state, tails_wanted, packs_wanted, catalog_turn, packs_turn }
+    }
+
+    /// The store is not as this broker has left it, so these partitions are archived anew, and earlier failures are outdated.
+    pub(super) fn begin_again(&self, partitions: Vec<TopicIdPartition>) {
+        let mut state = self.state.lock();
+        state.selected.values_mut().for_each(|it| it.is_renewed = true);
+        state.problems.clear();
+        state.unchained = partitions;
     }
 
     /// Keeps the reasons for `milena doctor`, and logs new ones.

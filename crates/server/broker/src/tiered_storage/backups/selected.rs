@@ -145,6 +145,10 @@ impl TieredStorage {
                 tracing::warn!(code = "remote-storage", partition = %partition.name(), saved_end = lost.end_offset, "the log lacks records that the backup has; `milena restore --until` brings them back");
             }
             let now_ms = self.ports.clock.now_ms();
+            if self.backups.state.lock().unchained.extract_if(.., |it| *it == id).count() > 0 {
+                let new = log.new_chain(current.as_ref(), now_ms);
+                current = Some(Chain { replaces_from: new.id, ..new });
+            }
             self.with_selected(partition, epoch, &mut |it| {
                 let next = if std::mem::take(&mut it.is_renewed) {
                     ChainedLog::new_chain

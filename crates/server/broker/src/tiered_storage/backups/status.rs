@@ -13,6 +13,12 @@ impl TieredStorage {
     pub fn backup_status(&self) -> BackupResponse {
         let (interval, replacement) = (self.catalog_interval(), self.replacement().map(|it| it.to_string()));
         let unsupported = self.segments.source("").err().filter(|_| !self.selection().0.is_empty());
+        let (selection, image) = (self.selection(), self.partitions.metadata().image());
+        let mut topics = image.topics.iter().filter(|it| !INTERNAL_TOPICS.contains(&&*it.name)).peekable();
+        let is_void =
+            !selection.0.is_empty() && topics.peek().is_some() && !topics.any(|it| selection.has(&it.name));
+        let void =
+            is_void.then(|| format!("milena.backup.topics={} selects no topic", selection.0.join(",")));
         let state = self.backups.state.lock();
         // All work of a replaced cluster fails for the one reason.
         let problems = state.problems.iter().filter(|_| replacement.is_none());
@@ -22,7 +28,7 @@ impl TieredStorage {
                 .catalog_ms
                 .map_or(-1, |ms| self.ports.clock.now_ms().saturating_sub(ms).max(0)),
             catalog_interval_ms: interval.as_millis() as i64,
-            problems: problems.map(|(problem, reason)| format!("{problem}: {reason}")).collect(),
+            problems: problems.map(|(problem, reason)| format!("{problem}: {reason}")).chain(void).collect(),
             retention_ms: self.period_ms(),
             source_id: self.source_id().unwrap_or_default(),
             faults: replacement

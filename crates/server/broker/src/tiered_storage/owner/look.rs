@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use backup::{Evidence, Replacement, Standing};
 use protocol::private_messages::marker::Marker;
-use remote_storage::{Cause, StoreError};
+use remote_storage::{Cause, ParcelKind, StoreError};
 use tokio::time::{Instant, sleep};
 use types::Offset;
 
@@ -88,6 +88,16 @@ impl TieredStorage {
         if memory.looked.is_none() || standing != Standing::Owner {
             let was_stopped = standing == Standing::Owner && marker.as_ref().is_some_and(|it| it.is_stopped);
             self.ownership.was_stopped.store(was_stopped, Ordering::Relaxed);
+        }
+        if memory.marker.is_some()
+            && marker.is_none()
+            && self.segments.list_parcels(ParcelKind::Marker, Some(source)).await.is_ok()
+        {
+            tracing::error!(
+                code = "remote-storage",
+                "the owner marker has gone, so the store may have lost more: the archive is written anew, and `milena backup` checks the rest"
+            );
+            self.archive_anew();
         }
         (memory.looked, memory.marker) = (Some((began, standing)), marker);
         self.publish(standing);

@@ -118,6 +118,11 @@ impl TieredStorage {
         Some(memory)
     }
 
+    fn archive_anew(&self) {
+        let led = self.partitions.all().into_iter().filter(|it| it.led_epoch().is_some());
+        self.backups.begin_again(led.map(|it| it.id()).collect());
+    }
+
     /// Acts on the result of a look.
     fn publish(&self, standing: Standing) {
         let earlier = self
@@ -132,6 +137,7 @@ impl TieredStorage {
             }
             (Some(_), None) => {
                 tracing::info!("this cluster owns its objects again");
+                self.archive_anew();
                 self.hold_led_partitions();
             }
             _ => {}

@@ -51,17 +51,40 @@ impl Restore<'_> {
                 objects.partitions.clear();
             }
             let had_records = topic.partitions.iter().any(|it| it.end_offset > it.start_offset);
-            if named.is_some() && is_of_past && had_records && !objects.has_objects() {
-                return Err(format!(
-                    "the backup has no records of {}: it was not in milena.backup.topics, its period has ended, or it was erased",
+            let mut topic = topic.clone();
+            if is_of_past && had_records && !objects.has_objects() {
+                let reason = format!(
+                    "the backup has no records of {}: it was not in milena.backup.topics, its period has ended, it was erased, or its packs are lost",
                     topic.name
-                )
-                .into());
+                );
+                if named.is_some() {
+                    return Err(reason.into());
+                }
+                // One erased topic must not need the consent to gaps in all others.
+                self.note_loss(reason);
+                topic.partitions.iter_mut().for_each(|it| it.saved_end = -1);
             }
-            selected.push((topic.clone(), objects));
+            if named.is_some()
+                && self.until_ms().is_none()
+                && is_archived
+                && topic.partitions.iter().any(|it| it.start_offset > 0)
+            {
+                self.note(format!(
+                    "the first records of {} are deleted; --until TIME gives the topic as it was before",
+                    topic.name
+                ));
+            }
+            selected.push((topic, objects));
         }
         // Deleted topics are not missed, nor are those that were created after the requested time.
-        source.iter().flat_map(|it| &it.catalog.deleted).for_each(|it| _ = found.remove(&it.topic_id));
+        for deleted in source.iter().flat_map(|it| &it.catalog.deleted) {
+            if found.remove(&deleted.topic_id).is_some_and(|it| !it.packs.is_empty()) && named.is_some() {
+                self.note(format!(
+                    "the backup also has a deleted topic named {}; --topic={} --as NAME restores it",
+                    deleted.name, deleted.topic_id
+                ));
+            }
+        }
         found.retain(|_, it| !it.partitions.is_empty() || it.modified_ms > catalog_ms - CATALOG_MS_MAX);
         if let Some(until_ms) = self.until_ms().filter(|_| source.is_some()) {
             found.retain(|_, it| {

@@ -22,13 +22,29 @@ impl Restore<'_> {
         let (led, answered) = self.tier.ask_leaders().await;
         answered?;
         let (sources, mut topics) = (markers::with_predecessors(self.store, own).await?, Vec::new());
+        let mut foreign = Vec::new();
         for pack in retried(|| self.store.list_parcels(ParcelKind::Pack, None)).await? {
             let name = PackName::of(&pack).filter(|it| is_wanted(Some(named), it.topic, it.topic_id));
+            foreign.extend(
+                name.map(|it| format!("{}{}/{}/", ParcelKind::Pack, pack.id.source, it.topic))
+                    .filter(|_| !sources.contains(&pack.id.source)),
+            );
             topics.extend(
                 name.filter(|_| sources.contains(&pack.id.source))
                     .map(|it| (it.topic_id, it.topic.to_owned())),
             );
         }
+        foreign.dedup();
+        for folder in foreign {
+            self.note(format!("the store keeps a topic of this name for a cluster that this one has not adopted; erase it there, or delete {folder}"));
+        }
+        // A deleted topic whose packs are lost is erased, so that nobody misses them.
+        let deleted = self.tier.newest_catalog(own).await?.deleted.into_iter();
+        topics.extend(
+            deleted
+                .filter(|it| is_wanted(Some(named), &it.name, it.topic_id))
+                .map(|it| (it.topic_id, it.name)),
+        );
         topics.cold_sort();
         topics.dedup();
         let (image, selection) = (self.image(), self.tier.selection());

@@ -26,7 +26,11 @@ impl Restore<'_> {
         topics: &[PlannedTopic],
         built: &mut [Vec<Built>],
     ) -> Result<(), Failed> {
-        self.tell("committing the offsets of groups");
+        self.tell(if self.request.is_dry_run {
+            "comparing the offsets of groups"
+        } else {
+            "committing the offsets of groups"
+        });
         let numbers: BTreeMap<_, _> =
             topics.iter().enumerate().map(|(number, it)| (it.source.topic_id, number)).cold_collect();
         let mut commits = Vec::new();

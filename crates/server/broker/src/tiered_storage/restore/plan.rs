@@ -104,7 +104,12 @@ impl Restore<'_> {
                 (None, is_restored)
                     if is_restored || found.partitions.is_empty() && self.request.topic.is_none() =>
                 {
-                    self.note(format!("{name} exists already, and stays as it is"));
+                    let advice = if self.request.topic.is_some() {
+                        "; --as NAME makes a copy, and --until TIME one of an earlier time"
+                    } else {
+                        ""
+                    };
+                    self.note(format!("{name} exists already, and stays as it is{advice}"));
                     if !is_restored {
                         self.report_missing(&source);
                     }
@@ -117,6 +122,12 @@ impl Restore<'_> {
                     ));
                     self.report.lock().left_out.push(name);
                     return Ok(None);
+                }
+                (None, _) if self.request.topic.is_some() => {
+                    return Err(format!(
+                        "this cluster has another topic {name}; choose a free name with --as"
+                    )
+                    .into());
                 }
                 (None, _) => {
                     return Err(format!(

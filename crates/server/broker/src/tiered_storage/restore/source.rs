@@ -2,6 +2,7 @@
 
 use backup::{Source, choose_source, is_wanted};
 use remote_storage::{ListedParcel, ParcelKind};
+use types::calendar::DateTime;
 
 use super::{Failed, Restore, is_lost, retried};
 use crate::tiered_storage::backups::written_ms;
@@ -26,13 +27,16 @@ impl Restore<'_> {
                 source => sources.extend(source?.map(|source| Source { is_succeeded, ..source })),
             }
         }
-        if let Some(until_ms) = self.until_ms().filter(|_| sources.is_empty()) {
+        if self.until_ms().is_some() && sources.is_empty() {
             let oldest = listed.iter().filter_map(written_ms).min();
             let oldest =
-                oldest.map(|ms| format!("; its oldest catalog is {} s later", (ms - until_ms) / 1000 + 1));
+                oldest.map(|ms| format!("; the earliest time is {}Z", DateTime::of_seconds(ms / 1000 + 1)));
             return Err(
                 format!("the backup does not reach back to that time{}", oldest.unwrap_or_default()).into()
             );
+        }
+        if self.until_ms() > Some(self.tier.ports.clock.now_ms()) {
+            self.note("the time of --until is in the future, so the newest records are restored");
         }
         if let Some(id) = named.filter(|_| sources.is_empty()) {
             return Err(format!("the store has no catalog of the source {id}").into());

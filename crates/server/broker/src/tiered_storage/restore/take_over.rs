@@ -7,7 +7,6 @@ use backup::{Replacement, Standing, topic_in};
 use config::{INTERNAL_TOPICS, StorageMode};
 use metadata::{ConfigResource, MetadataImage, TopicImage};
 use protocol::private_messages::catalog::Catalog;
-use protocol::private_messages::restore_metadata_request::RestoreMetadataRequest;
 use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
 use remote_storage::Cause;
 use tiering::SegmentState;
@@ -16,7 +15,6 @@ use types::TopicIdPartition;
 use super::found::{Found, FoundTopic};
 use super::segments::{SEGMENTS_OF_WRITE, started};
 use super::steps::producer_ids_after;
-use super::topics::RAISE_EPOCHS;
 use super::{Failed, READS_AT_ONCE, Restore, all};
 
 /// For the leaders after the last catalog.
@@ -57,7 +55,7 @@ impl Restore<'_> {
                 found.partitions.values().flat_map(|it| &it.pieces).map(|it| it.piece.leader_epoch);
             let highest = known.map(|it| it.leader_epoch).chain(of_pieces).fold(of_segments, i32::max);
             if found.has_objects() && !self.request.is_dry_run {
-                self.raise_epochs(topic, highest.saturating_add(EPOCH_MARGIN)).await?;
+                self.tier.raise_epochs(topic.id, highest.saturating_add(EPOCH_MARGIN)).await?;
             }
         }
         if self.request.is_dry_run {
@@ -97,7 +95,7 @@ impl Restore<'_> {
                 it.settings != saved.settings || it.partitions.len() < saved.partitions.len()
             }) {
                 notes.push(format!(
-                    "{} has other settings or fewer partitions than in the newest catalog",
+                    "{0} has other settings or fewer partitions than in the newest catalog; afterwards, milena restore --from URL --topic {0} --as NAME --until TIME gives the saved one",
                     saved.name
                 ));
             }
@@ -149,25 +147,5 @@ impl Restore<'_> {
             self.note(format!("{} gets the segments that __remote_log_metadata lacks: {count}", topic.name));
         }
         Ok(highest)
-    }
-
-    /// Two histories with the same epoch could not be told apart.
-    async fn raise_epochs(&self, topic: &TopicImage, leader_epoch: i32) -> Result<(), Failed> {
-        let is_lower = |image: &MetadataImage| {
-            image
-                .topics
-                .by_id(topic.id)
-                .is_some_and(|it| it.partitions.values().any(|it| it.leader_epoch.0 < leader_epoch))
-        };
-        while is_lower(&*self.tier.current_image().await?) {
-            self.ask_controller(RestoreMetadataRequest {
-                step: RAISE_EPOCHS,
-                topic_id: topic.id,
-                leader_epoch,
-                ..Default::default()
-            })
-            .await?;
-        }
-        Ok(())
     }
 }

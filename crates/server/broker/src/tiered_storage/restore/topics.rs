@@ -16,7 +16,6 @@ use crate::leaders::checked;
 const CREATE: i8 = 0;
 const ADD: i8 = 1;
 const OPEN: i8 = 2;
-pub(super) const RAISE_EPOCHS: i8 = 3;
 /// Each replica takes several syncs of the disk.
 const REPLICAS_OF_REQUEST: usize = 16;
 const RECORDS_OF_REQUEST: usize = 5_000;
@@ -134,7 +133,7 @@ impl Restore<'_> {
     }
 
     #[io::boxed]
-    pub(super) async fn ask_controller(&self, request: RestoreMetadataRequest) -> Result<(), Failed> {
+    async fn ask_controller(&self, request: RestoreMetadataRequest) -> Result<(), Failed> {
         let response = self
             .tier
             .controller

@@ -53,6 +53,12 @@ impl Restore<'_> {
         // The other notes are for whoever restores.
         let report = &mut *self.report.lock();
         report.notes.clone_from(&report.losses);
+        let problem = if self.action == Action::Verify {
+            "the last verification has found damage"
+        } else {
+            "the last backup has found damage"
+        };
+        self.tier.backups.note(problem, report.losses.first().map_or(Ok(()), |loss| Err(loss.into())));
         Ok(())
     }
 

@@ -8,7 +8,9 @@
 //! | `saved` | reads the catalog and the pieces, once for all held logs |
 //! | `refill` | appends what a log lacks |
 //! | `transactions` | aborts the transactions whose end is lost |
+//! | `epochs` | gives a log on older disks leader epochs that the store has not seen |
 
+mod epochs;
 mod refill;
 mod saved;
 mod transactions;
@@ -88,7 +90,8 @@ impl TieredStorage {
     /// Runs until the future is dropped.
     #[io::boxed]
     pub(super) async fn resume_logs(&self) {
-        let (gate, mut deadlines) = (&self.partitions.context().bucket, BTreeMap::new());
+        let (gate, mut deadlines, mut leapt) =
+            (&self.partitions.context().bucket, BTreeMap::new(), Some(Vec::new()));
         loop {
             let mut held: Vec<_> = self.partitions.all().into_iter().filter(|it| it.is_held()).collect();
             // Logs with a known loss take long, so the others come first.
@@ -123,6 +126,17 @@ impl TieredStorage {
                         format!("{} cannot go on after the records in the store: {reason}", partition.name());
                     reasons.extend((Instant::now() >= deadline).then_some(reason));
                     continue;
+                }
+                let topic_id = partition.id().topic_id;
+                if self.has_backups()
+                    && self.ownership.known().is_none()
+                    && let Some(topics) = leapt.as_mut().filter(|it| !it.contains(&topic_id))
+                {
+                    topics.push(topic_id);
+                    // A controller that fails, or is Kafka's, is not asked again.
+                    if !self.leap_epochs(topic_id).await {
+                        leapt = None;
+                    }
                 }
                 gate.gone.lock().remove(&partition.id());
                 deadlines.remove(&partition.id());

@@ -1,81 +1,21 @@
-//! Restarts, lost directories, older and copied disks, and what a cluster may do that does not own the bucket.
+//! Restarts, lost directories, and older and copied disks.
 
 use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
 use io::Disk;
-use protocol::private_messages::backup_request::BackupRequest;
 use remote_storage::{Cause, Fault, Operation};
 use tokio::time::sleep;
 
-use super::calls::{self, Action, LOWEST, patiently};
-use super::{Operator, nodes, restoring, writing};
-use crate::cluster::client::Client;
+use super::calls::{self, Action, patiently};
+use super::strangers::{DOUBT, check_journal, faults, offer_records, tempt};
+use super::{Operator, nodes, restoring};
 use crate::cluster::diskless::plan::any;
 use crate::cluster::machine::End;
 use crate::cluster::plan::DIRECTORIES;
-use crate::cluster::{Cluster, tier, whole};
+use crate::cluster::{tier, whole};
 use crate::invariants::Violation;
-
-/// So long after its start, a cluster knows whether it is the owner.
-const DOUBT: Duration = Duration::from_secs(8);
-
-/// Starts a cluster that does not own the bucket, asks it for all that would change objects, and ends it. Unless the bucket shows
-/// that it `is_outdated`, it may take records until the owner has answered.
-pub(super) async fn tempt(cluster: &Rc<Cluster>, is_outdated: bool) {
-    cluster.bucket.take_journal();
-    let client = &mut nodes::start(cluster, "stranger").await;
-    if is_outdated {
-        offer_records(client).await;
-    }
-    sleep(DOUBT).await;
-    offer_records(client).await;
-    if faults(client).await.is_empty() {
-        cluster.fail(Violation::new("only_owners_write", "the stranger reports no fault".to_owned()));
-    }
-    // Only the effects on the bucket count.
-    _ = calls::ask(
-        client,
-        LOWEST,
-        &BackupRequest { saves_now: true, writes_catalog: true, ..Default::default() },
-    )
-    .await;
-    if let Some((name, _)) = calls::partitions(client).pop() {
-        calls::delete_topic(client, name).await;
-    }
-    sleep(DOUBT / 2).await;
-    nodes::end_somehow(cluster).await;
-    check_journal(cluster);
-}
-
-async fn offer_records(client: &mut Client) {
-    let has_archive = client.cluster.plan.settings.contains(&("milena.backup.topics", "*"));
-    for (name, id) in calls::partitions(client) {
-        let values = writing::draw_values(client);
-        if (has_archive || !name.starts_with("local")) && writing::send(client, id, &values).await.is_ok() {
-            client
-                .cluster
-                .fail(Violation::new("only_owners_acknowledge", format!("{name} takes {values:?}")));
-        }
-    }
-}
-
-/// A cluster that is not the owner may only have asked for a twin.
-fn check_journal(cluster: &Cluster) {
-    let is_question = |key: &str| key.ends_with("/claim") || key.ends_with("/answer");
-    match cluster.bucket.take_journal().iter().find(|key| !is_question(key.as_str())) {
-        Some(key) => cluster.fail(Violation::new("only_owners_write", format!("{key} was changed"))),
-        None => cluster.counts.borrow_mut().strangers_refused += 1,
-    }
-}
-
-async fn faults(client: &mut Client) -> Vec<String> {
-    let status = patiently(async || calls::ask_all(client, &BackupRequest::default()).await).await;
-    let faults = status.unwrap_or_default().faults;
-    client.tell(&format!("faults: {faults:?}"));
-    faults
-}
 
 impl Operator {
     /// One node ends in any way, and starts again.

@@ -11,7 +11,8 @@
 //! | `writing` | topics, records, transactions, a group | |
 //! | `saving` | `milena backup` | `backups_are_complete` |
 //! | `deleting` | deletions, erasures, the end of the period | `erased_packs_leave`, `expired_packs_leave` |
-//! | `accidents` | restarts, lost directories, older and copied disks | `only_owners_write`, `only_owners_acknowledge`, `take_overs_end` |
+//! | `accidents` | restarts, lost directories, older and copied disks | `take_overs_end` |
+//! | `strangers` | clusters that do not own the bucket | `only_owners_write`, `only_owners_acknowledge` |
 //! | `restoring` | rehearsals, restores in place, undone deletions | `restores_end`, `rehearsals_change_nothing`, `saved_records_are_restored` |
 //! | `restored` | compares a report with the restored partitions | `restores_report_what_they_lack`, `restores_invent_nothing`, `groups_keep_their_offsets` |
 
@@ -24,6 +25,7 @@ mod promises;
 mod restored;
 mod restoring;
 mod saving;
+mod strangers;
 mod writing;
 
 use std::collections::BTreeMap;

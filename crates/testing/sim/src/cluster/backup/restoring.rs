@@ -7,7 +7,7 @@ use protocol::private_messages::restore_request::RestoreRequest;
 use super::plan::{self, REHEARSAL, URL};
 use super::promises::{Promise, Promises};
 use super::restored::{EXACT, Restored};
-use super::{Operator, accidents, calls, nodes};
+use super::{Operator, calls, nodes, strangers};
 use crate::cluster::Cluster;
 use crate::cluster::client::Client;
 use crate::cluster::diskless::operator::set_features;
@@ -122,7 +122,7 @@ impl Operator {
         (self.older_disks, self.has_lost_logs) = (nodes::copy_disks(&new), false);
         self.note_returned_topics();
         if self.entropy.below(2) == 0 {
-            accidents::tempt(&old, true).await;
+            strangers::tempt(&old, true).await;
         }
     }
 
