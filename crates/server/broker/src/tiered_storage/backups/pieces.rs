@@ -109,6 +109,12 @@ impl TieredStorage {
                 self.ports.blocking.run(move || verified(&content, committed)).await?
             }
         };
+        if log.recovery_point() < end {
+            // A power cut must not leave the log behind a store that may be away at the next start. The records of a disk that
+            // fails are saved all the more.
+            let log = log.clone();
+            _ = self.ports.blocking.run(move || log.flush()).await;
+        }
         epochs.truncate_from_end(end);
         epochs.truncate_from_start(from.plus(-1));
         let epochs = epochs.entries().map(|(epoch, start)| TailEpoch {
