@@ -23,7 +23,7 @@ pub(crate) const KEYS: &[NodeKey] = &[
     implemented("milena.backup.interval.ms", Long, None, AtLeast(0)).with(&[Dynamic])
         .meaning("How often a broker writes the catalog for milena restore into remote storage: topics, settings, ACLs, quotas and the offsets of groups. If not set, every minute in a cluster with diskless topics or milena.backup.topics. With 0 and without milena.backup.topics, only milena backup writes it. Set it for all brokers."),
     implemented("milena.backup.plaintext.secrets", Boolean, Some("false"), Any).with(&[Dynamic])
-        .meaning("Whether a backup without rsm.config.encryption.enabled also has secrets: the configs of connectors, the rules of buses, SCRAM credentials and secret settings. Whoever can read the bucket can then read them."),
+        .meaning("Whether a backup without rsm.config.encryption.enabled also has secrets: the configs of connectors, the rules of buses, SCRAM credentials and secret settings. Any reader of the bucket can then read them."),
     implemented("milena.backup.retention.ms", Long, Some("604800000"), AtLeast(0)).with(&[Dynamic])
         .meaning("How long the backup keeps records of milena.backup.topics after they have left the cluster, and so how far milena restore --until goes back. A lower value deletes the older history. Set it for all brokers."),
     implemented("milena.backup.tail.interval.ms", Long, Some("5000"), AtLeast(0)).with(&[Dynamic])

@@ -67,7 +67,7 @@ impl TieredStorage {
         let known =
             self.backups.state.lock().selected.get(&partition.id()).filter(|it| it.epoch == epoch).cloned();
         let known = known.unwrap_or_default();
-        // Whoever makes a topic tiered has chosen to put it into the store.
+        // By making a topic tiered, the operator has chosen to put it into the store.
         let may_have_secrets = self.may_save_secrets() || partition.log().is_tiered();
         (
             selection.treatment(

@@ -47,7 +47,7 @@ impl Restore<'_> {
         let mut writers: Vec<_> =
             pieces.map(|piece| piece.source).chain(source.as_ref().map(|it| it.id)).collect();
         writers.dedup();
-        // Without a catalog, all segments are adopted, whoever has written them.
+        // Without a catalog, the segments of every cluster in the store are adopted.
         if source.is_none() && self.is_in_place() {
             writers.extend(self.marked_owners().await?);
         }

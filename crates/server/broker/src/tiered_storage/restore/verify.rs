@@ -50,7 +50,7 @@ impl Restore<'_> {
         if self.action == Action::Verify {
             self.verify(&source, &segments).await?;
         }
-        // The other notes are for whoever restores.
+        // The other notes apply only to a real restore.
         let report = &mut *self.report.lock();
         report.notes.clone_from(&report.losses);
         let problem = if self.action == Action::Verify {
