@@ -23,6 +23,7 @@ mod message;
 mod older_nodes;
 mod reader;
 mod records_field;
+pub mod restore_codes;
 mod tagged_fields;
 mod writer;
 
