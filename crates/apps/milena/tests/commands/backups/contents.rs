@@ -1,12 +1,13 @@
 //! What users believe is saved: the last seconds, the offsets of groups, settings, and the state of services.
+//! Commands warn where the backup has more or less than that.
 
 use std::fs;
 
 use serde_json::json;
 
 use super::{
-    ARCHIVE_ALL, BACKUP, DISKLESS, FEATURES, Site, TIERED, all_done, extents, lines, node_command, put, read,
-    wait_until, words,
+    ARCHIVE_ALL, BACKUP, DISKLESS, FEATURES, LOCAL, Site, TIERED, all_done, extents, lines, node_command,
+    put, read, wait_until, words,
 };
 use crate::commands::node::Node;
 
@@ -143,4 +144,58 @@ fn the_state_of_services_is_saved_unasked_but_secrets_only_by_choice() {
     for (topic, key) in keys {
         assert_eq!(read(&new, &format!("{topic} --print-key")), format!("{key}\t0\n"));
     }
+}
+
+/// A node that has archived the offsets 0 to 4 of `t`.
+fn with_archive(site: &Site) -> Node {
+    let node = site.start("old", &[ARCHIVE_ALL]);
+    node.done(&words(LOCAL));
+    put(&node, "t", 0..5);
+    node.done(&words(BACKUP));
+    node
+}
+
+/// The warnings of a command that succeeds.
+fn warnings(node: &Node, line: &str) -> String {
+    let told = node.ask(&words(line));
+    assert_eq!(told.code, Some(0), "{told:?}");
+    told.err
+}
+
+#[test]
+fn a_shorter_period_and_a_pattern_without_a_topic_get_warnings() {
+    let site = Site::new();
+    let node = with_archive(&site);
+    let told = warnings(&node, "config set broker all milena.backup.retention.ms=3600000");
+    assert!(told.contains("reach back 1h instead of 7d"), "{told}");
+    let told = warnings(&node, "config set broker all milena.backup.retention.ms=2592000000");
+    assert!(!told.contains("reach back"), "{told}");
+    let unset = "config unset broker all milena.backup.retention.ms --dry-run";
+    wait_until("the default is shorter", &|| warnings(&node, unset).contains("7d instead of 30d"));
+    node.done(&words("config set broker all milena.backup.topics=typo"));
+    wait_until("doctor warns", &|| node.ask(&["doctor"]).out.contains("typo selects no topic"));
+}
+
+#[test]
+fn a_restore_shows_the_way_to_deleted_records_and_topics() {
+    let site = Site::new();
+    let node = with_archive(&site);
+    let assert_warns = |options: &str, warning: &str| {
+        let told = warnings(&node, &site.restore(options));
+        assert!(told.contains(warning), "{told}");
+    };
+    all_done(&node, &["partition delete-records t-0=2", BACKUP]);
+    assert_warns("--topic t", "t exists already, and stays as it is; --as NAME");
+    assert_warns("--topic t --as rest", "the first records of t are deleted; --until");
+    assert_warns("--topic t --as late --until 2100-01-01T00:00:00Z", "is in the future");
+    node.refused(&words(&site.restore("--topic t --as early --until 24h")), 1, "the earliest time is");
+
+    let id = node.answer(&words("topic describe t"))[0]["id"].take();
+    let by_id = format!("--topic={} --as", id.as_str().expect("a text"));
+    all_done(&node, &["topic delete t", LOCAL]);
+    put(&node, "t", 7..9);
+    node.done(&words(BACKUP));
+    assert_warns("--topic t --as second", &format!("also has a deleted topic named t; {by_id}"));
+    node.done(&words(&site.restore(&format!("{by_id} first"))));
+    assert_eq!([read(&node, "first"), read(&node, "second")], [lines(2..5), lines(7..9)]);
 }

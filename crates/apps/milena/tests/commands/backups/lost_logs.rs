@@ -1,9 +1,11 @@
 //! A node that has lost a log or the ledger goes on from the store, and deletes nothing there.
 
 use std::fs;
+use std::path::PathBuf;
 
 use super::{
-    ARCHIVE_ALL, BACKUP, DISKLESS, FEATURES, LOCAL, Site, all_done, await_fault, lines, put, read, words,
+    ARCHIVE_ALL, BACKUP, DISKLESS, FEATURES, LOCAL, Site, all_done, await_fault, lines, put, read,
+    wait_until, words,
 };
 use crate::commands::node::Node;
 
@@ -60,4 +62,54 @@ fn after_a_lost_ledger_the_backup_is_whole_and_can_be_taken_over() {
     old.refused(&["backup"], 1, "--take-over");
     assert_eq!(old.done(&words("backup --take-over --yes")), "backup taken over\n");
     assert_goes_on(&site, &old);
+}
+
+/// A node that has lost the offsets 0 to 8 of `t`. The result also has the place of the pack with offset 3, which was moved to `away`.
+fn waiting_at_a_gap(site: &Site) -> (Node, PathBuf) {
+    let node = site.start("old", &[ARCHIVE_ALL]);
+    node.done(&words(LOCAL));
+    let [_, after_first, _] = [0..3, 3..4, 4..9].map(|numbers| {
+        let earlier = site.packs().len();
+        put(&node, "t", numbers);
+        node.done(&words(BACKUP));
+        earlier
+    });
+    node.stop();
+    let pack = site.packs().remove(after_first);
+    fs::rename(&pack, site.path("away")).expect("moved");
+    fs::remove_dir_all(site.path("old/t-0")).expect("removed");
+    let node = site.start("old", &[ARCHIVE_ALL]);
+    await_fault(&node);
+    (node, pack)
+}
+
+#[test]
+fn a_lost_log_waits_at_a_gap_until_the_records_are_given_up() {
+    let site = Site::new();
+    let (node, _) = waiting_at_a_gap(&site);
+    let told = node.ask_with_input(&words("produce t --timeout 1s"), b"early\n");
+    assert_ne!(told.code, Some(0), "{told:?}");
+    // The log is no longer empty, so only the store shows the loss.
+    node.stop();
+    let node = site.start("old", &[ARCHIVE_ALL]);
+    await_fault(&node);
+    let told = node.ask(&["doctor"]);
+    assert!(told.out.contains("lacks offset 3; unclean.leader.election.enable=true"), "{told:?}");
+
+    node.done(&words("config set topic t unclean.leader.election.enable=true"));
+    put(&node, "t", 100..102);
+    wait_until("the fault is over", &|| !node.ask(&["doctor"]).out.contains("waits for those in the store"));
+    all_done(&node, &[BACKUP, &site.restore("--topic t --as u --require-all")]);
+    for topic in ["t", "u"] {
+        assert_eq!(read(&node, topic), lines(0..3) + &lines(100..102), "{topic}");
+    }
+}
+
+#[test]
+fn a_lost_log_goes_on_when_the_missing_pack_is_back() {
+    let site = Site::new();
+    let (node, pack) = waiting_at_a_gap(&site);
+    fs::rename(site.path("away"), pack).expect("moved");
+    put(&node, "t", 9..10);
+    assert_eq!(read(&node, "t"), lines(0..10));
 }
