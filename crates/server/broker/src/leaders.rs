@@ -6,6 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use metadata::MetadataImage;
 use protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
+use protocol::messages::fetch_response::PartitionData;
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use protocol::{Records, Request};
@@ -207,6 +208,17 @@ impl Leaders {
                 return self.partitions.blocking().run(read).await;
             }
         };
+        let data = self.fetch(node, id, from).await?;
+        Ok(if let Some(Records::Bytes(batches)) = data.records { batches } else { Bytes::new() })
+    }
+
+    /// What a replica, which need not lead, answers a consumer.
+    pub(crate) async fn fetch(
+        &self,
+        node: NodeId,
+        id: TopicIdPartition,
+        from: Offset,
+    ) -> Result<PartitionData, String> {
         let (partition, fetch_offset) = (id.partition.0, from.0);
         let partitions = vec![FetchPartition {
             partition,
@@ -220,7 +232,7 @@ impl Leaders {
         checked(response.error_code)?;
         let data = only(response.responses.into_iter().flat_map(|topic| topic.partitions))?;
         checked(data.error_code)?;
-        Ok(if let Some(Records::Bytes(batches)) = data.records { batches } else { Bytes::new() })
+        Ok(data)
     }
 
     /// Appends a batch, and waits until it is committed. After an error, it may be so anyway.

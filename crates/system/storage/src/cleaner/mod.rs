@@ -36,6 +36,8 @@ pub use cleaning::{Cleaned, CleanerSettings, Cleaning, Progress};
 pub use error::CleanError;
 pub use in_tier::{CleanedSegment, TierCleaning};
 pub use recall::RecalledSegment;
+pub use retention::BatchFailure;
+pub(crate) use retention::options_of_legacy;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 

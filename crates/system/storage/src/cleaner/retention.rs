@@ -45,11 +45,13 @@ pub(super) struct Kept {
     pub(super) aborted: Option<AbortedTransaction>,
 }
 
-/// Why a batch cannot be cleaned.
+/// Why a batch cannot be rewritten.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum BatchFailure {
+pub enum BatchFailure {
+    /// It cannot be read.
     #[error(transparent)]
     Record(#[from] RecordError),
+    /// Its records do not make a batch.
     #[error(transparent)]
     Build(#[from] BuildError),
 }
@@ -226,7 +228,11 @@ fn options_of(batch: &RecordBatch) -> Result<BatchOptions, RecordError> {
     })
 }
 
-fn options_of_legacy(batch: &LegacyBatch, base_offset: Offset) -> Result<BatchOptions, RecordError> {
+/// The options with which a message of format 0 or 1 becomes a batch of format 2.
+pub(crate) fn options_of_legacy(
+    batch: &LegacyBatch,
+    base_offset: Offset,
+) -> Result<BatchOptions, RecordError> {
     let header = batch.header();
     Ok(BatchOptions {
         base_offset,

@@ -8,6 +8,7 @@ mod failed_syncs;
 mod faults;
 mod fixture;
 mod following;
+mod intact;
 mod io_mode;
 mod leftovers;
 mod missing;

@@ -31,7 +31,7 @@ impl HeaderScan<'_> {
         read(&mut checksum, located.position + checksum_at as u64)?;
         let mut position = located.position + covered_at as u64;
         let end = located.position + located.header.size;
-        let mut piece = vec![0; CHECK_BYTES];
+        let mut piece = vec![0; CHECK_BYTES.min(located.header.size as usize)];
         while position < end {
             let wanted = piece.len().min((end - position) as usize);
             let length = read(&mut piece[..wanted], position)?;

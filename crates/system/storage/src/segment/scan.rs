@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use ::io::DiskFile;
 
 use super::Segment;
-use super::header::{BatchHeader, COMMON_LENGTH, Parsed};
+use super::header::{BatchHeader, COMMON_LENGTH, LENGTH, Parsed};
 use crate::{IoMode, LogError};
 
 /// A read for finding one batch from an index entry: covers the distance between two index entries twice.
@@ -98,6 +98,21 @@ impl<'a> HeaderScan<'a> {
                 }
             }
         }
+    }
+
+    /// The header at `position`; `None` unless the bytes there are the header of a whole batch.
+    pub(crate) fn at(&mut self, position: u64) -> Result<Option<Located>, LogError> {
+        if position >= self.end {
+            return Ok(None);
+        }
+        self.position = position;
+        self.fill((self.end - position).min(LENGTH as u64) as usize)?;
+        Ok(match BatchHeader::parse(&self.buffer[(position - self.buffer_start) as usize..]) {
+            Parsed::Header(header) if position + header.size <= self.end => {
+                Some(Located { header, position })
+            }
+            _ => None,
+        })
     }
 
     /// All bytes of the batch that was just returned; `None` if they are more than one read, or were removed in the

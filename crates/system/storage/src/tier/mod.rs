@@ -2,7 +2,7 @@
 //!
 //! | file | content |
 //! |---|---|
-//! | `closed` | the segments that can be copied, and what a copy consists of |
+//! | `closed`, `repair` | the segments that can be copied, also a second time, and what a copy consists of |
 //! | `start` | a replica that begins where remote storage ends |
 //! | `copied` | the indexes of a copy |
 //! | `pointers`, `fill` | the pointers of a diskless topic, and their batches |
@@ -17,6 +17,7 @@ mod closed;
 pub mod copied;
 mod fill;
 mod pointers;
+mod repair;
 pub(crate) mod rewritten;
 mod start;
 mod tail;

@@ -61,9 +61,14 @@ impl TailBuilder {
         self.batches.len()
     }
 
-    /// Appends a batch whose checksum is verified. Returns false if it does not continue the log.
+    /// Appends a batch whose checksum is verified. Returns false if it does not continue the log. A batch that was converted from an old
+    /// format has no leader epoch, and gets the latest one or 0, because a segment in the tier needs one.
     #[must_use]
     pub fn add(&mut self, header: &record::BatchHeader, body: &[u8]) -> bool {
+        let mut header = *header;
+        if header.partition_leader_epoch == LeaderEpoch::NONE {
+            header.partition_leader_epoch = self.epochs.latest().unwrap_or(LeaderEpoch(0));
+        }
         let batch = Bytes::from([&header.to_bytes()[..], body].concat());
         let Parsed::Header(header) = BatchHeader::parse(&batch) else { return false };
         let (epoch, latest) = (LeaderEpoch(header.leader_epoch), self.epochs.latest());

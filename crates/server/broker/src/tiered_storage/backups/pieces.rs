@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use protocol::private_messages::tail_index::{TailEpoch, TailIndex, TailPiece};
-use record::{AnyBatch, Batches};
 use remote_storage::{ListedParcel, ParcelId, ParcelPart, RemoteSegments, StoreError};
-use storage::{Log, LogError, ReadError, ReadRequest, ReadUpTo};
+use storage::{IntactBatches, IntactRead, Log, LogError, ReadError, ReadRequest, ReadUpTo};
 use tokio::time::{Instant, sleep};
 use types::{LeaderEpoch, Offset, PartitionIndex, TopicIdPartition};
 
@@ -86,7 +85,7 @@ impl TieredStorage {
     }
 
     /// The next committed batches: up to `ReadUpTo::LogEnd` as the disk has them, and otherwise as a consumer gets them. `None` if there
-    /// are none, or if `epoch` has ended.
+    /// are none, or if `epoch` has ended. All are in format 2. A consumer's batches that are damaged on the disk are replaced (`damage`).
     #[io::boxed]
     pub(super) async fn read_piece(
         &self,
@@ -99,16 +98,28 @@ impl TieredStorage {
         let (committed, mut epochs, log_start) =
             (log.high_watermark(), log.leader_epochs(), log.log_start_offset());
         let reading = log.clone();
-        let read =
-            move || read_disk(&reading, request)?.map(|content| verified(&content, committed)).transpose();
-        let (content, end) = match self.ports.blocking.run(read).await? {
-            Some(read) => read,
-            None if request.up_to == ReadUpTo::LogEnd => return Ok(None),
-            None => {
+        let mut is_damaged = false;
+        let batches = match self.ports.blocking.run(move || read_disk(&reading, request, committed)).await? {
+            IntactRead::Batches(batches) => batches,
+            // The log of a former leader may have been truncated during the read.
+            IntactRead::DamagedUntil(_) if self.saving_epoch(partition) != Some(epoch) => return Ok(None),
+            IntactRead::DamagedUntil(end) => {
+                let replacement = self.replace_damaged(partition, from..end, committed).await?;
+                is_damaged = replacement.is_loss;
+                replacement.batches
+            }
+            IntactRead::Elsewhere if request.up_to == ReadUpTo::LogEnd => return Ok(None),
+            IntactRead::Elsewhere => {
                 let content = self.read_store(partition, from).await?;
-                self.ports.blocking.run(move || verified(&content, committed)).await?
+                let epochs = epochs.clone();
+                self.ports
+                    .blocking
+                    .run(move || IntactBatches::of(&content, Offset(0)..committed, &epochs))
+                    .await?
             }
         };
+        let content = batches.content;
+        let end = batches.offsets.end;
         if log.recovery_point() < end {
             // A power cut must not leave the log behind a store that may be away at the next start. The records of a disk that
             // fails are saved all the more.
@@ -133,6 +144,7 @@ impl TieredStorage {
             length: content.len() as i32,
             epochs: epochs.collect(),
             saved_ms: self.ports.clock.now_ms(),
+            is_damaged,
             ..Default::default()
         };
         Ok((end > from && self.saving_epoch(partition) == Some(epoch)).then_some((piece, content)))
@@ -150,33 +162,20 @@ impl TieredStorage {
     }
 }
 
-/// `None` if only the store has the batches. Waits for the disk.
-fn read_disk(log: &Log, request: ReadRequest) -> Result<Option<Bytes>, Failed> {
-    match log.read(request) {
-        Err(ReadError::InTier | ReadError::Log(LogError::NotFilled { .. })) => Ok(None),
-        Err(ReadError::OffsetOutOfRange { .. }) => Ok(Some(Bytes::new())),
-        slice => Ok(Some(slice?.region.map_or(Ok(Bytes::new()), |region| region.read())?)),
-    }
-}
-
-/// The whole batches below `committed`, and their end.
-fn verified(content: &Bytes, committed: Offset) -> Result<(Bytes, Offset), Failed> {
-    let (mut length, mut end) = (0, Offset(0));
-    for batch in Batches::new(content.clone()) {
-        let batch = match batch {
-            Ok(batch) if batch.last_offset() >= committed => break,
-            Err(_) if length > 0 => break,
-            batch => batch?,
-        };
-        if !matches!(batch, AnyBatch::Batch(_)) {
-            return Err(format!(
-                "offset {} has a message format from before Kafka 0.11",
-                batch.last_offset()
-            )
-            .into());
+/// The batches below `committed`; `Elsewhere` if only the store has them. Waits for the disk.
+fn read_disk(log: &Log, request: ReadRequest, committed: Offset) -> Result<IntactRead, Failed> {
+    if request.up_to == ReadUpTo::HighWatermark {
+        match log.read_intact(request.from..committed, request.bytes_max)? {
+            IntactRead::Elsewhere => {}
+            read => return Ok(read),
         }
-        batch.verify_crc()?;
-        (length, end) = (length + batch.size(), batch.last_offset().plus(1));
     }
-    Ok((content.slice(..length), end))
+    let content = match log.read(request) {
+        Err(ReadError::InTier | ReadError::Log(LogError::NotFilled { .. })) => {
+            return Ok(IntactRead::Elsewhere);
+        }
+        Err(ReadError::OffsetOutOfRange { .. }) => Bytes::new(),
+        slice => slice?.region.map_or(Ok(Bytes::new()), |region| region.read())?,
+    };
+    Ok(IntactRead::Batches(IntactBatches::of(&content, Offset(0)..committed, &log.leader_epochs())?))
 }
