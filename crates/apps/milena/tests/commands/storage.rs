@@ -172,6 +172,40 @@ fn topics_of_a_metadata_log_that_is_damaged_or_gone_are_recovered_with_their_rec
     recover_and_read(data);
 }
 
+#[test]
+fn no_record_is_dropped_after_the_recovery_of_an_older_metadata_log() {
+    for restarts in [0, 2] {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let data = &directory.path().join("data");
+        let metadata = data.join("__cluster_metadata-0");
+        let copy = directory.path().join("copy");
+        let produce =
+            |node: &Node| assert_eq!(node.ask_with_input(&["produce", "t"], b"one\n").code, Some(0));
+        let mut node = Node::start_on(data);
+        node.done(&["topic", "create", "t", "--partitions", "1"]);
+        std::fs::create_dir(&copy).expect("made");
+        for name in ["00000000000000000000.log", "quorum-state"] {
+            std::fs::copy(metadata.join(name), copy.join(name)).expect("copied");
+        }
+        produce(&node);
+        for _ in 0..restarts {
+            node.stop();
+            node = Node::start_on(data);
+            produce(&node);
+        }
+        node.stop();
+        std::fs::remove_dir_all(&metadata).expect("removed");
+        std::fs::rename(&copy, &metadata).expect("renamed");
+        let told = storage(&["recover"], data);
+        assert!(restarts == 0 || told.out.contains("is older than the partition"), "{told:?}");
+        assert!(storage(&["recover"], data).out.contains("nothing has to be repaired"));
+        let node = Node::start_on(data);
+        produce(&node);
+        assert_eq!(node.done(&["consume", "t", "--exit-at-end"]).lines().count(), restarts + 2);
+        node.stop();
+    }
+}
+
 fn recover_and_read(data: &Path) {
     let outcome = |words: &[&str]| {
         let told = answer(words, data);

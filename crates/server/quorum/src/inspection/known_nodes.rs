@@ -23,12 +23,16 @@ pub struct KnownNodes {
     pub voters: Option<VoterSet>,
     /// The voters' ids.
     pub voter_ids: Vec<NodeId>,
-    image: MetadataImage,
+    pub(super) image: MetadataImage,
+    /// The types of the records in the image.
+    types: &'static [u8],
 }
 
 /// The types of RegisterBrokerRecord, UnregisterBrokerRecord, the two records of ACLs and RegisterControllerRecord, which are the second
 /// byte of a value: no other record has to be decoded.
 const TYPES: [u8; 5] = [0, 1, 18, 19, 27];
+/// The types of TopicRecord, PartitionRecord, PartitionChangeRecord and RemoveTopicRecord.
+const PARTITION_TYPES: [u8; 4] = [2, 3, 5, 9];
 
 impl KnownNodes {
     /// Reads the metadata log of a data directory. What is damaged is left out: a start will report it.
@@ -36,8 +40,17 @@ impl KnownNodes {
     /// # Errors
     /// Errors of the file system.
     pub fn read(disk: &Disk, data_directory: &Path) -> std::io::Result<Self> {
+        Self::read_types(disk, data_directory, &TYPES)
+    }
+
+    /// As [`Self::read`], but only the voters and the partitions.
+    pub(super) fn read_partitions(disk: &Disk, data_directory: &Path) -> std::io::Result<Self> {
+        Self::read_types(disk, data_directory, &PARTITION_TYPES)
+    }
+
+    fn read_types(disk: &Disk, data_directory: &Path, types: &'static [u8]) -> std::io::Result<Self> {
         let directory = data_directory.join(METADATA_LOG_DIRECTORY);
-        let mut known = Self::default();
+        let mut known = Self { types, ..Self::default() };
         let from = known.read_snapshot(disk, &directory)?;
         let segments = log_scan::segments(disk, &directory)?;
         let scanned = log_scan::scan(disk, &segments, &mut |found| {
@@ -130,7 +143,7 @@ impl KnownNodes {
     }
 
     fn add_value(&mut self, value: &Bytes) {
-        if value.get(1).is_some_and(|record_type| TYPES.contains(record_type))
+        if value.get(1).is_some_and(|record_type| self.types.contains(record_type))
             && let Ok(record) = decode_record(value.clone())
         {
             // One that cannot be replayed is from a newer version, which the start refuses.

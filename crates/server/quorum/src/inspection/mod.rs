@@ -7,6 +7,7 @@
 //! | `extent` | whether damage is more than the incomplete last write of a crash |
 //! | `known_nodes` | which nodes belong to the cluster |
 //! | `known_topics`, `partitions` | whether the data directories have partitions that never occurred in the log |
+//! | `newer_logs` | whether they have partitions with leader epochs that the log has not reached |
 //! | `remote_topics` | whether they have partitions whose old records are in remote storage |
 //! | `repairs` | damaged files that the log does not need |
 //! | `refusal` | why a node does not start |
@@ -15,6 +16,7 @@ mod extent;
 mod known_nodes;
 mod known_topics;
 pub(crate) mod log_scan;
+mod newer_logs;
 pub(crate) mod partitions;
 mod refusal;
 mod remote_topics;
@@ -136,6 +138,9 @@ pub fn inspect(at: Inspected<'_>) -> Result<Repairs, MetadataRefusal> {
     match bootstrap_file::read(at.disk, at.metadata_directory) {
         Err(error) if end == Offset(0) => return Err(MetadataRefusal::Unused(error)),
         _ => {}
+    }
+    if let Some(path) = newer_logs::find(at, &directory, end) {
+        return Err(MetadataRefusal::OlderThan(path));
     }
     // Last: only whole metadata tells the topics' settings.
     let mut topics = BTreeSet::new();

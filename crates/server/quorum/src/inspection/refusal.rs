@@ -33,6 +33,9 @@ pub enum MetadataRefusal {
         /// The evidence that it was longer.
         proof: LongerLog,
     },
+    /// The log in this directory of a partition has a leader epoch or a producer id that the metadata has not assigned.
+    #[error("the metadata log is older than the partition in {}, so new records could be dropped as duplicates", .0.display())]
+    OlderThan(PathBuf),
     /// Its first records are missing, and no snapshot covers them.
     #[error(transparent)]
     StartMissing(#[from] InconsistentSnapshots),

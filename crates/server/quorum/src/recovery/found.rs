@@ -26,7 +26,7 @@ pub(super) struct FoundPartition {
 }
 
 /// A log may have this many epochs more than its checkpoint, which is written with the next flush.
-const UNWRITTEN_EPOCHS_MAX: i32 = 100;
+pub(super) const UNWRITTEN_EPOCHS_MAX: i32 = 100;
 
 /// The logs in use and those moved aside, except logs without a topic id.
 pub(super) fn partitions(node: &StoppedNode) -> Result<Vec<FoundPartition>, RecoveryError> {

@@ -6,6 +6,7 @@
 //! | `kept` | the intact content of snapshots and log, including records after damage |
 //! | `found` | the partitions in the data directories, including those that were moved aside |
 //! | `adoption` | which of them are added to the metadata (pure) |
+//! | `counters` | leader epochs and producer ids that the partitions have used, and the metadata has lost |
 //! | `storage_modes` | the lost settings without which records in remote storage would be deleted (pure) |
 //! | `rewrite` | the new metadata log, and the renamed old files |
 //!
@@ -18,6 +19,7 @@ mod adoption;
 mod copied;
 #[cfg(test)]
 mod copied_test;
+mod counters;
 mod found;
 mod kept;
 mod only_voter;
@@ -145,7 +147,7 @@ impl Recovery {
             // Records in remote storage are not missing.
             has_remote_storage: true,
         });
-        let refusal = match inspected {
+        let mut refusal = match inspected {
             Err(MetadataRefusal::Io { path, source }) => return Err(RecoveryError::Io { path, source }),
             other => other.err(),
         };
@@ -162,6 +164,8 @@ impl Recovery {
             _ => {
                 let found = found::partitions(&node)?;
                 let adoption = adopt(&mut kept, found.clone(), node.id);
+                let newer = counters::raise(&mut kept.image, &found, &node);
+                refusal = refusal.or(newer.map(MetadataRefusal::OlderThan));
                 if refusal.is_some() || !adoption.is_empty() {
                     storage_modes = storage_modes::restore(
                         &mut kept.image,
@@ -183,7 +187,7 @@ impl Recovery {
         self.has_others
     }
 
-    /// Why a node would not start with these directories.
+    /// Why a node would not start, or must not start, with these directories.
     pub fn refusal(&self) -> Option<&MetadataRefusal> {
         self.refusal.as_ref()
     }

@@ -21,6 +21,7 @@ pub(super) fn restore(
     node: NodeId,
     is_damaged: bool,
 ) -> Vec<(String, StorageMode)> {
+    restore_internal_topics(image);
     let mut restored = BTreeMap::new();
     for log in found {
         let Some(topic) = image.topics.by_id(log.topic_id) else { continue };
@@ -40,15 +41,7 @@ pub(super) fn restore(
                 && !config::INTERNAL_TOPICS.contains(&&*topic.name)
                 && may_have_lost_mode
         };
-        let setting = |name: &str, value: Option<&str>| {
-            MetadataRecord::from(ConfigRecord {
-                resource_type: resource.resource_type.id(),
-                resource_name: resource.name.clone(),
-                name: name.to_owned(),
-                value: value.map(str::to_owned),
-                ..Default::default()
-            })
-        };
+        let setting = |name: &str, value: Option<&str>| config_record(&resource, name, value);
         let mut records = vec![setting(StorageMode::TIERED_KEY, Some("true"))];
         match log.mode {
             StorageMode::Diskless if is_replica && !known.may_have_pointers() => {
@@ -75,6 +68,36 @@ pub(super) fn restore(
         replay(image, &OWN_FEATURES.map(on));
     }
     restored.into_iter().collect()
+}
+
+/// Internal topics without settings get those that keep their records.
+fn restore_internal_topics(image: &mut MetadataImage) {
+    for topic in config::INTERNAL_TOPICS {
+        let resource = ConfigResource::topic(topic);
+        if image.topics.id_of(topic).is_none() || !image.configs.of(&resource).is_empty() {
+            continue;
+        }
+        let settings: &[_] = match topic {
+            "__consumer_offsets" | "__transaction_state" => &[("cleanup.policy", "compact")],
+            _ => &[("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")],
+        };
+        for &(name, value) in settings {
+            replay(image, &[config_record(&resource, name, Some(value))]);
+        }
+        if ["__transaction_state", REMOTE_LOG_METADATA_TOPIC].contains(&topic) {
+            replay(image, &[config_record(&resource, "unclean.leader.election.enable", Some("false"))]);
+        }
+    }
+}
+
+fn config_record(resource: &ConfigResource, name: &str, value: Option<&str>) -> MetadataRecord {
+    MetadataRecord::from(ConfigRecord {
+        resource_type: resource.resource_type.id(),
+        resource_name: resource.name.clone(),
+        name: name.to_owned(),
+        value: value.map(str::to_owned),
+        ..Default::default()
+    })
 }
 
 fn replay(image: &mut MetadataImage, records: &[MetadataRecord]) {
@@ -120,6 +143,8 @@ mod tests {
             restore(&mut image, &found, &[], NodeId(1), true),
             [("t".to_owned(), StorageMode::Tiered)]
         );
+        let ledger = ConfigResource::topic(REMOTE_LOG_METADATA_TOPIC);
+        assert_eq!(image.configs.of(&ledger).get("retention.ms").map(|it| &**it), Some("-1"));
         let resource = ConfigResource::topic("t");
         assert_eq!(image.configs.of(&resource).get("retention.ms").map(|it| &**it), Some("-1"));
     }
