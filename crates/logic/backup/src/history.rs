@@ -85,11 +85,19 @@ impl History {
             else {
                 return chain;
             };
+            let intact = begun.iter().copied().find(|index| mends(pieces[*index], pieces[next]));
+            let next = intact.unwrap_or(next);
             end = pieces[next].end_offset;
             epoch = epoch_before(pieces[next], end);
             chain.push(next);
         }
     }
+}
+
+/// Whether `piece` has records of the same log where `other`, which it overlaps, stands for damaged ones.
+fn mends(piece: &TailPiece, other: &TailPiece) -> bool {
+    let end = piece.end_offset.min(other.end_offset);
+    other.is_damaged && !piece.is_damaged && epoch_before(piece, end) == epoch_before(other, end)
 }
 
 /// The epoch of the record before `offset`; `None` if the piece's log began at that offset.

@@ -12,7 +12,9 @@
 //! | `ownership`, `deletion` | who owns the objects; the one rule for deleting any of them |
 //! | `source` | whose catalog is restored |
 //! | `topic` | the id and the settings of a restored topic |
-//! | `history`, `route` | which segments and which pieces are the log of a partition |
+//! | `history`, `route`, `survey` | which segments and which pieces are the log of a partition |
+//! | `stretch` | many pieces as one entry in memory |
+//! | `coverage` | whether the archive has all that the catalogs call saved |
 //! | `extent` | which offsets and leader epochs the source had |
 //! | `notes` | what the operator is told about restored defaults and ACLs |
 //!
@@ -22,6 +24,7 @@
 mod backup_test;
 mod catalog;
 mod chain;
+mod coverage;
 mod deletion;
 mod extent;
 mod history;
@@ -30,11 +33,16 @@ mod ownership;
 mod route;
 mod selection;
 mod source;
+mod stretch;
 mod succession;
+mod survey;
+#[cfg(test)]
+mod survey_test;
 mod topic;
 
 pub use catalog::{catalog_of, decode, encode, in_requests, restored_records};
-pub use chain::{ChainedLog, chain_of, choose_chain, contradicts};
+pub use chain::{ChainedLog, Chains, describes, chain_of, choose_chain, contradicts};
+pub use coverage::{Coverage, PartitionCoverage};
 pub use deletion::{Candidate, Ground};
 pub use extent::{EPOCH_LEAP, dividing_epoch, source_offsets};
 pub use history::{AtGap, History, newest_segment};
@@ -43,7 +51,9 @@ pub use ownership::{Evidence, Replacement, Standing};
 pub use route::{Route, uncovered};
 pub use selection::{Content, Selection, Treatment};
 pub use source::{Source, choose_source, is_wanted};
+pub use stretch::Stretch;
 pub use succession::{
-    complete, hold_back, lags_behind, limit_by_next, partition_in, topic_in, unled_partition, with_ends,
+    Progress, complete, hold_back, lags_behind, limit_by_next, partition_in, topic_in, unled_partition, with_ends,
 };
+pub use survey::{Goal, Survey};
 pub use topic::{RestoredSettings, audit_topic, id_of_copy, is_same_or_copy, restore_of, settings_of};

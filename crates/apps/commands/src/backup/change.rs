@@ -14,8 +14,12 @@ pub(super) async fn erase(
     caller: &Caller<'_>,
 ) -> Result<(), Failure> {
     let steps = Steps::default();
+    let source = arguments.source.unwrap_or_default();
     let run = async |effect| {
-        admin.erase_from_backup(topic, effect, &|step| steps.tell(step)).await.map_err(backup_failure)
+        admin
+            .erase_from_backup_of(source, topic, effect, &|step| steps.tell(step))
+            .await
+            .map_err(backup_failure)
     };
     let plan = run(Effect::ValidateOnly).await?;
     let amount = |objects, bytes| format!("{}, {}", words::counted(objects, "object"), words::bytes(bytes));

@@ -1,13 +1,11 @@
 //! Looks whether the store has the records that the leaders have saved.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use client::ClientError;
 use client::admin::Admin;
-use client::admin::restore::{RestoreReport, RestoredPartition};
+use client::admin::restore::RestoredPartition;
 use terminal::failure::Failure;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 use types::{ColdCollect, ErrorCode};
 
 use super::save::{Backup, partitions};
@@ -17,22 +15,16 @@ use crate::caller::Caller;
 
 /// Retention, compaction and the merging of packs replace objects while a check lists them, so one look proves no loss.
 const LOOKS: u32 = 3;
-/// The broker's reason while it has another job.
-const BUSY: &str = "another restore is under way";
 
 impl Backup {
     /// Finds out what the store lacks of each partition.
-    pub(super) async fn check(
-        &mut self,
-        admin: &Admin,
-        caller: &Caller<'_>,
-        patience: Duration,
-    ) -> Result<(), Failure> {
+    pub(super) async fn check(&mut self, admin: &Admin, caller: &Caller<'_>) -> Result<(), Failure> {
         let answering = admin.excluding_brokers(self.status.failures.keys().copied());
+        let steps = Steps::default();
         let mut is_checked = false;
         for attempt in 0..LOOKS {
             sleep(attempt * PAUSE).await;
-            let found = look(&answering, patience).await;
+            let found = answering.check_backup(&|step| steps.tell(step)).await;
             // Asked afterwards, so that the starts of the logs are behind all that retention has deleted.
             self.accept(admin.backup_status().await?)?;
             match found {
@@ -50,7 +42,7 @@ impl Backup {
             }
             let is_whole =
                 is_checked && self.losses.is_empty() && self.names_in(&[State::Missing]).next().is_none();
-            if is_whole || self.check_error.as_ref().is_some_and(is_busy) {
+            if is_whole {
                 return Ok(());
             }
         }
@@ -72,22 +64,4 @@ impl Backup {
             seen.lacking = Some(seen.lacking.map_or(count, |before| before.min(count)));
         }
     }
-}
-
-/// Has the store checked once. Waits up to `patience` for the end of another job.
-async fn look(admin: &Admin, patience: Duration) -> Result<RestoreReport, ClientError> {
-    let (began, steps) = (Instant::now(), Steps::default());
-    loop {
-        match admin.check_backup(&|step| steps.tell(step)).await {
-            Err(error) if is_busy(&error) && began.elapsed() < patience => {
-                steps.tell("waiting for the end of a restore or of another check");
-                sleep(PAUSE).await;
-            }
-            found => return found,
-        }
-    }
-}
-
-fn is_busy(error: &ClientError) -> bool {
-    matches!(error, ClientError::Topic { message: Some(reason), .. } if reason.contains(BUSY))
 }

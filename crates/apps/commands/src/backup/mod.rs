@@ -21,7 +21,7 @@ use client::ClientError;
 use record_formats::duration;
 use terminal::failure::Failure;
 use terminal::log_output;
-use types::{ErrorCode, Mutex};
+use types::{ErrorCode, Mutex, Uuid};
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
@@ -54,6 +54,11 @@ pub struct BackupArguments {
     /// Erase a topic from the backup for good. It has to be deleted, or no longer in milena.backup.topics.
     #[arg(long, value_name = "TOPIC", group = "change")]
     pub erase: Option<String>,
+
+    /// Erase what another cluster has saved in this store. Refused while that cluster runs.
+    #[arg(long, value_name = "ID", requires = "erase")]
+    #[arg(conflicts_with_all = ["wait", "require_all", "verify", "take_over"])]
+    pub source: Option<Uuid>,
 
     /// Make this cluster the owner of its objects in the store again, after a start from an older disk.
     #[arg(long, group = "change")]
@@ -108,7 +113,7 @@ pub(crate) fn tiering_command(topic: &str) -> String {
 pub(crate) fn failure(error: ClientError, of_reason: fn(String) -> Failure) -> Failure {
     match error {
         ClientError::Topic {
-            code: ErrorCode::UnknownServerError | ErrorCode::InvalidConfig,
+            code: ErrorCode::UnknownServerError | ErrorCode::InvalidConfig | ErrorCode::OperationNotAttempted,
             message: Some(reason),
             ..
         } => of_reason(reason),

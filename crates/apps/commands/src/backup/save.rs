@@ -32,10 +32,10 @@ pub(super) struct Backup {
     pub(super) check_error: Option<ClientError>,
 }
 
-/// Makes a backup. If the archive has lost records, the leaders archive them anew for a second one.
+/// Makes a backup. If the store has lost records, the leaders save them anew for a second one.
 pub(super) async fn save(admin: &Admin, caller: &Caller<'_>, patience: Duration) -> Result<Backup, Failure> {
     let backup = Backup::make(admin, caller, patience).await?;
-    let is_lost = |it: Seen| it.latest.is_archived && it.state() == State::Missing;
+    let is_lost = |it: Seen| (it.latest.is_archived || it.latest.is_copying) && it.state() == State::Missing;
     let lost = backup.partitions.iter().filter(|(_, seen)| seen.is_some_and(is_lost));
     let lost: Vec<_> = lost.map(|(name, _)| name.clone()).collect();
     // A leader may have recognised a topic as one for the archive after the copies were awaited.
@@ -43,7 +43,10 @@ pub(super) async fn save(admin: &Admin, caller: &Caller<'_>, patience: Duration)
         .names_in(&[State::Local, State::Withheld])
         .any(|name| backup.status.partitions.get(name).is_some_and(|now| now.is_archived));
     if !lost.is_empty() {
-        caller.warn(format!("the store has lost records of {}, which are archived again", some_of(&lost)));
+        caller.warn(format!(
+            "the store has lost records of {}; those that the leaders still have are saved again",
+            some_of(&lost)
+        ));
         admin.archive_anew(&lost).await?;
     } else if !has_joined {
         return Ok(backup);
@@ -61,7 +64,7 @@ impl Backup {
         backup.copy(admin, caller, patience).await?;
         let node = backup.writer(admin).await?;
         backup.omissions = with_groups(async || admin.write_catalog_at(node, &cut).await).await?;
-        backup.check(admin, caller, patience).await?;
+        backup.check(admin, caller).await?;
         Ok(backup)
     }
 

@@ -1,24 +1,15 @@
 //! Checks, verifies, erases from and takes over a cluster's own backup. Each is a job of one broker, like a restore.
 
 use protocol::private_messages::restore_request::RestoreRequest;
+use protocol::restore_codes::Action;
+use types::Uuid;
 
 use super::restore::RestoreReport;
 use super::{Admin, Effect};
 use crate::error::ClientError;
 
-/// The field `Action` of a request that is no restore.
-#[derive(Clone, Copy)]
-enum Action {
-    Check = 1,
-    Verify = 2,
-    Erase = 3,
-    TakeOver = 4,
-}
-
-impl Action {
-    fn request(self, effect: Effect) -> RestoreRequest {
-        RestoreRequest { action: self as i8, is_dry_run: effect.is_validate_only(), ..Default::default() }
-    }
+fn request(action: Action, effect: Effect) -> RestoreRequest {
+    RestoreRequest { action: action as i8, is_dry_run: effect.is_validate_only(), ..Default::default() }
 }
 
 impl Admin {
@@ -29,7 +20,7 @@ impl Admin {
     /// Those of [`Admin::restore_until`].
     #[io::boxed]
     pub async fn check_backup(&self, progress: &(dyn Fn(&str) + Sync)) -> Result<RestoreReport, ClientError> {
-        self.run_job(Action::Check.request(Effect::ValidateOnly), progress).await
+        self.run_job(request(Action::Check, Effect::ValidateOnly), progress).await
     }
 
     /// Like [`Admin::check_backup`], but reads every object.
@@ -49,7 +40,7 @@ impl Admin {
         &self,
         progress: &(dyn Fn(&str) + Sync),
     ) -> Result<RestoreReport, ClientError> {
-        self.run_job(Action::Verify.request(Effect::ValidateOnly), progress).await
+        self.run_job(request(Action::Verify, Effect::ValidateOnly), progress).await
     }
 
     /// Erases the saved records of a topic that is deleted or no longer archived. The report has `objects`,
@@ -64,7 +55,24 @@ impl Admin {
         effect: Effect,
         progress: &(dyn Fn(&str) + Sync),
     ) -> Result<RestoreReport, ClientError> {
-        let request = RestoreRequest { topic: Some(topic.to_owned()), ..Action::Erase.request(effect) };
+        self.erase_from_backup_of(Uuid::ZERO, topic, effect, progress).await
+    }
+
+    /// Like [`Admin::erase_from_backup`], for what another cluster has saved in this cluster's store. It is
+    /// refused while that cluster runs. A `source_id` of zero stands for this cluster.
+    ///
+    /// # Errors
+    /// Those of [`Admin::restore_until`].
+    #[io::boxed]
+    pub async fn erase_from_backup_of(
+        &self,
+        source_id: Uuid,
+        topic: &str,
+        effect: Effect,
+        progress: &(dyn Fn(&str) + Sync),
+    ) -> Result<RestoreReport, ClientError> {
+        let request =
+            RestoreRequest { source_id, topic: Some(topic.to_owned()), ..request(Action::Erase, effect) };
         self.run_job(request, progress).await
     }
 
@@ -79,6 +87,6 @@ impl Admin {
         effect: Effect,
         progress: &(dyn Fn(&str) + Sync),
     ) -> Result<RestoreReport, ClientError> {
-        self.run_job(Action::TakeOver.request(effect), progress).await
+        self.run_job(request(Action::TakeOver, effect), progress).await
     }
 }

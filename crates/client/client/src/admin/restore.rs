@@ -5,6 +5,7 @@ use std::ops::Range;
 use protocol::private_messages::backup_request::BackupRequest;
 use protocol::private_messages::restore_request::RestoreRequest;
 use protocol::private_messages::restore_response::RestoreResponse;
+use protocol::restore_codes::Action;
 use types::{ErrorCode, NodeId, TopicPartition, Uuid};
 
 use super::{Admin, outcome};
@@ -114,7 +115,8 @@ impl Admin {
     /// ```
     ///
     /// # Errors
-    /// [`ClientError::NotMilena`]; [`ClientError::Topic`] with the broker's reason; if the broker is not reached.
+    /// [`ClientError::NotMilena`]; [`ClientError::Topic`] with the broker's reason, and with the code
+    /// OPERATION_NOT_ATTEMPTED if it is busy with another job; if the broker is not reached.
     #[io::boxed]
     pub async fn restore(
         &self,
@@ -148,7 +150,7 @@ impl Admin {
         // Always the same broker, so that a second call finds the restore that is under way.
         let node = self.broker_ids().await?.first().copied();
         let node = node.ok_or(ClientError::Server { api: "Restore", code: ErrorCode::BrokerNotAvailable })?;
-        if request.action != 0 || request.until_ms >= 0 {
+        if request.action != Action::Restore as i8 || request.until_ms >= 0 {
             self.require_archive(node).await?;
         }
         loop {

@@ -14,6 +14,7 @@ use protocol::messages::unregister_controller_request::UnregisterControllerReque
 use protocol::messages::update_features_request::UpdateFeaturesRequest;
 use protocol::messages::write_txn_markers_request::WriteTxnMarkersRequest;
 use protocol::private_messages::restore_request::RestoreRequest;
+use protocol::restore_codes::Action;
 use security::acl::Acl;
 
 use crate::controller::{create_acls, delete_acls};
@@ -115,8 +116,16 @@ pub(super) fn of_request(request: &Request) -> Result<Vec<String>, CloseReason> 
         api::private::BACKUP => details.push("write the catalog".to_owned()),
         api::private::RESTORE => {
             let body: RestoreRequest = decode(request)?;
-            let action = ["restore", "check", "verify", "erase", "take over"].get(body.action as usize);
-            let words = [action.copied(), body.topic.as_deref(), body.is_dry_run.then_some("(dry run)")];
+            let action = Action::from_code(body.action).map(|action| match action {
+                Action::Restore => "restore",
+                Action::Check => "check",
+                Action::Verify => "verify",
+                Action::Erase => "erase",
+                Action::TakeOver => "take over",
+            });
+            let source = (!body.source_id.is_zero()).then(|| format!("of source {}", body.source_id));
+            let words =
+                [action, body.topic.as_deref(), source.as_deref(), body.is_dry_run.then_some("(dry run)")];
             details.push(words.into_iter().flatten().collect::<Vec<_>>().join(" "));
         }
         api::ADD_RAFT_VOTER => details.push(node(decode::<AddRaftVoterRequest>(request)?.voter_id)),

@@ -3,12 +3,11 @@
 //!
 //! Milena's own. Needs ALTER on the cluster, with which a client could give itself any other right. The random `JobId` needs no right,
 //! because the restored ACLs may take that of the client away. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_CONFIG (no remote storage),
-//! UNKNOWN_SERVER_ERROR with the reason.
+//! OPERATION_NOT_ATTEMPTED (another job runs), UNKNOWN_SERVER_ERROR with the reason.
 
 use net::Request;
 use protocol::private_messages::restore_request::RestoreRequest;
 use protocol::private_messages::restore_response::RestoreResponse;
-use types::ErrorCode;
 
 use super::Handlers;
 use super::common::shard_replies;
@@ -22,12 +21,8 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
         .tier_if(!body.job_id.is_zero() || authorizer.allows(request, Operation::Alter, Resource::Cluster));
     let keeps_acls = authorizer.keeps_acls();
     shard_replies::answer_later(&request.header, async move {
-        let answer = async {
-            tier?
-                .restore(body, keeps_acls)
-                .await
-                .map_err(|reason| (ErrorCode::UnknownServerError, Some(reason)))
-        };
+        let answer =
+            async { tier?.restore(body, keeps_acls).await.map_err(|(code, reason)| (code, Some(reason))) };
         answer.await.unwrap_or_else(|(error, error_message)| RestoreResponse {
             error_code: error.code(),
             error_message,

@@ -8,6 +8,7 @@ use controller_node::{ControllerHandle, NewTopic, RestoreStep};
 use net::Request;
 use protocol::private_messages::restore_metadata_request::RestoreMetadataRequest;
 use protocol::private_messages::restore_metadata_response::RestoreMetadataResponse;
+use protocol::restore_codes::Step;
 use types::{ErrorCode, LeaderEpoch};
 
 use crate::authorizer::{Authorizer, Operation};
@@ -51,20 +52,22 @@ fn step(body: RestoreMetadataRequest) -> Option<RestoreStep> {
         partition_epochs,
         ..
     } = body;
-    match body.step {
-        0 => {
+    match Step::from_code(body.step)? {
+        Step::Create => {
             let configs = body.settings.into_iter().map(|it| (it.name, Some(it.value))).collect();
             let topic = NewTopic { name, partitions, replication_factor, configs, ..Default::default() };
             Some(RestoreStep::Create { topic, id, leader_epoch: LeaderEpoch(body.leader_epoch) })
         }
-        1 if body.records.len() <= RECORDS_MAX => body
+        Step::Add if body.records.len() <= RECORDS_MAX => body
             .records
             .into_iter()
             .map(|it| metadata::decode_record(it).ok())
             .collect::<Option<_>>()
             .map(RestoreStep::Add),
-        2 => Some(RestoreStep::Open { id, partition_epochs }),
-        3 => Some(RestoreStep::RaiseEpochs { id, leader_epoch: LeaderEpoch(body.leader_epoch) }),
-        _ => None,
+        Step::Open => Some(RestoreStep::Open { id, partition_epochs }),
+        Step::RaiseEpochs => {
+            Some(RestoreStep::RaiseEpochs { id, leader_epoch: LeaderEpoch(body.leader_epoch) })
+        }
+        Step::Add => None,
     }
 }

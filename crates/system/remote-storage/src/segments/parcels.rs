@@ -44,7 +44,6 @@ pub struct ListedParcel {
     pub id: ParcelId,
     pub bytes: u64,
     pub modified_ms: i64,
-    pub is_frozen: bool,
 }
 
 impl fmt::Display for ParcelKind {
@@ -169,8 +168,8 @@ impl RemoteSegments {
         self.each_object(&format!("{directory}{beginning}"), &mut |key, object| {
             let (source, name) = key.strip_prefix(&directory)?.split_once('/')?;
             let id = ParcelId { kind, source: source.parse().ok()?, name: name.to_owned() };
-            let Object { bytes, modified_ms, is_frozen, .. } = *object;
-            parcels.push(ListedParcel { id, bytes, modified_ms, is_frozen });
+            let Object { bytes, modified_ms, .. } = *object;
+            parcels.push(ListedParcel { id, bytes, modified_ms });
             Some(())
         })
         .await?;

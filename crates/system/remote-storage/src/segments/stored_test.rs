@@ -138,12 +138,10 @@ async fn segments_and_parcels_are_sorted() {
     for id in &ids {
         segments.put_parcel(id.clone(), vec![Bytes::new()]).await.unwrap();
     }
-    let frozen = |listed: Vec<ListedParcel>| {
-        Vec::from_iter(listed.into_iter().filter(|it| it.is_frozen).map(|it| it.id))
-    };
-    assert_eq!(frozen(segments.list_parcels_under(kind, ID, "a/").await.unwrap()), ids[..2]);
+    let ids_of = |listed: Vec<ListedParcel>| Vec::from_iter(listed.into_iter().map(|it| it.id));
+    assert_eq!(ids_of(segments.list_parcels_under(kind, ID, "a/").await.unwrap()), ids[..2]);
     segments.delete_parcels(&ids[..2]).await.unwrap();
-    assert_eq!(frozen(segments.list_parcels(kind, None).await.unwrap()), ids[2..]);
+    assert_eq!(ids_of(segments.list_parcels(kind, None).await.unwrap()), ids[2..]);
 }
 
 #[tokio::test]
@@ -160,7 +158,14 @@ async fn old_shared_objects_and_those_of_a_check_are_found_on_later_pages() {
     for id in [old, new] {
         shared.put(id, Bytes::new()).await.unwrap();
     }
-    assert_eq!(shared.delete_below(2).await, Ok(true));
+    let (mut listed, mut after) = shared.list(None).await.unwrap();
+    while after.is_some() {
+        let (more, next) = shared.list(after).await.unwrap();
+        listed.extend(more);
+        after = next;
+    }
+    assert!(listed.contains(&(1, old.to_string())) && listed.contains(&(2, new.to_string())));
+    shared.delete(&[old.to_string()]).await.unwrap();
     assert!(shared.get(old, None).await.is_err() && shared.get(new, None).await.is_ok());
 
     let settings = StoreSettings { part_bytes: 4096, ..segments.settings };

@@ -23,6 +23,7 @@ fn saved(site: &Site, creation: &str, settings: &[&str]) -> Node {
 fn a_backup_fails_if_the_store_has_lost_a_segment() {
     let site = Site::new();
     let node = saved(&site, TIERED, &[]);
+    node.done(&words("topic alter t -c remote.log.copy.disable=true"));
     site.objects("t-").iter().for_each(|object| fs::remove_file(object).expect("removed"));
     let told = node.ask(&words("backup -o json"));
     assert!(told.code == Some(1) && told.err.contains("records of t-0 are missing in the store"), "{told:?}");
@@ -122,4 +123,27 @@ fn a_rehearsal_does_not_pass_for_the_restore_of_newer_records() {
     new.refused(&words(&restore), 1, "error[restore]");
     all_done(&new, &["topic delete t", &restore]);
     assert_eq!((read(&new, "t"), site.objects("")), (lines(0..9), objects));
+}
+
+#[test]
+fn the_packs_of_another_cluster_are_erased_only_when_it_is_gone() {
+    let site = Site::new();
+    let old = saved(&site, LOCAL, &[ARCHIVE_ALL]);
+    let packs = site.packs();
+    let source = packs[0].iter().nth_back(3).expect("the folder of the source").to_string_lossy();
+    let option = format!("--source={source}");
+    let erase = format!("backup --erase t --yes {option}");
+    old.refused(&words(&erase), 1, "leave out --source");
+
+    let new = site.start("new", &[]);
+    new.done(&words(&site.restore("--topic t")));
+    new.refused(&words("backup --erase t --yes"), 1, &option);
+    new.refused(&words(&erase), 1, "still runs");
+    old.kill();
+    new.done(&words(&format!("{erase} --dry-run")));
+    assert_eq!(site.packs(), packs);
+    new.done(&words(&erase));
+    assert!(site.packs().is_empty());
+    new.refused(&words(&erase), 1, &format!("delete milena/archive/{source}/t/"));
+    assert_eq!(read(&new, "t"), lines(0..5));
 }

@@ -102,7 +102,7 @@ impl TieredStorage {
     }
 
     async fn delete_packs(&self, packs: &[ListedParcel], ground: Ground) -> Result<(), Failed> {
-        let _turn = self.backups.packs_turn.lock().await;
+        let _turns = self.exclude_jobs().await;
         Ok(self.delete_parcels(&packs.iter().map(|it| it.id.clone()).collect::<Vec<_>>(), ground).await?)
     }
 
@@ -166,7 +166,7 @@ impl TieredStorage {
     /// Replaces packs by one with their needed pieces. A damaged pack stays.
     #[io::boxed]
     async fn merge(&self, packs: &[&ParcelId], horizon: &Catalog) -> Result<(), Failed> {
-        let _turn = self.backups.packs_turn.lock().await;
+        let _turns = self.exclude_jobs().await;
         let (mut needed, mut replaced) = (Vec::<Piece>::new(), Vec::new());
         for some in packs.chunks(READS_AT_ONCE) {
             let downloads: Vec<_> = some.iter().map(|id| pieces::download(&self.segments, id)).collect();
@@ -187,8 +187,8 @@ impl TieredStorage {
         self.check_may_record_deletions().await?;
         let id = self.pack_id(replaced[0].source, &needed);
         self.put_pieces(id.clone(), needed.clone()).await?;
-        let is_read_back = pieces::download(&self.segments, &id).await? == needed;
-        let ground = Candidate::MergedPacks { is_read_back }
+        let read = pieces::download(&self.segments, &id).await?;
+        let ground = Candidate::MergedPacks { written: &needed, read: &read }
             .ground()
             .ok_or_else(|| id.damaged("it has other records"))?;
         Ok(self.delete_parcels(&replaced, ground).await?)

@@ -9,9 +9,14 @@ use super::{Failed, PAUSE, Restore, retried};
 use crate::tiered_storage::owner::markers::{self, ADOPTION, ANSWER, ANSWER_WAIT, CLAIM, OWNER};
 
 impl Restore<'_> {
-    /// Fails if one of `writers` still runs, or a cluster that has adopted its objects. Returns the clusters that have to be marked.
+    /// Fails with `advice` if one of `writers` still runs, or a cluster that has adopted its objects. Returns the clusters that have to be marked.
     #[io::boxed]
-    pub(super) async fn claim(&self, own: Uuid, mut writers: Vec<Uuid>) -> Result<Vec<Uuid>, Failed> {
+    pub(super) async fn claim(
+        &self,
+        own: Uuid,
+        mut writers: Vec<Uuid>,
+        advice: &str,
+    ) -> Result<Vec<Uuid>, Failed> {
         let (mut seen, mut owners) = (vec![own], Vec::new());
         while let Some(source) = writers.pop() {
             if seen.contains(&source) {
@@ -22,7 +27,10 @@ impl Restore<'_> {
             match &adoption {
                 Some(adoption) => writers.push(adoption.id),
                 None if self.is_answered(source).await? => {
-                    return Err(format!("the cluster with the source id {source} still runs, and owns these objects; stop it, or copy a topic with --topic").into());
+                    return Err(format!(
+                        "the cluster with the source id {source} still runs, and owns these objects; {advice}"
+                    )
+                    .into());
                 }
                 None => {}
             }

@@ -24,8 +24,11 @@ impl Restore<'_> {
     ) -> Result<Vec<(CatalogTopic, FoundTopic)>, Failed> {
         let (mut selected, catalog_ms) =
             (self.choose(image, source, found)?, source.map_or(0, |it| it.catalog.written_ms));
-        all(selected.iter_mut().map(|(_, found)| self.read_packs(found, catalog_ms)).collect(), AT_ONCE)
-            .await?;
+        all(
+            selected.iter_mut().map(|(known, found)| self.read_packs(known, found, catalog_ms)).collect(),
+            AT_ONCE,
+        )
+        .await?;
         Ok(selected)
     }
 

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use backup::{Source, chain_of, topic_in};
+use backup::{Source, Stretch, chain_of, topic_in};
+use protocol::private_messages::catalog::CatalogTopic;
 use protocol::private_messages::tail_index::TailPiece;
 use remote_storage::{Cause, ListedParcel, ParcelKind, ParcelPart, SharedObjects, StoredSegment};
 use types::Uuid;
 
-use super::{Action, Failed, PACK_IS_GONE, READS_AT_ONCE, Restore, all, retried};
+use super::{Action, Failed, READS_AT_ONCE, Restore, all, retried};
 use crate::tiered_storage::backups::packs::PackName;
 use crate::tiered_storage::backups::pieces::{self, Opened};
 
@@ -29,12 +30,12 @@ pub(super) struct FoundPartition {
     pub(super) pieces: Vec<FoundPiece>,
 }
 
-/// The batches of one partition in a tail or a pack.
-#[derive(Debug)]
-pub(super) struct FoundPiece {
-    pub(super) piece: TailPiece,
-    pub(super) part: ParcelPart,
-    /// The cluster that has written it, and the objects that its pointers name.
+/// The batches of one partition in a tail, or in consecutive pieces of packs.
+pub(super) type FoundPiece = Stretch<Writer, ParcelPart>;
+
+/// The cluster that has written a piece, and the objects that its pointers name.
+#[derive(Clone, Debug)]
+pub(super) struct Writer {
     pub(super) source: Uuid,
     pub(super) objects: Arc<SharedObjects>,
 }
@@ -67,7 +68,8 @@ impl Restore<'_> {
                             piece.partition,
                             tail.modified_ms,
                         );
-                        partition.pieces.push(FoundPiece { piece, part, source, objects: objects.clone() });
+                        let writer = Writer { source, objects: objects.clone() };
+                        partition.pieces.push(Stretch::new(piece, writer, Some(part)));
                     }
                 }
             }
@@ -84,6 +86,10 @@ impl Restore<'_> {
                     .segments
                     .push(segment);
             }
+        }
+        // A check runs in a busy broker, so `read_packs` lists the packs topic by topic.
+        if self.is_check() {
+            return Ok(found);
         }
         for pack in retried(|| self.store.list_parcels(ParcelKind::Pack, only)).await? {
             let name = PackName::of(&pack).filter(|it| is_wanted(it.topic, it.topic_id));
@@ -102,16 +108,27 @@ impl Restore<'_> {
     }
 
     /// Adds the pieces of a topic's packs to its partitions. The survey finds out what a damaged pack from before `catalog_ms` leaves out.
+    ///
+    /// A job that will read the batches keeps 32 bytes for each piece, and any other job none.
     #[io::boxed]
-    pub(super) async fn read_packs(&self, topic: &mut FoundTopic, catalog_ms: i64) -> Result<(), Failed> {
+    pub(super) async fn read_packs(
+        &self,
+        known: &CatalogTopic,
+        topic: &mut FoundTopic,
+        catalog_ms: i64,
+    ) -> Result<(), Failed> {
+        let has_chain = known.partitions.iter().any(|it| !it.chain.is_empty());
+        let packs = match self.named_source().filter(|_| self.is_check() && has_chain) {
+            Some(own) => retried(|| Box::pin(self.tier.list_packs(own, &known.name, known.topic_id))).await?,
+            None => std::mem::take(&mut topic.packs),
+        };
         // Packs have no pointers.
-        let (packs, objects) =
-            (std::mem::take(&mut topic.packs), Arc::new(self.store.shared_objects("", Uuid::ZERO)));
+        let objects = Arc::new(self.store.shared_objects("", Uuid::ZERO));
         let mut first_damage = None;
         for (number, some) in packs.chunks(4 * READS_AT_ONCE).enumerate() {
             self.tell(format!(
                 "reading the packs of {}: {} of {}",
-                topic.name,
+                known.name,
                 number * 4 * READS_AT_ONCE,
                 packs.len()
             ));
@@ -121,24 +138,33 @@ impl Restore<'_> {
                 let is_newer = PackName::of(pack).is_some_and(|it| it.saved_ms > catalog_ms)
                     && self.until_ms().is_none();
                 match opened {
-                    Err(error) if error.cause == Cause::NotFound => return Err(PACK_IS_GONE.into()),
+                    Err(error) if error.cause == Cause::NotFound => return Err(self.pack_is_gone()),
                     Err(error) if error.cause == Cause::Damaged && is_newer => {
                         self.accept_loss(error.to_string())?
                     }
                     Err(error) if error.cause == Cause::Damaged => _ = first_damage.get_or_insert(error),
                     opened => {
                         for (piece, part) in opened?.pieces {
-                            let (piece, source) =
-                                (TailPiece { topic: String::new(), ..piece }, pack.id.source);
+                            let piece = TailPiece { topic: String::new(), ..piece };
+                            let writer = Writer { source: pack.id.source, objects: objects.clone() };
                             let pieces = &mut topic.partitions.entry(piece.partition).or_default().pieces;
-                            pieces.push(FoundPiece { piece, part, source, objects: objects.clone() });
+                            pieces.push(Stretch::new(piece, writer, self.downloads_packs().then_some(part)));
                         }
                     }
                 }
             }
+            for (index, partition) in &mut topic.partitions {
+                Stretch::join(&mut partition.pieces, &self.goal(known.partitions.get(*index as usize)));
+            }
         }
+        topic.partitions.values_mut().for_each(|it| Stretch::cut_at_forks(&mut it.pieces));
         first_damage.iter().for_each(|error| self.note(error.to_string()));
         Ok(())
+    }
+
+    /// Packs have the whole topic, which a dry run downloads only if the timestamps of batches decide where it ends.
+    pub(super) fn downloads_packs(&self) -> bool {
+        !self.request.is_dry_run || self.until_ms().is_some()
     }
 
     #[io::boxed]

@@ -1,14 +1,15 @@
-//! A broker runs one restore at a time, in a task of its own. So a restore goes on if its client goes away.
+//! A broker runs one check and one other job at a time, in a task of its own. So a restore goes on if its client goes away, and
+//! `milena backup` does not wait for it.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use protocol::private_messages::restore_request::RestoreRequest;
 use protocol::private_messages::restore_response::RestoreResponse;
-use tokio::sync::{Notify, watch};
-use types::{Mutex, Uuid};
+use tokio::sync::{MutexGuard, Notify, watch};
+use types::{ErrorCode, Mutex, Uuid};
 
-use super::{Action, Failed, PACK_IS_GONE, Restore};
+use super::{Action, Failed, Restore};
 use crate::TopicCreation;
 use crate::tiered_storage::TieredStorage;
 
@@ -17,6 +18,15 @@ const ANSWER_WAIT: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
 pub(in crate::tiered_storage) struct Jobs {
+    checks: Slot,
+    others: Slot,
+    /// What `packs_turn` is for the other jobs. With one lock, a check would queue behind a merge that waits for a restore.
+    check_turn: tokio::sync::Mutex<()>,
+}
+
+/// Runs one job at a time.
+#[derive(Debug, Default)]
+struct Slot {
     latest: Mutex<Option<Arc<Job>>>,
     begun: Notify,
 }
@@ -35,44 +45,21 @@ pub async fn run(tier: Arc<TieredStorage>, creation: TopicCreation) {
     futures_util::future::join3(
         tier.keep_backups(&creation),
         tier.resume_logs(),
-        run_restores(&tier, &creation),
+        futures_util::future::join(
+            run_jobs(&tier, &tier.restores.checks, &creation),
+            run_jobs(&tier, &tier.restores.others, &creation),
+        ),
     )
     .await;
 }
 
-async fn run_restores(tier: &TieredStorage, creation: &TopicCreation) {
+#[io::boxed]
+async fn run_jobs(tier: &TieredStorage, slot: &Slot, creation: &TopicCreation) {
     loop {
-        tier.restores.begun.notified().await;
-        let Some(job) = tier.restores.latest.lock().clone() else { continue };
+        slot.begun.notified().await;
+        let Some(job) = slot.latest.lock().clone() else { continue };
         let Job { request, report, .. } = &*job;
-        // The settings of closed topics show this id, so it is not the one that opens the report.
-        let id = tier.ports.new_id();
-        let attempt = || async {
-            let actions = [Action::Restore, Action::Check, Action::Verify, Action::Erase, Action::TakeOver];
-            let action = actions
-                .into_iter()
-                .find(|it| *it as i8 == request.action)
-                .ok_or("the action is not known")?;
-            let store = tier.segments.source(if action == Action::Restore { &request.from } else { "" })?;
-            let job = Restore { tier, store, id, action, request, report };
-            let _turn = tier.backups.packs_turn.lock().await;
-            match action {
-                Action::Restore => job.run(creation).await,
-                Action::Check | Action::Verify => job.check_own().await,
-                Action::Erase => job.erase(creation).await,
-                Action::TakeOver => job.take_over().await,
-            }
-        };
-        let mut listings_left = LISTINGS_MAX;
-        let outcome = loop {
-            listings_left -= 1;
-            match attempt().await.map_err(|Failed(reason)| reason) {
-                Err(reason) if reason.starts_with(PACK_IS_GONE) && listings_left > 0 => {
-                    *report.lock() = RestoreResponse::default()
-                }
-                outcome => break outcome,
-            }
-        };
+        let outcome = perform(tier, &job, creation).await.map_err(|Failed(reason)| reason);
         if !request.is_dry_run {
             // The client may be gone.
             report
@@ -91,22 +78,56 @@ async fn run_restores(tier: &TieredStorage, creation: &TopicCreation) {
     }
 }
 
+async fn perform(tier: &TieredStorage, job: &Job, creation: &TopicCreation) -> Result<(), Failed> {
+    let Job { request, report, .. } = job;
+    // The settings of closed topics show this id, so it is not the one that opens the report.
+    let id = tier.ports.new_id();
+    let action = Action::from_code(request.action).ok_or("the action is not known")?;
+    let store = tier.segments.source(if action == Action::Restore { &request.from } else { "" })?;
+    let _turns = match action {
+        Action::Check => vec![tier.restores.check_turn.lock().await],
+        Action::Restore | Action::Verify => vec![tier.backups.packs_turn.lock().await],
+        Action::Erase | Action::TakeOver => tier.exclude_jobs().await.into(),
+    };
+    let mut listings_left = LISTINGS_MAX;
+    loop {
+        let attempt = Restore { tier, store, id, action, request, report, is_outdated: false.into() };
+        let outcome = match action {
+            Action::Restore => attempt.run(creation).await,
+            Action::Check | Action::Verify => attempt.check_own().await,
+            Action::Erase if request.source_id.is_zero() => attempt.erase(creation).await,
+            Action::Erase => attempt.erase_foreign(creation).await,
+            Action::TakeOver => attempt.take_over().await,
+        };
+        listings_left -= 1;
+        if !attempt.is_outdated.into_inner() || listings_left == 0 {
+            return outcome;
+        }
+        *report.lock() = RestoreResponse::default();
+    }
+}
+
 impl TieredStorage {
+    /// Waits until no job of this broker reads packs. None begins while the guards are held.
+    pub(in crate::tiered_storage) async fn exclude_jobs(&self) -> [MutexGuard<'_, ()>; 2] {
+        [self.backups.packs_turn.lock().await, self.restores.check_turn.lock().await]
+    }
+
     /// Begins a restore, unless the same one is under way. Returns its report, or after a second its progress.
     ///
     /// # Errors
-    /// The reason for the operator.
+    /// OPERATION_NOT_ATTEMPTED while another job runs, or else UNKNOWN_SERVER_ERROR; each with the reason for the operator.
     #[io::boxed]
     pub async fn restore(
         &self,
         request: RestoreRequest,
         has_authorizer: bool,
-    ) -> Result<RestoreResponse, String> {
+    ) -> Result<RestoreResponse, (ErrorCode, String)> {
         let job = self.job_for(request)?;
         _ = tokio::time::timeout(ANSWER_WAIT, job.outcome.subscribe().wait_for(Option::is_some)).await;
         let (outcome, report) = (job.outcome.borrow().clone(), job.report.lock());
         match outcome {
-            Some(outcome) => outcome.map(|()| {
+            Some(outcome) => outcome.map_err(|reason| (ErrorCode::UnknownServerError, reason)).map(|()| {
                 let mut done = RestoreResponse { is_done: true, ..report.clone() };
                 done.notes.extend(backup::note_on_acls(done.acls, has_authorizer));
                 done
@@ -119,18 +140,22 @@ impl TieredStorage {
         }
     }
 
-    fn job_for(&self, request: RestoreRequest) -> Result<Arc<Job>, &'static str> {
-        let mut latest = self.restores.latest.lock();
+    fn job_for(&self, request: RestoreRequest) -> Result<Arc<Job>, (ErrorCode, String)> {
+        let Jobs { checks, others, .. } = &self.restores;
         if !request.job_id.is_zero() {
-            return latest
-                .clone()
-                .filter(|job| job.id == request.job_id)
-                .ok_or("the broker no longer knows this restore; run the command again");
+            let mut known = [checks, others].into_iter().filter_map(|slot| slot.latest.lock().clone());
+            let reason = "the broker no longer knows this restore; run the command again";
+            return known
+                .find(|job| job.id == request.job_id)
+                .ok_or_else(|| (ErrorCode::UnknownServerError, reason.to_owned()));
         }
+        let slot = if request.action == Action::Check as i8 { checks } else { others };
+        let mut latest = slot.latest.lock();
         if let Some(job) = latest.clone().filter(|job| job.outcome.borrow().is_none()) {
-            return Some(job).filter(|job| job.request == request).ok_or("another restore is under way");
+            let busy = || (ErrorCode::OperationNotAttempted, "another restore is under way".to_owned());
+            return Some(job).filter(|job| job.request == request).ok_or_else(busy);
         }
-        self.restores.begun.notify_one();
+        slot.begun.notify_one();
         let job = Job {
             id: self.ports.new_id(),
             request,

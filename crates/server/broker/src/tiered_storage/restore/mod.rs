@@ -3,7 +3,7 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `job` | the restore that runs on this broker, and the requests that ask about it |
+//! | `job` | the jobs that run on this broker, and the requests that ask about them |
 //! | `steps` | the order of the steps |
 //! | `source` | whose catalog is restored, and that of which time |
 //! | `found`, `survey`, `choice`, `plan` | what the store has; what of it is a partition's log; which topics are restored, and how |
@@ -35,13 +35,16 @@ mod take_over;
 mod topics;
 mod verify;
 
+use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use io::BoxFuture;
 use metadata::MetadataImage;
 use protocol::private_messages::restore_request::RestoreRequest;
 use protocol::private_messages::restore_response::RestoreResponse;
+use protocol::restore_codes::Action;
 use remote_storage::RemoteSegments;
 use tokio::time::{Instant, sleep};
 use types::{Mutex, Uuid};
@@ -55,24 +58,12 @@ pub use replicas::restore_replicas;
 
 /// How many partitions or topics are worked on at once.
 const AT_ONCE: usize = 4;
-/// A source that runs merges packs. The job then begins again, with a new listing.
-const PACK_IS_GONE: &str = "a pack has gone since the store was listed";
 const LOSSES_MAX: usize = 1000;
+/// How many ranges of lost offsets are named for a partition.
+const RANGES_MAX: usize = 10;
 const PAUSE: Duration = Duration::from_millis(200);
 /// How long a step waits for leaders, coordinators and the controller.
 const PATIENCE: Duration = Duration::from_secs(30);
-
-/// What a job does. The numbers are those in the request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Action {
-    Restore = 0,
-    /// A dry run of this cluster's own backup.
-    Check = 1,
-    /// A check that also reads every object.
-    Verify = 2,
-    Erase = 3,
-    TakeOver = 4,
-}
 
 /// A restore under way.
 struct Restore<'a> {
@@ -83,6 +74,8 @@ struct Restore<'a> {
     action: Action,
     request: &'a RestoreRequest,
     report: &'a Mutex<RestoreResponse>,
+    /// Whether a pack has gone since the store was listed.
+    is_outdated: AtomicBool,
 }
 
 impl Restore<'_> {
@@ -91,6 +84,17 @@ impl Restore<'_> {
         self.request.topic.is_none()
             && self.until_ms().is_none()
             && std::ptr::eq(self.store, &self.tier.segments)
+    }
+
+    /// Whether the job only looks at this cluster's own backup.
+    fn is_check(&self) -> bool {
+        matches!(self.action, Action::Check | Action::Verify)
+    }
+
+    /// A source that runs merges packs. After this failure, the job begins again with a new listing.
+    fn pack_is_gone(&self) -> Failed {
+        self.is_outdated.store(true, Ordering::Relaxed);
+        "a pack has gone since the store was listed".into()
     }
 
     /// The time to which the restore goes back.
@@ -132,6 +136,14 @@ impl Restore<'_> {
         }
     }
 
+    /// Reports offsets of the partition `name` that the source could not save. No object can bring them back, so a restore goes on.
+    fn note_damage(&self, name: &str, Range { start, end }: Range<i64>) {
+        let last = end - 1;
+        self.note_loss(format!(
+            "the offsets {start} to {last} of {name} were damaged before they were saved"
+        ));
+    }
+
     /// Goes on without some records if the operator has agreed to that, or if this is a dry run.
     fn accept_loss(&self, loss: String) -> Result<(), Failed> {
         let advice =
@@ -143,6 +155,11 @@ impl Restore<'_> {
         }
         Ok(())
     }
+}
+
+/// The sentence for a gap in the partition `name`.
+fn lack(name: &str, gap: Range<i64>) -> String {
+    format!("{name}: the store lacks the offsets {} to {}", gap.start, gap.end - 1)
 }
 
 /// Repeats a step in the cluster for [`PATIENCE`].

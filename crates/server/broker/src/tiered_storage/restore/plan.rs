@@ -153,7 +153,7 @@ impl Restore<'_> {
 
         let has_records = objects.iter().any(|it| !it.segments.is_empty() || !it.pieces.is_empty());
         let has_cleaned =
-            surveys.iter().flat_map(|it| &it.all_segments).any(|segment| segment.cleaned.is_some());
+            surveys.iter().flat_map(|it| &it.log.all_segments).any(|segment| segment.cleaned.is_some());
         let has_only_packs = objects
             .iter()
             .all(|it| it.segments.is_empty() && it.pieces.iter().all(|it| it.piece.chain_id > 0));

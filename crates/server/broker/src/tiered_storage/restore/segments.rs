@@ -14,7 +14,7 @@ use types::{LeaderEpoch, NodeId, PartitionIndex, TopicIdPartition, Uuid};
 use super::plan::PlannedTopic;
 use super::survey::Survey;
 use super::tail::Sink;
-use super::{Failed, Restore, is_lost, patiently, retried};
+use super::{Failed, RANGES_MAX, Restore, is_lost, patiently, retried};
 
 pub(super) const SEGMENTS_OF_WRITE: usize = 250;
 
@@ -36,22 +36,21 @@ impl Restore<'_> {
         let (mut survey, mut renewed) = (&topic.surveys[index], None);
         let sink_of = |survey: &Survey| Sink {
             target: &target,
-            log_start: topic.fills_replicas.then_some(survey.history.offsets.start),
+            log_start: topic.fills_replicas.then_some(survey.log.history.offsets.start),
         };
         let mut log = loop {
-            let (history, sink) = (&survey.history, sink_of(survey));
+            let (history, sink) = (&survey.log.history, sink_of(survey));
             let mut log =
                 TailBuilder::new(history.offsets.end, history.epochs.clone(), survey.producers.clone());
             let lost_segment = self.add_segments(&target, survey).await?;
             let lost = match lost_segment.clone() {
-                // The packs were compared with their indexes. They have the whole topic, which a dry run does not download.
-                None if self.request.is_dry_run
-                    && self.until_ms().is_none()
-                    && survey.tail.iter().any(|it| pieces[*it].piece.chain_id > 0) =>
+                // The packs were compared with their indexes.
+                None if !self.downloads_packs()
+                    && survey.log.tail.iter().any(|(it, _)| pieces[*it].piece.chain_id > 0) =>
                 {
-                    break TailBuilder::new(survey.end, Default::default(), Vec::new());
+                    break TailBuilder::new(survey.log.end, Default::default(), Vec::new());
                 }
-                None => self.add_tail(&sink, survey, pieces, &mut log).await?,
+                None => self.add_tail(&sink, &survey.log, pieces, &mut log).await?,
                 lost => lost,
             };
             let Some(lost) = lost else { break log };
@@ -59,7 +58,7 @@ impl Restore<'_> {
             let directory = format!("{}-{}/{index}/", source.name, source.topic_id);
             let stored = retried(|| self.store.stored_segments(&directory)).await?;
             let again = self.survey(name.clone(), &source.partitions[index], &stored, pieces).await?;
-            if !topic.fills_replicas && again.history.segments != history.segments {
+            if !topic.fills_replicas && again.log.history.segments != history.segments {
                 survey = renewed.insert(again);
             } else if lost_segment.is_some() {
                 return Err(format!("{name}: {lost}").into());
@@ -71,9 +70,10 @@ impl Restore<'_> {
                 break log;
             }
         };
-        let (start, end) = (survey.history.offsets.start, log.end());
+        let (start, end) = (survey.log.history.offsets.start, log.end());
+        survey.log.damaged_below(end).take(RANGES_MAX).for_each(|offsets| self.note_damage(&name, offsets));
         let epoch = if self.request.is_dry_run { LeaderEpoch(i32::MAX) } else { self.closed_epoch(&target)? };
-        if epoch.0 <= survey.leader_epoch
+        if epoch.0 <= survey.log.leader_epoch
             || log.abort_transactions(epoch, self.tier.ports.clock.now_ms()).is_none()
         {
             return Err(
@@ -102,10 +102,10 @@ impl Restore<'_> {
                 storage: config::StorageMode::of(&topic.settings.overrides).name().to_owned(),
                 start_offset,
                 end_offset: end.0,
-                source_start: survey.source_offsets.start,
-                source_end: survey.source_offsets.end.max(end.0),
+                source_start: survey.log.source_offsets.start,
+                source_end: survey.log.source_offsets.end.max(end.0),
                 is_source_end_unknown: topic.source.partitions[partition as usize].end_offset < 0,
-                segments: survey.history.segments.len() as i32,
+                segments: survey.log.history.segments.len() as i32,
                 aborted: (log.end().0 - end.0) as i32,
                 ..Default::default()
             },
@@ -114,14 +114,17 @@ impl Restore<'_> {
 
     /// Adds the source's segments that the ledger lacks. Returns the error of the first one that is gone.
     async fn add_segments(&self, target: &SegmentId, survey: &Survey) -> Result<Option<StoreError>, Failed> {
-        if self.request.is_dry_run || survey.all_segments.is_empty() {
+        if self.request.is_dry_run || survey.log.all_segments.is_empty() {
             return Ok(None);
         }
         let (name, index) = (&target.topic, target.partition.partition);
         if self.is_in_place() {
             // The leader will delete the needless ones. Those beyond a gap stay unlisted, and so are never deleted.
-            let segments =
-                if survey.history.gaps.is_empty() { &survey.all_segments } else { &survey.history.segments };
+            let segments = if survey.log.history.gaps.is_empty() {
+                &survey.log.all_segments
+            } else {
+                &survey.log.history.segments
+            };
             self.tell(format!("listing the segments of {name}-{index}"));
             for some in segments.chunks(SEGMENTS_OF_WRITE) {
                 let events: Vec<_> =
@@ -130,10 +133,10 @@ impl Restore<'_> {
             }
             return Ok(None);
         }
-        for (number, old) in survey.history.segments.iter().enumerate() {
+        for (number, old) in survey.log.history.segments.iter().enumerate() {
             self.tell(format!(
                 "copying the segments of {name}-{index}: {number} of {}",
-                survey.history.segments.len()
+                survey.log.history.segments.len()
             ));
             let new = RemoteSegment {
                 id: SegmentId { id: self.tier.ports.new_id(), ..target.clone() },

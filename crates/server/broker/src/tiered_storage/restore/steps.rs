@@ -45,7 +45,7 @@ impl Restore<'_> {
         let pieces =
             selected.iter().flat_map(|(_, found)| found.partitions.values()).flat_map(|it| &it.pieces);
         let mut writers: Vec<_> =
-            pieces.map(|piece| piece.source).chain(source.as_ref().map(|it| it.id)).collect();
+            pieces.map(|piece| piece.writer.source).chain(source.as_ref().map(|it| it.id)).collect();
         writers.dedup();
         // Without a catalog, the segments of every cluster in the store are adopted.
         if source.is_none() && self.is_in_place() {
@@ -79,7 +79,8 @@ impl Restore<'_> {
         if topics.iter().any(|it| it.fills_replicas) {
             self.check_brokers_take_batches().await?;
         }
-        let owners = if self.is_in_place() { self.claim(own, writers).await? } else { Vec::new() };
+        let advice = "stop it, or copy a topic with --topic";
+        let owners = if self.is_in_place() { self.claim(own, writers, advice).await? } else { Vec::new() };
         patiently(&|| self.check_ledger(&topics)).await?;
         self.add_records(&features).await?;
         self.mark(&owners, Marker { id: own, ..Default::default() }).await?;

@@ -1,36 +1,23 @@
 //! Reads the manifests of a partition, and finds its log among them and the pieces.
 
-use std::ops::Range;
 use std::sync::Arc;
 
-use backup::{AtGap, History, Route, chain_of, choose_chain, newest_segment};
+use backup::{AtGap, Goal, newest_segment};
 use bytes::Bytes;
 use protocol::private_messages::catalog::CatalogPartition;
-use protocol::private_messages::tail_index::TailPiece;
 use remote_storage::{Cause, Index, Meter, StoreError, StoredSegment};
 use storage::{ProducerEntry, copied, decode_producer_snapshot};
 use tiering::RemoteSegment;
-use types::Offset;
 
 use super::found::FoundPiece;
-use super::{Action, Failed, READS_AT_ONCE, Restore, all, retried};
+use super::{Failed, RANGES_MAX, READS_AT_ONCE, Restore, all, lack, retried};
 
 /// The log of a partition in the store.
 #[derive(Debug)]
 pub(super) struct Survey {
-    pub(super) history: History,
-    /// The producers at the end of `history`.
+    pub(super) log: backup::Survey,
+    /// The producers at the end of its segments.
     pub(super) producers: Vec<ProducerEntry>,
-    /// The indexes of the pieces that continue `history`.
-    pub(super) tail: Vec<usize>,
-    /// The offset from which no batch of these pieces is restored.
-    pub(super) end: Offset,
-    /// Also those that `history` does not need.
-    pub(super) all_segments: Vec<Arc<RemoteSegment>>,
-    /// The offsets that the source is known to have had.
-    pub(super) source_offsets: Range<i64>,
-    /// The highest epoch of a leader that has left a trace.
-    pub(super) leader_epoch: i32,
 }
 
 impl Restore<'_> {
@@ -51,95 +38,36 @@ impl Restore<'_> {
             let described = all(some.iter().map(|stored| self.describe(stored)).collect(), at_once).await?;
             segments.extend(described.into_iter().flatten());
         }
-        let until_ms = self.until_ms().unwrap_or(i64::MAX);
-        segments.retain(|it: &Arc<RemoteSegment>| it.started_ms <= until_ms || it.end.0 <= known.end_offset);
+        let goal = self.goal(Some(known));
+        segments.retain(|it: &Arc<RemoteSegment>| goal.admits(it, known));
         let damaged = || format!("{name}: an index of its newest segment is damaged");
-        let newest = newest_segment(&segments);
-        let epochs = match newest {
+        let epochs = match newest_segment(&segments) {
             Some(newest) => copied::leader_epochs(&retried(|| self.index(newest, Index::Epochs)).await?)
                 .ok_or_else(damaged)?,
             None => Default::default(),
         };
-        let chain = choose_chain(&pieces.iter().map(|it| &it.piece).collect::<Vec<_>>(), known, until_ms);
-        let limit = Some(known.cut_offset)
-            .filter(|it| *it >= 0 && self.action == Action::Restore)
-            .unwrap_or(i64::MAX);
-        let indexed = || pieces.iter().map(|it| &it.piece).enumerate();
-        let saved_by_then = indexed()
-            .map(|(_, it)| it)
-            .filter(|it| it.saved_ms <= until_ms && it.chain_id == chain.unwrap_or(0));
-        let last = saved_by_then.max_by_key(|it| (it.epochs.last().map(|it| it.epoch), it.end_offset));
-        let is_usable = |it: &TailPiece| {
-            it.start_offset < limit
-                && (it.saved_ms <= until_ms || last.is_none_or(|last| !backup::contradicts(it, last)))
-        };
-        let of_chain = |id| indexed().filter(move |(_, it)| Some(it.chain_id) == id && is_usable(it));
-        // Those of the archive come first, so that an index means the same in both routes.
-        let (indexes, pieces): (Vec<_>, Vec<_>) = of_chain(chain).chain(of_chain(Some(0))).unzip();
-        let earlier: Vec<_> = pieces.iter().copied().filter(|it| it.saved_ms <= until_ms).collect();
-        let tier_start = epochs
-            .first_entry()
-            .map(|(_, start)| start)
-            .filter(|_| newest.is_some_and(|it| it.started_ms <= until_ms));
-        let mut source_offsets = backup::source_offsets(known, &earlier, tier_start, newest.map(|it| it.end));
-        source_offsets.end = source_offsets.end.min(limit).max(source_offsets.start);
-        let leader_epoch = (segments.iter().flat_map(|it| it.cleaned).map(|it| it.leader_epoch.0))
-            .chain(newest.map(|it| it.last_epoch().0))
-            .chain(pieces.iter().map(|it| it.leader_epoch))
-            .fold(known.leader_epoch.max(0), i32::max);
-
-        let start = Offset(source_offsets.start);
-        let mut route =
-            self.route(History::of(&segments, epochs, start, self.at_gap()), &pieces, &source_offsets);
-        let packed = &pieces[..pieces.partition_point(|it| it.chain_id > 0)];
-        let archive = self.route(History::empty_at(start), packed, &source_offsets);
-        let is_archived = chain_of(&known.chain).is_some_and(|it| it.end_offset >= known.saved_end);
-        let checks_archive = is_archived && self.action != Action::Restore;
-        if checks_archive {
-            self.accept_gaps(&name, &route.history.gaps)?;
+        let pieces: Vec<_> = pieces.iter().map(|it| &it.piece).collect();
+        let log = backup::Survey::of(known, segments, epochs, &pieces, &goal);
+        for gap in log.gaps.iter().take(RANGES_MAX) {
+            self.accept_loss(lack(&name, gap.start.0..gap.end.0))?;
         }
-        if checks_archive || !packed.is_empty() && archive.outdoes(&route) {
-            (route, segments) = (archive, Vec::new());
-        }
-        // A tier that has nothing may have lost it to retention since the catalog.
-        let (saved_end, has_any) =
-            (Offset(known.saved_end.min(limit)), is_archived || !route.offsets().is_empty());
-        let Route { history, tail, end } = route;
-        let lost_end = (history.gaps.is_empty() && has_any && end < saved_end).then_some(end..saved_end);
-        self.accept_gaps(&name, &[&history.gaps[..], lost_end.as_slice()].concat())?;
-        let producers = match history.segments.last() {
+        let producers = match log.history.segments.last() {
             Some(last) => decode_producer_snapshot(&retried(|| self.index(last, Index::Producers)).await?)
                 .ok_or_else(damaged)?,
             None => Vec::new(),
         };
-        Ok(Survey {
-            tail: tail.into_iter().map(|index| indexes[index]).collect(),
-            end: end.min(Offset(limit)).max(history.offsets.end),
-            history,
-            producers,
-            all_segments: segments,
-            source_offsets,
-            leader_epoch,
-        })
+        Ok(Survey { log, producers })
     }
 
-    fn at_gap(&self) -> AtGap {
-        if self.request.at_gap == 1 { AtGap::KeepOlder } else { AtGap::KeepNewer }
-    }
-
-    /// A gap after the `wanted` offsets is later than the time to which the restore goes back.
-    fn route(&self, history: History, pieces: &[&TailPiece], wanted: &Range<i64>) -> Route {
-        let mut route = Route::of(history.clone(), pieces, AtGap::KeepOlder);
-        route.history.gaps.retain(|gap| gap.start.0 < wanted.end);
-        if route.history.gaps.is_empty() { route } else { Route::of(history, pieces, self.at_gap()) }
-    }
-
-    fn accept_gaps(&self, name: &str, gaps: &[Range<Offset>]) -> Result<(), Failed> {
-        let mut losses = gaps
-            .iter()
-            .take(10)
-            .map(|gap| format!("{name}: the store lacks the offsets {} to {}", gap.start, gap.end.0 - 1));
-        losses.try_for_each(|loss| self.accept_loss(loss))
+    /// What the request wants of a partition. `known` is what the catalog says about it.
+    pub(super) fn goal(&self, known: Option<&CatalogPartition>) -> Goal {
+        let cut = known.map(|it| it.cut_offset).filter(|it| *it >= 0 && !self.is_check());
+        Goal {
+            until_ms: self.until_ms().unwrap_or(i64::MAX),
+            limit: cut.unwrap_or(i64::MAX),
+            at_gap: if self.request.at_gap == 1 { AtGap::KeepOlder } else { AtGap::KeepNewer },
+            is_check: self.is_check(),
+        }
     }
 
     #[io::boxed]

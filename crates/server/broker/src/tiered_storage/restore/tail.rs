@@ -1,7 +1,9 @@
 //! Turns the pieces of a partition into ordinary segments, so that the restored cluster needs no shared object and no pack of its source.
 
 use std::io::Cursor;
+use std::ops::Range;
 
+use backup::Survey;
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use record::{BatchHeader, Batches, Pointer, RecordBatch};
@@ -11,8 +13,7 @@ use tiering::{RemoteSegment, SegmentId};
 use types::{Offset, ProducerId};
 
 use super::found::FoundPiece;
-use super::survey::Survey;
-use super::{Failed, PACK_IS_GONE, READS_AT_ONCE, Restore, is_lost, retried};
+use super::{Failed, READS_AT_ONCE, Restore, is_lost, retried};
 use crate::tiered_storage::copy::by_kind;
 
 /// A new segment is in memory until it is written.
@@ -53,11 +54,15 @@ impl Restore<'_> {
                 || it.base_offset.0 >= survey.source_offsets.end
                     && self.until_ms().is_some_and(|ms| it.max_timestamp > ms)
         };
-        let reads = (0..survey.tail.len())
-            .map(|number| retried(move || self.store.parcel_part(&pieces[survey.tail[number]].part)));
+        let mut places = Vec::new();
+        for (index, from) in &survey.tail {
+            places.extend(pieces[*index].places_from(from.0).map(|part| (&pieces[*index], part)));
+        }
+        let places = &places;
+        let reads = (0..places.len()).map(|number| retried(move || self.store.parcel_part(places[number].1)));
         let mut contents = stream::iter(reads).buffered(READS_AT_ONCE / 2).enumerate().boxed();
         while let Some((number, content)) = contents.next().await {
-            let FoundPiece { piece, objects, .. } = &pieces[survey.tail[number]];
+            let FoundPiece { piece, writer, .. } = places[number].0;
             self.tell(format!(
                 "reading the records of {}-{}: offset {}",
                 target.topic,
@@ -66,19 +71,31 @@ impl Restore<'_> {
             ));
             let runs = match content {
                 Err(error) if error.cause == Cause::NotFound && piece.chain_id > 0 => {
-                    return Err(PACK_IS_GONE.into());
+                    return Err(self.pack_is_gone());
                 }
                 Err(error) if is_lost(&error) => return Ok(Some(error)),
-                content => Self::runs(content?, log)?,
+                content => Self::runs(content?, log.end()..Offset(piece.end_offset))?,
             };
             for some in runs.chunks(READS_AT_ONCE) {
-                let reads: Vec<_> = some.iter().map(|run| retried(move || resolve(objects, run))).collect();
+                let reads: Vec<_> =
+                    some.iter().map(|run| retried(move || resolve(&writer.objects, run))).collect();
                 for resolved in futures_util::future::join_all(reads).await {
                     let batches = match resolved {
                         Err(error) if is_lost(&error) => return Ok(Some(error)),
                         batches => batches?,
                     };
                     for (mut header, body) in batches {
+                        if piece.is_damaged && header.base_offset < log.end() {
+                            // The empty batch stands only for the offsets that no segment or other piece has given.
+                            header.last_offset_delta -= (log.end().0 - header.base_offset.0) as i32;
+                            header.base_offset = log.end();
+                            header.partition_leader_epoch = log
+                                .epochs()
+                                .latest()
+                                .into_iter()
+                                .fold(header.partition_leader_epoch, Ord::max);
+                            header.crc = header.compute_crc(&body);
+                        }
                         if is_too_late(&header) {
                             return Ok(None);
                         }
@@ -102,12 +119,17 @@ impl Restore<'_> {
         Ok(None)
     }
 
-    /// The batches of a piece that `log` lacks.
-    fn runs(content: Bytes, log: &TailBuilder) -> Result<Vec<Run>, Failed> {
+    /// The batches of a piece that have `wanted` offsets.
+    fn runs(content: Bytes, wanted: Range<Offset>) -> Result<Vec<Run>, Failed> {
         let mut runs = Vec::<Run>::new();
         for batch in Batches::new(content) {
-            let Some(batch) = Some(batch?).filter(|batch| batch.last_offset() >= log.end()) else { continue };
+            let Some(batch) = Some(batch?).filter(|batch| batch.last_offset() >= wanted.start) else {
+                continue;
+            };
             let (batch, pointer) = (RecordBatch::new(batch.bytes().clone())?, Pointer::parse(batch.bytes()));
+            if batch.header().base_offset >= wanted.end {
+                break;
+            }
             if batch.header().attributes.is_pointer() && pointer.is_none() {
                 return Err("a tail has a pointer of an unknown version".into());
             }

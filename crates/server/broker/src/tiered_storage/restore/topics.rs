@@ -4,6 +4,7 @@ use backup::{EPOCH_LEAP, restore_of};
 use metadata::{MetadataRecord, encode_record};
 use protocol::private_messages::restore_metadata_request::{RestoreMetadataRequest, TopicSetting};
 use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
+use protocol::restore_codes::Step;
 use types::NodeId;
 
 use super::plan::PlannedTopic;
@@ -12,10 +13,6 @@ use super::segments::Built;
 use super::{Failed, PATIENCE, Restore, all, patiently};
 use crate::leaders::checked;
 
-/// The steps of RestoreMetadata.
-const CREATE: i8 = 0;
-const ADD: i8 = 1;
-const OPEN: i8 = 2;
 /// Each replica takes several syncs of the disk.
 const REPLICAS_OF_REQUEST: usize = 16;
 const RECORDS_OF_REQUEST: usize = 5_000;
@@ -25,7 +22,7 @@ impl Restore<'_> {
     pub(super) async fn create(&self, topic: &PlannedTopic) -> Result<(), Failed> {
         self.tell(format!("creating {}", topic.name));
         let request = RestoreMetadataRequest {
-            step: CREATE,
+            step: Step::Create as i8,
             topic: topic.name.clone(),
             topic_id: topic.id,
             partitions: topic.surveys.len() as i32,
@@ -33,7 +30,7 @@ impl Restore<'_> {
             leader_epoch: topic
                 .surveys
                 .iter()
-                .map(|it| it.leader_epoch)
+                .map(|it| it.log.leader_epoch)
                 .fold(0, i32::max)
                 .saturating_add(EPOCH_LEAP),
             settings: topic
@@ -56,7 +53,12 @@ impl Restore<'_> {
         for some in backup::in_requests(records, RECORDS_OF_REQUEST) {
             let records =
                 some.into_iter().map(|record| encode_record(record, version)).collect::<Result<_, _>>()?;
-            self.ask_controller(RestoreMetadataRequest { step: ADD, records, ..Default::default() }).await?;
+            self.ask_controller(RestoreMetadataRequest {
+                step: Step::Add as i8,
+                records,
+                ..Default::default()
+            })
+            .await?;
         }
         Ok(())
     }
@@ -96,7 +98,7 @@ impl Restore<'_> {
         }
         let partition_epochs = partitions.values().map(|it| it.partition_epoch).collect();
         self.ask_controller(RestoreMetadataRequest {
-            step: OPEN,
+            step: Step::Open as i8,
             topic_id: topic.id,
             partition_epochs,
             ..Default::default()

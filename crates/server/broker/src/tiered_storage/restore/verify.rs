@@ -1,32 +1,21 @@
 //! Looks at this cluster's own backup. A *check* is a dry run of its restore. `milena backup --verify` also reads every object, and looks
 //! for each record that a catalog of the period has called saved.
 
-use std::collections::BTreeMap;
-use std::ops::Range;
 use std::sync::Arc;
 
-use backup::{Source, chain_of, partition_in};
+use backup::{Coverage, Source, partition_in};
 use metadata::MetadataImage;
 use protocol::private_messages::catalog::Catalog;
 use protocol::private_messages::tail_index::TailPiece;
 use record::Batches;
 use remote_storage::{Cause, ListedParcel, ParcelKind, StoreError, StoredSegment};
 use storage::OffsetQuery;
-use types::{ColdSort, PartitionIndex, TopicIdPartition};
+use types::{PartitionIndex, TopicIdPartition};
 
 use super::found::Found;
-use super::{AT_ONCE, Action, Failed, READS_AT_ONCE, Restore, all, retried};
-use crate::tiered_storage::backups::pieces::{self, Piece, partition_of};
-
-/// What the archive has of a partition, and what it should have.
-#[derive(Default)]
-struct Coverage {
-    topic: String,
-    stored: Vec<Range<i64>>,
-    promised: Vec<Range<i64>>,
-}
-
-type Coverages = BTreeMap<TopicIdPartition, Coverage>;
+use super::plan::PlannedTopic;
+use super::{AT_ONCE, Action, Failed, RANGES_MAX, READS_AT_ONCE, Restore, all, lack, retried};
+use crate::tiered_storage::backups::pieces::{self, Piece};
 
 impl Restore<'_> {
     #[io::boxed]
@@ -45,8 +34,8 @@ impl Restore<'_> {
         let plans = selected.into_iter().map(|(topic, found)| self.plan(&empty, topic, found)).collect();
         let topics: Vec<_> = all(plans, AT_ONCE).await?.into_iter().flatten().collect();
         self.fill(&topics, Some(source.catalog.clone())).await?;
+        self.check_bounds(&source.catalog, &topics).await;
         drop(topics);
-        self.check_bounds(&source.catalog).await;
         if self.action == Action::Verify {
             self.verify(&source, &segments).await?;
         }
@@ -63,16 +52,16 @@ impl Restore<'_> {
     }
 
     /// Finds the first segments that are missing. Only the partition's leader can tell that from retention.
-    async fn check_bounds(&self, catalog: &Catalog) {
+    async fn check_bounds(&self, catalog: &Catalog, topics: &[PlannedTopic]) {
         let (image, reported) = (self.image(), self.report.lock().partitions.clone());
         for it in reported {
             let topic_id = image.topics.id_of(&it.topic).unwrap_or_default();
             let Some(known) = partition_in(catalog, &it.topic, topic_id, it.partition) else { continue };
             let first = if it.start_offset < it.end_offset { it.start_offset } else { known.saved_end };
-            let name = format!("{}-{}:", it.topic, it.partition);
-            if first > it.source_start
-                && !self.report.lock().losses.iter().any(|loss| loss.starts_with(&name))
-            {
+            let has_named_gaps = |topic: &PlannedTopic| {
+                topic.name == it.topic && !topic.surveys[it.partition as usize].log.gaps.is_empty()
+            };
+            if first > it.source_start && !topics.iter().any(has_named_gaps) {
                 let id = TopicIdPartition { topic_id, partition: PartitionIndex(it.partition) };
                 let start = self
                     .tier
@@ -82,7 +71,7 @@ impl Restore<'_> {
                     .await
                     .map_or(it.source_start, |it| it.0);
                 if start < first {
-                    self.note_loss(format!("{name} the store lacks the offsets {start} to {}", first - 1));
+                    self.note_loss(lack(&format!("{}-{}", it.topic, it.partition), start..first));
                 }
             }
         }
@@ -95,35 +84,25 @@ impl Restore<'_> {
         let catalogs = &catalogs[self.tier.catalogs_before_period(&catalogs).saturating_sub(1)..];
         let mut parcels = retried(|| self.store.list_parcels(ParcelKind::Pack, Some(source.id))).await?;
         parcels.extend(retried(|| self.store.list_parcels(ParcelKind::Tail, Some(source.id))).await?);
-        let (total, mut coverages) = (catalogs.len() + parcels.len() + segments.len(), Coverages::new());
+        let total = catalogs.len() + parcels.len() + segments.len();
+        let mut coverage = Coverage::default();
         for some in segments.chunks(READS_AT_ONCE) {
             all(some.iter().map(|it| self.verify_segment(it, total)).collect(), AT_ONCE).await?;
         }
         for some in parcels.chunks(READS_AT_ONCE) {
             let read = all(some.iter().map(|it| self.verify_parcel(it, total)).collect(), AT_ONCE).await?;
-            for piece in read.into_iter().flatten().filter(|it| it.chain_id > 0) {
-                add(
-                    &mut coverages.entry(partition_of(&piece)).or_default().stored,
-                    piece.start_offset..piece.end_offset,
-                );
-            }
+            read.iter().flatten().for_each(|piece| coverage.add_piece(piece));
         }
         for listed in catalogs {
             let read = retried(|| self.store.open_parcel(&listed.id, None)).await;
             if let Some((content, _)) = self.counted(read, listed.bytes, total)? {
-                add_promises(&mut coverages, &backup::decode(content)?);
+                coverage.add_catalog(&backup::decode(content)?);
             }
         }
-        for (id, Coverage { topic, mut stored, promised }) in coverages {
-            stored.cold_sort_by_key(|it| it.start);
-            for gap in promised.into_iter().flat_map(|it| backup::uncovered(it, &stored)).take(10) {
-                self.note_loss(format!(
-                    "{topic}-{}: the store lacks the offsets {} to {}",
-                    id.partition,
-                    gap.start,
-                    gap.end - 1
-                ));
-            }
+        for partition in coverage.partitions() {
+            let name = &partition.name;
+            partition.gaps().into_iter().take(RANGES_MAX).for_each(|gap| self.note_loss(lack(name, gap)));
+            partition.damaged().into_iter().take(RANGES_MAX).for_each(|it| self.note_damage(name, it));
         }
         Ok(())
     }
@@ -175,30 +154,4 @@ fn intact((piece, batches): Piece) -> Option<TailPiece> {
         Some(batch.last_offset().0 + 1)
     });
     (end == Some(piece.end_offset)).then_some(piece)
-}
-
-fn add_promises(coverages: &mut Coverages, catalog: &Catalog) {
-    coverages
-        .iter_mut()
-        .filter(|(id, _)| id.topic_id == catalog.erased)
-        .for_each(|(_, it)| it.promised.clear());
-    for topic in &catalog.topics {
-        for (index, known) in (0..).zip(&topic.partitions).filter(|(_, it)| it.end_offset >= 0) {
-            if let Some(chain) = chain_of(&known.chain).filter(|it| it.end_offset > known.start_offset) {
-                let coverage = coverages
-                    .entry(TopicIdPartition { topic_id: topic.topic_id, partition: PartitionIndex(index) })
-                    .or_default();
-                coverage.topic.clone_from(&topic.name);
-                add(&mut coverage.promised, known.start_offset..chain.end_offset);
-            }
-        }
-    }
-}
-
-/// Extends the last range if it can, so that a whole chain is one range.
-fn add(ranges: &mut Vec<Range<i64>>, next: Range<i64>) {
-    match ranges.last_mut().filter(|last| (last.start..=last.end).contains(&next.start)) {
-        Some(last) => last.end = last.end.max(next.end),
-        None => ranges.push(next),
-    }
 }
