@@ -11,6 +11,7 @@
 //! | `lineage` | which segments have the records of a log, judged by leader epochs |
 //! | `copy_lag` | when a segment is copied |
 //! | `expiry` | when a segment is deleted |
+//! | `repair` | how a segment that the store has lost is replaced |
 //! | `compaction` | which segments are cleaned, and when |
 //! | `restatement` | what is written again before the first records of the ledger are deleted |
 //! | `usage` | the requests to remote storage, and their cost |
@@ -25,6 +26,7 @@ mod expiry;
 mod ledger;
 mod lineage;
 mod records;
+mod repair;
 mod restatement;
 mod segment;
 #[cfg(test)]
@@ -38,5 +40,6 @@ pub use expiry::{Expiry, LeaderLog};
 pub use ledger::{Entry, Ledger, Tier};
 pub use lineage::{Lineage, Span};
 pub use records::{Change, Event, Remark, UnknownRecord, ledger_partition};
+pub use repair::Repair;
 pub use segment::{Cleaned, RemoteSegment, SegmentId, SegmentState};
 pub use usage::Requests;

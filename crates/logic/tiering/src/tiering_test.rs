@@ -83,6 +83,25 @@ impl World {
 }
 
 #[test]
+fn a_lost_segment_is_deleted_only_when_finished_copies_have_all_its_records() {
+    let lost = segment(2, 20, &[(0, 10)]);
+    let step = |world: &World, log_start, local_start| {
+        world.lineage().repair(&lost, &[lost.id.id].into(), Offset(log_start), Offset(local_start))
+    };
+    let mut world = World::three();
+    assert_eq!(step(&world, 0, 11), None);
+    assert_eq!(step(&world, 11, 11), Some(Repair::Copy(Offset(11))));
+    for (number, start, end) in [(4, 5, 15), (5, 15, 25)] {
+        world.0.apply(Event::Started(segment(number, end, &[(0, start)])));
+        assert_eq!(step(&world, 0, 5), Some(Repair::Copy(Offset(start.max(10)))));
+        world.0.apply(change(number, CopyFinished));
+    }
+    assert_eq!(step(&world, 0, 30), Some(Repair::Delete));
+    let diverged = World::of(&[(0, 0), (1, 15)], &[(10, &[(0, 0)]), (20, &[(0, 10)])]);
+    assert_eq!(step(&diverged, 0, 0), None);
+}
+
+#[test]
 fn a_follower_may_start_after_a_later_segment_but_not_after_a_gap() {
     let world = World::of(&[(0, 0)], &[(10, &[(0, 0)]), (12, &[(0, 5)]), (20, &[(0, 12)]), (40, &[(0, 30)])]);
     let ends = |last| {

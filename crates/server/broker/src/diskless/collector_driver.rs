@@ -1,5 +1,5 @@
-//! The *collector* deletes the shared objects that no replica needs, and finishes switches of the storage mode. It is the unfenced broker with
-//! remote storage that has the lowest id. Two collectors do no harm.
+//! The *collector* deletes the shared objects that no replica or tail needs, and finishes switches of the storage mode. It is the unfenced
+//! broker with remote storage that has the lowest id. Two collectors do no harm.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,6 +14,7 @@ use types::{ColdCollect, NodeId, Offset, PartitionIndex, TopicIdPartition};
 
 use super::Diskless;
 use crate::Peers;
+use crate::tiered_storage::TailPointers;
 
 /// Between two rounds while a topic is switching.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -25,6 +26,7 @@ pub(super) async fn run(diskless: &Diskless) {
 
 async fn collect(diskless: &Diskless) {
     let (peers, mut floors, mut has_failed) = (diskless.leaders.peers.apart(), Floors::default(), false);
+    let mut tails = TailPointers::default();
     // Late puts and stale listings are found by later rounds. An empty directory is looked at less often.
     let mut next_look = Instant::now();
     loop {
@@ -36,7 +38,7 @@ async fn collect(diskless: &Diskless) {
         let Some(objects) = diskless.tier.shared_objects().ok().filter(|_| is_due) else { continue };
         let (floor, straggler) = floors.update(&image, &diskless.ask_replicas(&peers, &image).await);
         tracing::debug!(floor, ?straggler, "shared objects of earlier generations are deleted");
-        let deleted = diskless.tier.delete_shared_objects(&objects, floor).await;
+        let deleted = diskless.tier.delete_shared_objects(&objects, floor, &mut tails).await;
         match &deleted {
             Ok(false) if !is_in_use => next_look = Instant::now() + config.sweep_interval,
             Ok(_) => next_look = Instant::now(),
@@ -46,7 +48,7 @@ async fn collect(diskless: &Diskless) {
             }
         }
         has_failed = deleted.is_err();
-        diskless.note_collection(floor, straggler, deleted.err().map(|error| error.to_string()));
+        diskless.note_collection(floor, straggler, deleted.err());
     }
 }
 

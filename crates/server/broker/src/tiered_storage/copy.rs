@@ -62,26 +62,36 @@ impl TieredStorage {
                     closed.start
                 )));
             }
-            let config = self.config();
-            self.copies.backoff.wait(partition.id(), config.backoff_max).await;
-            let _permit = self
-                .copies
-                .acquire_permit(config.copies_max, closed.bytes.min(self.segments.settings().part_bytes))
-                .await;
-            let outcome = self.copy(partition, epoch, &shard, closed).await;
+            self.copy_in_turn(partition, epoch, &shard, closed).await?;
             if !may_copy(partition, epoch) {
-                self.copies.backoff.skip();
                 return Ok(());
             }
-            self.copies.backoff.note(
-                partition.id(),
-                outcome.as_ref().err(),
-                config.backoff,
-                config.backoff_max,
-            );
-            self.counts.add(&partition.name().topic, Counted::FailedCopies, outcome.is_err().into());
-            outcome?;
         }
+    }
+
+    /// Copies one segment within the limits of the broker. It is no error if this broker may no longer copy.
+    #[io::boxed]
+    pub(super) async fn copy_in_turn(
+        &self,
+        partition: &Arc<Partition>,
+        epoch: LeaderEpoch,
+        shard: &Arc<Shard>,
+        closed: ClosedSegment,
+    ) -> Result<(), TierError> {
+        let config = self.config();
+        self.copies.backoff.wait(partition.id(), config.backoff_max).await;
+        let _permit = self
+            .copies
+            .acquire_permit(config.copies_max, closed.bytes.min(self.segments.settings().part_bytes))
+            .await;
+        let outcome = self.copy(partition, epoch, shard, closed).await;
+        if !may_copy(partition, epoch) {
+            self.copies.backoff.skip();
+            return Ok(());
+        }
+        self.copies.backoff.note(partition.id(), outcome.as_ref().err(), config.backoff, config.backoff_max);
+        self.counts.add(&partition.name().topic, Counted::FailedCopies, outcome.is_err().into());
+        outcome
     }
 
     async fn copy(

@@ -7,7 +7,9 @@ use remote_storage::{Cause, Meter, ParcelId, SharedObjects, StoreError};
 use tiering::RemoteSegment;
 
 use super::TieredStorage;
+use super::backups::Failed;
 use super::owner::FORGETFUL;
+use super::tail_pointers::TailPointers;
 use crate::partition::TierError;
 
 /// The owner marker is looked at again after so many objects.
@@ -41,18 +43,43 @@ impl TieredStorage {
         Ok(self.segments.delete(&doomed).await?)
     }
 
-    /// Deletes the shared objects of the generations below `floor`. Returns whether any others are left.
+    /// Deletes the shared objects of the generations below `floor` that no tail needs. Returns whether any others are left.
     #[io::boxed]
     pub(crate) async fn delete_shared_objects(
         &self,
         objects: &SharedObjects,
         floor: i64,
-    ) -> Result<bool, StoreError> {
-        // Nothing is below a floor without a ground, but the listing shows whether the store works.
-        if let Some(ground) = (Candidate::SharedObjects { floor }).ground() {
-            self.check_ground(ground).await?;
+        tails: &mut TailPointers,
+    ) -> Result<bool, String> {
+        let mut after = None;
+        let mut has_others = false;
+        let mut pointed_to = None;
+        loop {
+            let (listed, next) = objects.list(after).await.map_err(|error| error.to_string())?;
+            if pointed_to.is_none() && listed.iter().any(|(generation, _)| *generation < floor) {
+                pointed_to = Some(tails.grounds_below(self, floor).await.map_err(|Failed(reason)| reason)?);
+            }
+            let mut doomed = Vec::new();
+            let mut last_ground = None;
+            for (generation, name) in listed {
+                let pieces = pointed_to.as_ref().and_then(|it| it.get(&name)).map_or(&[][..], Vec::as_slice);
+                match (Candidate::SharedObject { generation, floor, pieces }).ground() {
+                    None => has_others = true,
+                    ground => {
+                        doomed.push(name);
+                        last_ground = ground;
+                    }
+                }
+            }
+            if let Some(ground) = last_ground {
+                self.check_ground(ground).await.map_err(|error| error.to_string())?;
+                objects.delete(&doomed).await.map_err(|error| error.to_string())?;
+            }
+            after = next;
+            if after.is_none() {
+                return Ok(has_others);
+            }
         }
-        objects.delete_below(floor).await
     }
 
     /// Deletes catalogs, tails or packs.

@@ -98,7 +98,12 @@ impl TieredStorage {
         let tier = state.ledger.tier(&partition.id());
         let lineage = Lineage { tier, epochs: &epochs, log_end: offsets.log_end };
         let is_complete = !state.has_unknown() && state.has_deletions;
-        let Expiry { log_start, segments } = lineage.expiry(&leader, is_complete, now_ms);
+        let Expiry { log_start, mut segments } = lineage.expiry(&leader, is_complete, now_ms);
+        // The lost segment seems to make its new copy needless. While `state` is held, that copy cannot finish.
+        if self.sweeps.is_repairing(partition.id()) {
+            segments
+                .retain(|it| tier.entry(it.id.id).is_some_and(|it| it.state != SegmentState::CopyStarted));
+        }
         let unlisted =
             (!is_complete).then(|| lineage.covered_until(log_start)).filter(|end| *end < offsets.local_start);
         let stored: Amount =

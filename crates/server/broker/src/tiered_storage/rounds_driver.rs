@@ -167,7 +167,7 @@ impl Rounds {
             (TierWork::Copy, due.copies || self.tier.is_copy_wanted(&partition)),
             (TierWork::Removal, !due.removals.is_empty()),
             (TierWork::Cleaning, due.cleans),
-            (TierWork::Sweep, sweeps),
+            (TierWork::Sweep, sweeps || self.tier.sweeps.is_wanted(id)),
         ] {
             if !is_due {
                 // This kind of work is not due, so it has either succeeded meanwhile or is no longer needed. An earlier failure of this
@@ -190,7 +190,7 @@ impl Rounds {
                     }
                     TierWork::Removal => tier.remove(&shard, &removals, meter).await,
                     TierWork::Cleaning => tier.clean(&partition, epoch).await,
-                    _ => tier.sweep(&partition).await,
+                    _ => tier.sweep(&partition, epoch).await,
                 };
                 TieredStorage::report(&partition, work, &outcome);
             });

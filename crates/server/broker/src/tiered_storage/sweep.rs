@@ -1,21 +1,83 @@
-//! The sweep: compares a partition's objects in the store with the ledger.
+//! The sweep: compares a partition's objects in the store with the ledger, and has lost segments repaired.
 //!
 //! *Invariant:* the sweep removes only objects of segments that the ledger lists as deleted. Objects that the ledger does not list are
 //! reported but kept. If the ledger is damaged, such objects may hold the last copy of some records.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
 
 use tiering::{SegmentId, SegmentState};
-use types::{ColdCollect, Uuid};
+use tokio::sync::watch;
+use tokio::time::timeout;
+use types::{ColdCollect, LeaderEpoch, Mutex, TopicIdPartition, Uuid};
 
 use super::TieredStorage;
 use crate::partition::{Findings, Partition, TierError};
 
 /// One log line names at most this many segments.
 const NAMED_MAX: usize = 10;
+/// How long a request waits for the sweeps that it has asked for.
+const WANTED_WAIT: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Default)]
+pub(super) struct Sweeps {
+    /// The partitions that are swept out of turn, and whether that sweep has begun.
+    wanted: watch::Sender<BTreeMap<TopicIdPartition, bool>>,
+    /// The partitions whose lost segments are being copied again.
+    repairing: Mutex<BTreeSet<TopicIdPartition>>,
+}
+
+impl Sweeps {
+    pub(super) fn is_wanted(&self, id: TopicIdPartition) -> bool {
+        self.wanted.borrow().contains_key(&id)
+    }
+
+    pub(super) fn is_repairing(&self, id: TopicIdPartition) -> bool {
+        self.repairing.lock().contains(&id)
+    }
+}
 
 impl TieredStorage {
-    pub(super) async fn sweep(&self, partition: &Partition) -> Result<(), TierError> {
+    /// Has a partition swept and repaired in the next round, if this broker leads it.
+    pub(super) fn sweep_soon(&self, id: TopicIdPartition) {
+        self.sweeps.wanted.send_modify(|wanted| _ = wanted.insert(id, false));
+        self.hurry();
+    }
+
+    /// Waits until the sweeps of [`Self::sweep_soon`] have ended, but only for a few seconds. They go on afterwards.
+    #[io::boxed]
+    pub(super) async fn await_sweeps(&self) {
+        let is_swept = |id: &TopicIdPartition| {
+            self.partitions.get(id).is_some_and(|it| it.led_epoch().is_some() && it.log().is_tiered())
+        };
+        self.sweeps.wanted.send_modify(|wanted| wanted.retain(|id, _| is_swept(id)));
+        let mut wanted = self.sweeps.wanted.subscribe();
+        _ = timeout(WANTED_WAIT, wanted.wait_for(BTreeMap::is_empty)).await;
+    }
+
+    pub(super) async fn sweep(
+        &self,
+        partition: &Arc<Partition>,
+        epoch: LeaderEpoch,
+    ) -> Result<(), TierError> {
+        let id = partition.id();
+        self.sweeps
+            .wanted
+            .send_modify(|wanted| _ = wanted.entry(id).and_modify(|has_begun| *has_begun = true));
+        let outcome = self.compare_with_ledger(partition, epoch).await;
+        self.sweeps.wanted.send_modify(|wanted| match wanted.get(&id) {
+            Some(false) => self.hurry(),
+            _ => _ = wanted.remove(&id),
+        });
+        outcome
+    }
+
+    async fn compare_with_ledger(
+        &self,
+        partition: &Arc<Partition>,
+        epoch: LeaderEpoch,
+    ) -> Result<(), TierError> {
         let id = partition.id();
         let status = partition.tier();
         let config = self.config();
@@ -36,7 +98,7 @@ impl TieredStorage {
         // The ledger must be read after the listing, or a segment that has just been copied would be reported as unknown. A segment is
         // added to the ledger before its objects are uploaded, so this read includes every segment that was copied before the listing.
         let shard = self.ledger.current(id).await?;
-        let (abandoned, found) = {
+        let (abandoned, mut found) = {
             let state = shard.state();
             let tier = state.ledger.tier(&id);
             let is_missing = |id: &Uuid| {
@@ -52,6 +114,11 @@ impl TieredStorage {
                 Findings { strays: strays.map(|(id, listed)| (id, listed.bytes)).cold_collect(), missing },
             )
         };
+        if !found.missing.is_empty() {
+            self.sweeps.repairing.lock().insert(id);
+            self.repair_segments(partition, epoch, &shard, &mut found.missing).await;
+            self.sweeps.repairing.lock().remove(&id);
+        }
         let Findings { strays, missing } = status.note_sweep(found);
         if !strays.is_empty() || !missing.is_empty() {
             let unknown = named(strays.keys());

@@ -20,6 +20,8 @@ use crate::{Cause, Key, ObjectStore, READ_BYTES_MAX, StoreError};
 const KEY_BYTES: usize = 2048;
 const CACHED_KEYS_MAX: usize = 4096;
 
+type SharedPage = (Vec<(i64, String)>, Option<String>);
+
 /// The shared objects of one cluster. Each method fails with the first [`StoreError`] of the store.
 #[derive(Debug)]
 pub struct SharedObjects {
@@ -142,28 +144,26 @@ impl SharedObjects {
         self.store.get(&self.key(id)?, range).await.inspect(|content| self.meter.note_download(content))
     }
 
-    /// Deletes the listed objects of the generations below `floor`. Returns whether the listing has any others.
+    /// A page of the listing: the generation and the name of each object, and `after` for the next page. A name is the text of an id.
     #[io::boxed]
-    pub async fn delete_below(&self, floor: i64) -> Result<bool, StoreError> {
-        let generation =
-            |key: &Key| key.as_str().strip_prefix(&self.directory)?.split_once('/')?.0.parse::<i64>().ok();
-        let (mut after, mut has_others) = (None, false);
-        loop {
-            self.meter.note_write(0);
-            let page = self.store.list(&self.directory, after).await?;
-            let keys =
-                page.objects.into_iter().map(|object| object.key).filter(|key| generation(key).is_some());
-            let (old, kept): (Vec<_>, Vec<_>) = keys.partition(|key| generation(key) < Some(floor));
-            self.store.delete(&old).await?;
-            after = page.next;
-            has_others |= !kept.is_empty();
-            if after.is_none() {
-                return Ok(has_others);
-            }
-        }
+    pub async fn list(&self, after: Option<String>) -> Result<SharedPage, StoreError> {
+        self.meter.note_write(0);
+        let page = self.store.list(&self.directory, after).await?;
+        let objects = page.objects.iter().filter_map(|object| {
+            let name = object.key.as_str().strip_prefix(&self.directory)?;
+            Some((name.split_once('/')?.0.parse().ok()?, name.to_owned()))
+        });
+        Ok((objects.collect(), page.next))
     }
 
-    fn key(&self, id: ObjectId) -> Result<Key, StoreError> {
+    /// Deletes objects by their names in [`Self::list`].
+    #[io::boxed]
+    pub async fn delete(&self, names: &[String]) -> Result<(), StoreError> {
+        let keys = names.iter().map(|name| self.key(name)).collect::<Result<Vec<_>, _>>()?;
+        self.store.delete(&keys).await
+    }
+
+    fn key(&self, id: impl std::fmt::Display) -> Result<Key, StoreError> {
         Key::new(format!("{}{id}", self.directory))
             .ok_or_else(|| Cause::Other.because(format!("no key can begin with {:?}", self.directory)))
     }

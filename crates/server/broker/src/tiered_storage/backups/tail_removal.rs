@@ -1,92 +1,157 @@
 //! Deletes the tails whose records are in the tier, or deleted.
+//!
+//! A tail can stay for days: the segment of a tiered topic fills slowly, or a log has gone on without the tail's records. The keeper
+//! remembers the index of such a tail, so that it costs no requests to the store.
+
+use std::collections::BTreeMap;
 
 use backup::{Candidate, Ground};
 use config::StorageMode;
-use metadata::{ConfigResource, DISKLESS_FEATURE};
+use metadata::{ConfigResource, DISKLESS_FEATURE, MetadataImage};
 use protocol::private_messages::tail_index::TailPiece;
-use remote_storage::ParcelKind;
+use remote_storage::{ListedParcel, ParcelKind};
 use storage::OffsetQuery;
-use tokio::time::sleep;
-use types::{Offset, Uuid};
+use tokio::time::{Instant, sleep};
+use types::{BrokerEpoch, Offset, TopicIdPartition, Uuid};
 
 use super::pieces::{self, partition_of};
 use super::{Failed, PAUSE};
 use crate::tiered_storage::TieredStorage;
-use crate::tiered_storage::requests::unless_lost;
+use crate::tiered_storage::requests::{retried, unless_lost};
 
-/// What has become of the records of a piece.
-enum Fate {
-    Needless(Ground),
-    /// They wait for their segment, and so do those of later tails.
-    Uncopied,
-    /// The log has gone on without them, as after an unclean election. They stay until the log start passes them.
-    Lost,
+/// What the keeper remembers between its rounds.
+#[derive(Default)]
+struct Known {
+    /// When the tails were last listed.
+    listing: Option<(Instant, Writers)>,
+    /// By name, which is by age. The pieces are empty until the index is read.
+    tails: BTreeMap<String, (ListedParcel, Vec<TailPiece>)>,
+}
+
+/// Without diskless topics, only a broker that stops writes tails, and its stop and its start change this.
+#[derive(PartialEq, Eq)]
+struct Writers {
+    source: Uuid,
+    is_diskless: bool,
+    brokers: Vec<BrokerEpoch>,
 }
 
 impl TieredStorage {
     #[io::boxed]
     pub(super) async fn delete_tails(&self) {
-        let mut may_have_tails = false;
+        let mut known = Known::default();
         loop {
             sleep(self.config().interval.max(PAUSE)).await;
             let image = self.partitions.metadata().image();
-            may_have_tails |= image.features.level(DISKLESS_FEATURE) > 0;
             let mut outcome = Ok(());
-            if let Some(source) = self.source_id().filter(|_| may_have_tails && self.is_keeper(&image)) {
-                outcome =
-                    self.delete_oldest_tails(source).await.map(|has_listed| may_have_tails = has_listed);
+            match self.source_id().filter(|_| self.is_keeper(&image)) {
+                Some(source) => outcome = self.delete_needless_tails(source, &mut known).await,
+                None => known = Known::default(),
             }
             self.backups.note("old tails cannot be deleted", outcome);
         }
     }
 
-    /// Deletes tails up to the first one with records that are not copied yet. Returns whether there were any.
-    async fn delete_oldest_tails(&self, source: Uuid) -> Result<bool, Failed> {
-        let listed = self.segments.list_parcels(ParcelKind::Tail, Some(source)).await?;
-        // After the listing, so that the topics of all listed tails are known.
-        if listed.is_empty() || !self.partitions.metadata().catch_up(&self.controller).await {
-            return Ok(!listed.is_empty());
-        }
-        'tails: for tail in &listed {
-            let Some(opened) = unless_lost(pieces::open(&self.segments, tail).await)? else { continue };
-            let mut last_ground = None;
-            for (piece, _) in &opened.pieces {
-                match self.fate_of_piece(piece).await {
-                    Ok(Fate::Needless(ground)) => last_ground = Some(ground),
-                    Ok(Fate::Lost) => continue 'tails,
-                    Ok(Fate::Uncopied) | Err(_) => break 'tails,
-                }
+    async fn list_tails_if_due(&self, source: Uuid, known: &mut Known) -> Result<(), Failed> {
+        let image = self.partitions.metadata().image();
+        let writers = Writers {
+            source,
+            is_diskless: image.features.level(DISKLESS_FEATURE) > 0,
+            brokers: image.cluster.unfenced_brokers().map(|it| it.epoch).collect(),
+        };
+        let is_recent = known
+            .listing
+            .as_ref()
+            .is_some_and(|(at, earlier)| *earlier == writers && at.elapsed() < self.config().sweep_interval);
+        if writers.is_diskless || !is_recent {
+            let listed = self.segments.list_parcels(ParcelKind::Tail, Some(source)).await?;
+            let mut earlier = std::mem::take(&mut known.tails);
+            for tail in listed {
+                known.tails.insert(
+                    tail.id.name.clone(),
+                    earlier.remove(&tail.id.name).unwrap_or((tail, Vec::new())),
+                );
             }
-            if let Some(ground) = last_ground {
-                self.delete_parcels(std::slice::from_ref(&tail.id), ground).await?;
-            }
+            known.listing = Some((Instant::now(), writers));
         }
-        Ok(true)
+        Ok(())
     }
 
-    async fn fate_of_piece(&self, piece: &TailPiece) -> Result<Fate, Failed> {
-        let (id, image, leaders) =
-            (partition_of(piece), self.partitions.metadata().image(), &self.ledger.leaders);
-        let is_tiered =
-            StorageMode::of(image.configs.of(&ConfigResource::topic(&*piece.topic))) != StorageMode::Local;
-        let Some(partition) = image.topics.partition(id.topic_id, id.partition).filter(|_| is_tiered) else {
-            return Ok(Candidate::AbandonedTailPiece.ground().map_or(Fate::Lost, Fate::Needless));
-        };
-        let (shard, end) = (self.ledger.shard(id)?, Offset(piece.end_offset));
+    async fn delete_needless_tails(&self, source: Uuid, known: &mut Known) -> Result<(), Failed> {
+        self.list_tails_if_due(source, known).await?;
+        if known.tails.is_empty() {
+            return Ok(());
+        }
+        // After the listing, so that the topics of all listed tails are known.
+        let Ok(image) = self.current_image().await else { return Ok(()) };
+        let mut log_starts = BTreeMap::new();
+        let names: Vec<_> = known.tails.keys().cloned().collect();
+        'tails: for name in names {
+            let Some((tail, index)) = known.tails.get_mut(&name) else { continue };
+            if index.is_empty() {
+                let opened = unless_lost(retried(|| pieces::open(&self.segments, tail)).await)?;
+                index.extend(opened.into_iter().flat_map(|it| it.pieces).map(|(piece, _)| piece));
+            }
+            let mut ground = None;
+            for number in 0..index.len() {
+                ground = self.ground_of_tail_piece(&index[number], &image, &mut log_starts).await;
+                if ground.is_none() {
+                    // The next round begins with this piece.
+                    index.swap(0, number);
+                    match self.is_copied_soon(&index[0], &image).await {
+                        // The many later tails wait for the same copy, and are not read yet.
+                        true => break 'tails,
+                        false => continue 'tails,
+                    }
+                }
+            }
+            if let Some(ground) = ground {
+                self.delete_parcels(std::slice::from_ref(&tail.id), ground).await?;
+            }
+            known.tails.remove(&name);
+        }
+        Ok(())
+    }
+
+    /// Why nothing needs a piece any more. `image` is newer than its tail. `log_starts` keeps the leaders' answers during a round.
+    #[io::boxed]
+    pub(in crate::tiered_storage) async fn ground_of_tail_piece(
+        &self,
+        piece: &TailPiece,
+        image: &MetadataImage,
+        log_starts: &mut BTreeMap<TopicIdPartition, Offset>,
+    ) -> Option<Ground> {
+        let id = partition_of(piece);
+        let shard = self.ledger.shard(id).ok()?;
         let ground = |log_start| {
             Candidate::TailPiece { piece, tier: shard.state().ledger.tier(&id), log_start }.ground()
         };
-        let ground = match ground(Offset(0)) {
-            None => ground(leaders.offset(id, OffsetQuery::Earliest).await?),
-            copied => copied,
-        };
-        if let Some(ground) = ground {
-            return Ok(Fate::Needless(ground));
+        let answered = log_starts.get(&id).copied();
+        let found = Candidate::AbandonedTailPiece { piece, image }
+            .ground()
+            .or_else(|| ground(answered.unwrap_or_default()));
+        if found.is_some() || answered.is_some() {
+            return found;
         }
-        let is_passed = shard.state().ledger.tier(&id).finished_after(end.plus(-1)).next().is_some();
-        let is_lost = is_passed
-            || partition.leader_epoch.0 > piece.leader_epoch
-                && leaders.offset(id, OffsetQuery::Latest).await? < end;
-        Ok(if is_lost { Fate::Lost } else { Fate::Uncopied })
+        let log_start = self.ledger.leaders.offset(id, OffsetQuery::Earliest).await.unwrap_or_default();
+        log_starts.insert(id, log_start);
+        ground(log_start)
+    }
+
+    /// Whether a piece is of a diskless log, whose segments close within minutes, and nothing shows that the log has lost its records.
+    async fn is_copied_soon(&self, piece: &TailPiece, image: &MetadataImage) -> bool {
+        let id = partition_of(piece);
+        let end = Offset(piece.end_offset);
+        let mode = StorageMode::of(image.configs.of(&ConfigResource::topic(&*piece.topic)));
+        let is_passed = self
+            .ledger
+            .shard(id)
+            .is_ok_and(|it| it.state().ledger.tier(&id).finished_after(end.plus(-1)).next().is_some());
+        if !mode.may_have_pointers() || is_passed {
+            return false;
+        }
+        let partition = image.topics.partition(id.topic_id, id.partition);
+        partition.is_some_and(|it| it.leader_epoch.0 <= piece.leader_epoch)
+            || !self.ledger.leaders.offset(id, OffsetQuery::Latest).await.is_ok_and(|it| it < end)
     }
 }
