@@ -125,6 +125,7 @@ SUITES = [
     "diskless_clients",
     "restore",
     "backup",
+    "backup_corners",
     "cluster_secured",
     "audit",
     "cluster_switched",
