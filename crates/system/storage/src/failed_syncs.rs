@@ -1,8 +1,10 @@
 //! Files whose sync has failed are written again when their log is opened.
 //!
 //! Linux keeps the pages that it could not write in its cache, and marks them as written. A new process would read intact batches there,
-//! and its first sync would succeed without writing them. So a failed sync leaves an empty marker beside the file. The marker is not
-//! synced: it must outlast the cache only if Kafka moves the checkpoint, and on ext4 and XFS, the checkpoint's sync commits it, too.
+//! and its first sync would succeed without writing them. So a failed sync leaves an empty marker beside the file.
+//!
+//! The marker must outlast the cache only if Kafka moves the checkpoint. With a journal, the sync of that file commits the marker, too.
+//! Without one, ext4 needs a sync of the marker and one of its directory. Both are tried, but the disk may refuse them as well.
 
 use std::io;
 use std::path::Path;
@@ -23,6 +25,14 @@ pub(crate) fn mark(disk: &Disk, path: &Path, recovery_point: Option<Offset>) {
     let marker = path.with_added_extension(offset + EXTENSION);
     if let Err(error) = create_empty(disk, &marker) {
         tracing::warn!(marker = %marker.display(), %error, "failed sync not recorded: mount the disk again before the node restarts");
+        return;
+    }
+    _ = match disk.open(&marker, OpenMode::ReadWrite) {
+        Ok(file) => file.sync(),
+        Err(_) => disk.sync_directory(&marker),
+    };
+    if let Some(directory) = marker.parent() {
+        _ = disk.sync_directory(directory);
     }
 }
 
@@ -36,6 +46,19 @@ fn create_empty(disk: &Disk, marker: &Path) -> io::Result<()> {
         }
     };
     if has_content { Err(io::ErrorKind::AlreadyExists.into()) } else { Ok(()) }
+}
+
+#[test]
+fn a_marker_outlasts_a_power_cut_without_another_sync() {
+    for seed in 0..16 {
+        let simulated = ::io::disk::SimulatedDisk::default();
+        let disk = Disk::Simulated(simulated.clone());
+        disk.create_directory(Path::new("/log")).expect("created");
+        disk.sync_directory(Path::new("/")).expect("synced");
+        mark(&disk, Path::new("/log/file"), None);
+        simulated.crash(&::io::Entropy::from_seed(seed));
+        assert!(disk.exists(Path::new("/log/file.unsynced")), "{seed}");
+    }
 }
 
 #[test]
