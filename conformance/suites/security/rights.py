@@ -35,14 +35,15 @@ def run(world):
 
 
 def refused_topics(kind: type[brokers.Node]) -> None:
-    """Only the topic `b` may be created and altered."""
+    """Only the topic `b` may be created and altered. docs/differences.md lists the answer to CreatePartitions."""
     with kind(overrides={**protection.AUTHORIZER, "allow.everyone.if.no.acl.found": "true"}) as node:
         for rule in ("--topic a --operation Read", "--cluster --operation ClusterAction"):
             kafka.tool("kafka-acls", "--bootstrap-server", node.bootstrap, "--add", "--allow-principal", "User:*", *rule.split())
         too_many = refusals.POLICY_VIOLATION
         equal(refusals.create_topics(node.port), [(b"a", too_many), (b"b", too_many)], "CreateTopics")
         create_topic(node.port, "b", 1, {})
-        equal(refusals.create_partitions(node.port), [(b"a", too_many), (b"b", too_many)], "CreatePartitions")
+        denied = too_many if isinstance(node, brokers.Oracle) else refusals.TOPIC_AUTHORIZATION_FAILED
+        equal(refusals.create_partitions(node.port), [(b"a", denied), (b"b", too_many)], "CreatePartitions")
 
 
 def answers(Kind):

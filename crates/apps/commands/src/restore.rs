@@ -179,7 +179,8 @@ pub(crate) fn shortfall(report: &RestoreReport) -> Option<String> {
         losses.push(format!("records are missing in {lacking}{}", advice.unwrap_or_default()));
     }
     if !unknown.is_empty() {
-        losses.push(format!("no catalog has the end of {unknown}, so it is unknown what is missing there"));
+        losses
+            .push(format!("the catalog lacks the end of {unknown}, so it is unknown what is missing there"));
     }
     if !left_out.is_empty() {
         losses.push(format!("topics in the store are left out: {}", some_of(left_out)));

@@ -202,9 +202,9 @@ async fn serve(
             if ending == Ending::Together {
                 node.keep_leaderships();
             }
-            // Some tests let the disk fail deliberately, and then this is not a failure of the node.
+            // Some tests let the disk or the store fail deliberately, and then this is not a failure of the node.
             match node.stop(GRACE).await {
-                Err(NodeError::NotClosed { .. }) => Ok(()),
+                Err(NodeError::NotClosed { .. } | NodeError::Unsaved { .. }) => Ok(()),
                 stopped => stopped,
             }
         }

@@ -6,7 +6,7 @@ use protocol::private_messages::catalog::CatalogPartition;
 use protocol::private_messages::chain::Chain;
 use protocol::private_messages::tail_index::TailPiece;
 use replication::LeaderEpochs;
-use types::{ColdSort, Offset};
+use types::{ColdSort, LeaderEpoch, Offset};
 
 use crate::history::{History, epoch_before};
 
@@ -26,11 +26,59 @@ pub struct ChainedLog<'a> {
     pub epochs: &'a LeaderEpochs,
     /// For a compacted log: its size, and `delete.retention.ms`.
     pub compaction: Option<(u64, i64)>,
+    /// A chain that began before this time may be of another history, whatever its epochs say.
+    pub chains_from_ms: i64,
+}
+
+/// The chains that a leader writes.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Chains {
+    /// Gets the newest records, and is named by catalogs.
+    pub current: Chain,
+    /// A smaller copy of a compacted log. It becomes the current chain when it has caught up.
+    pub successor: Option<Chain>,
+}
+
+impl From<Chain> for Chains {
+    fn from(current: Chain) -> Self {
+        Self { current, successor: None }
+    }
+}
+
+impl Chains {
+    /// Notes that a piece is in the store.
+    pub fn add(&mut self, piece: &TailPiece) {
+        for chain in self.successor.iter_mut().chain([&mut self.current]).filter(|it| it.id == piece.chain_id)
+        {
+            chain.end_offset = piece.end_offset;
+            chain.last_epoch = piece.epochs.last().map_or(-1, |it| it.epoch);
+            chain.bytes += i64::from(piece.length);
+            // An earlier chain may have these records from before the damage.
+            if piece.is_damaged && chain.complete_ms < 0 {
+                chain.replaces_from = chain.id;
+            }
+        }
+        let Chain { end_offset, complete_ms, has_positions, .. } = self.current;
+        if let Some(successor) = self.successor.take_if(|it| it.end_offset >= end_offset) {
+            self.current = Chain { complete_ms, has_positions, ..successor };
+        }
+    }
 }
 
 /// The chain in a field of a catalog or of a response; `None` if the partition has none.
 pub fn chain_of(field: &Bytes) -> Option<Chain> {
     crate::decode(field.clone()).ok()
+}
+
+/// Whether a catalog describes a log with this `latest` epoch. A partition without a leader has the offsets of an earlier catalog, of an
+/// unknown epoch.
+pub fn describes(known: &CatalogPartition, latest: Option<LeaderEpoch>) -> bool {
+    let epoch = if known.end_offset < 0 {
+        chain_of(&known.chain).map(|it| it.last_epoch)
+    } else {
+        Some(known.leader_epoch)
+    };
+    latest.map(|it| it.0) <= epoch
 }
 
 impl ChainedLog<'_> {
@@ -40,32 +88,38 @@ impl ChainedLog<'_> {
         chain.end_offset <= self.end.0 && epoch.is_none_or(|epoch| epoch.0 == chain.last_epoch)
     }
 
-    /// The chain that gets the log's next records: `current`, or a new one.
-    pub fn chain(&self, current: Option<&Chain>, now_ms: i64) -> Chain {
-        let is_outdated = |chain: &Chain| {
-            self.compaction.filter(|_| chain.complete_ms >= 0).is_some_and(|(bytes, tombstone_ms)| {
-                // Compaction may have removed a tombstone that the chain lacks.
-                let is_late = chain.end_offset < self.end.0
-                    && now_ms.saturating_sub(chain.complete_ms) > tombstone_ms.max(TOMBSTONE_MS_MIN);
-                is_late || chain.bytes.unsigned_abs() > 2 * bytes + SURPLUS_BYTES
-            })
-        };
-        match current {
-            Some(chain) if self.continues(chain) && !is_outdated(chain) => chain.clone(),
-            _ => self.new_chain(current, now_ms),
+    /// The chains that get the log's next records: the `known` ones, or new ones.
+    pub fn chains(&self, known: Option<&Chains>, now_ms: i64) -> Chains {
+        let Some(Chains { current, successor }) = known else { return self.new_chain(None, now_ms).into() };
+        let compaction = self.compaction.filter(|_| current.complete_ms >= 0);
+        // Compaction may have removed a tombstone that the chain lacks.
+        let is_late = compaction.is_some_and(|(_, tombstone_ms)| {
+            current.end_offset < self.end.0
+                && now_ms.saturating_sub(current.complete_ms) > tombstone_ms.max(TOMBSTONE_MS_MIN)
+        });
+        if is_late || !self.is_own(current) {
+            return self.new_chain(Some(current), now_ms).into();
         }
+        let is_large =
+            compaction.is_some_and(|(bytes, _)| current.bytes.unsigned_abs() > 2 * bytes + SURPLUS_BYTES);
+        let successor = successor.clone().or_else(|| is_large.then(|| self.new_chain(Some(current), now_ms)));
+        Chains { current: current.clone(), successor }
+    }
+
+    fn is_own(&self, chain: &Chain) -> bool {
+        chain.id >= self.chains_from_ms && self.continues(chain)
     }
 
     /// An empty chain. Once it is complete, it replaces the `previous` one, unless the log has lost records of that.
     pub fn new_chain(&self, previous: Option<&Chain>, now_ms: i64) -> Chain {
-        let id = now_ms.max(previous.map_or(0, |it| it.id).saturating_add(1));
-        let replaces_from = previous.filter(|it| self.continues(it)).map_or(id, |it| it.replaces_from);
+        let id = now_ms.max(self.chains_from_ms).max(previous.map_or(0, |it| it.id).saturating_add(1));
+        let replaces_from = previous.filter(|it| self.is_own(it)).map_or(id, |it| it.replaces_from);
         Chain { id, replaces_from, end_offset: self.start.0, ..Default::default() }
     }
 }
 
 /// The chain from which a partition is restored as of `until_ms`; `None` if no piece is of a pack. A chain that has all that the catalog
-/// calls saved comes first, and then the one with the latest records.
+/// calls saved comes first, then the one with the latest records, and then one without damage.
 pub fn choose_chain(pieces: &[&TailPiece], known: &CatalogPartition, until_ms: i64) -> Option<i64> {
     let mut packed: Vec<&TailPiece> = pieces.iter().copied().filter(|it| it.chain_id > 0).collect();
     packed.cold_sort_by(|a, b| a.chain_id.cmp(&b.chain_id));
@@ -80,7 +134,7 @@ pub fn choose_chain(pieces: &[&TailPiece], known: &CatalogPartition, until_ms: i
                 History::empty_at(Offset(start)).tail(chain).into_iter().map(|index| chain[index]);
             let last = reached.find(|it| it.end_offset >= saved.end_offset);
             start >= saved.end_offset
-                || last.is_some_and(|it| epoch_before(it, saved.end_offset) == Some(saved.last_epoch))
+                || last.is_some_and(|it| epoch_before(it, saved.end_offset).unwrap_or(-1) == saved.last_epoch)
         });
         let reach = earlier().map(|it| (epoch_before(it, it.end_offset), it.end_offset)).max();
         // Among the chains that began later, the first has had the least compaction.
@@ -88,6 +142,7 @@ pub fn choose_chain(pieces: &[&TailPiece], known: &CatalogPartition, until_ms: i
             has_saved,
             chain[0].chain_id >= own_from,
             reach,
+            chain.iter().all(|it| !it.is_damaged),
             if reach.is_some() { chain[0].chain_id } else { -chain[0].chain_id },
         )
     };
@@ -102,7 +157,6 @@ pub fn contradicts(later: &TailPiece, earlier: &TailPiece) -> bool {
 #[cfg(test)]
 mod tests {
     use protocol::private_messages::tail_index::TailEpoch;
-    use types::LeaderEpoch;
 
     use super::*;
 
@@ -126,13 +180,42 @@ mod tests {
             (1, 19, None, (DAY_MS, DAY_MS)),
             (2, 30, None, (DAY_MS, DAY_MS)),
             (1, 30, Some((50 << 20, DAY_MS)), (5, 3)),
-            (1, 30, Some((1 << 20, DAY_MS)), (DAY_MS, 3)),
             (1, 30, Some((50 << 20, 1000)), (DAY_MS, 3)),
         ] {
             let epochs = &LeaderEpochs::from_entries([(LeaderEpoch(epoch), Offset(0))]);
-            let log = ChainedLog { start: Offset(0), end: Offset(end), epochs, compaction };
-            let chain = log.chain(Some(&saved()), DAY_MS);
+            let log =
+                ChainedLog { start: Offset(0), end: Offset(end), epochs, compaction, chains_from_ms: 5 };
+            let chain = log.chains(Some(&saved().into()), DAY_MS).current;
             assert_eq!((chain.id, chain.replaces_from), expected, "{log:?}");
+            let taken_over =
+                ChainedLog { chains_from_ms: 70, ..log }.chains(Some(&saved().into()), 60).current;
+            assert_eq!((taken_over.id, taken_over.replaces_from), (70, 70));
+        }
+    }
+
+    #[test]
+    fn the_newest_records_are_saved_while_a_compacted_log_is_copied_anew() {
+        let epochs = &LeaderEpochs::from_entries([(LeaderEpoch(1), Offset(0))]);
+        let log = ChainedLog {
+            start: Offset(0),
+            end: Offset(30),
+            epochs,
+            compaction: Some((1 << 20, 1000)),
+            chains_from_ms: 0,
+        };
+        for (is_damaged, replaces_from) in [(false, 3), (true, 10)] {
+            let mut chains = log.chains(Some(&saved().into()), 10);
+            for (chain_id, end_offset, current) in
+                [(5, 25, (5, 25)), (10, 20, (5, 25)), (10, 26, (10, 26)), (5, 30, (10, 26))]
+            {
+                chains.add(&TailPiece { chain_id, end_offset, is_damaged, ..Default::default() });
+                chains = log.chains(Some(&chains), 11);
+                assert_eq!((chains.current.id, chains.current.end_offset), current);
+            }
+            assert_eq!(
+                (chains.current.replaces_from, chains.current.complete_ms, chains.successor),
+                (replaces_from, 9, None)
+            );
         }
     }
 

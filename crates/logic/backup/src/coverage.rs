@@ -10,7 +10,7 @@ use types::Uuid;
 use crate::chain::chain_of;
 use crate::route::uncovered;
 
-/// What the archive has, and what it should have. A whole chain takes the memory of one range.
+/// What the archive has, and what it should have. A whole chain takes the memory of one range for each leader epoch.
 #[derive(Debug, Default)]
 pub struct Coverage(BTreeMap<(Uuid, i32), PartitionCoverage>);
 
@@ -19,20 +19,32 @@ pub struct Coverage(BTreeMap<(Uuid, i32), PartitionCoverage>);
 pub struct PartitionCoverage {
     /// `topic-index`, if a catalog has called any of its offsets saved.
     pub name: String,
-    promised: Vec<Range<i64>>,
-    stored: Vec<Range<i64>>,
+    /// By the epoch of the last saved record. A record of a later epoch at one of these offsets is of a log that has lost the saved one.
+    promised: ByEpoch,
+    stored: ByEpoch,
     /// As `stored`, without the pieces that stand for damaged offsets.
-    intact: Vec<Range<i64>>,
+    intact: ByEpoch,
 }
+
+/// Offsets by leader epoch.
+type ByEpoch = BTreeMap<i32, Vec<Range<i64>>>;
 
 impl Coverage {
     /// Counts a piece that was read, unless it is of a tail.
     pub fn add_piece(&mut self, piece: &TailPiece) {
         if piece.chain_id > 0 {
             let partition = self.0.entry((piece.topic_id, piece.partition)).or_default();
-            add(&mut partition.stored, piece.start_offset..piece.end_offset);
-            if !piece.is_damaged {
-                add(&mut partition.intact, piece.start_offset..piece.end_offset);
+            let mut end = piece.end_offset;
+            for (epoch, start) in piece.epochs.iter().rev().map(|it| (it.epoch, it.offset)).chain([(-1, 0)]) {
+                let offsets = start.max(piece.start_offset)..end;
+                if offsets.is_empty() {
+                    continue;
+                }
+                end = offsets.start;
+                if !piece.is_damaged {
+                    add(partition.intact.entry(epoch).or_default(), offsets.clone());
+                }
+                add(partition.stored.entry(epoch).or_default(), offsets);
             }
         }
     }
@@ -49,7 +61,10 @@ impl Coverage {
                     if partition.name.is_empty() {
                         partition.name = format!("{}-{index}", topic.name);
                     }
-                    add(&mut partition.promised, known.start_offset..chain.end_offset);
+                    add(
+                        partition.promised.entry(chain.last_epoch).or_default(),
+                        known.start_offset..chain.end_offset,
+                    );
                 }
             }
         }
@@ -64,12 +79,21 @@ impl Coverage {
 impl PartitionCoverage {
     /// The saved offsets that no piece has.
     pub fn gaps(&self) -> Vec<Range<i64>> {
-        without(&self.promised, &self.stored)
+        self.missed_in(&self.stored)
     }
 
     /// The saved offsets whose pieces all say that the source could not read them.
     pub fn damaged(&self) -> Vec<Range<i64>> {
-        without(&without(&self.promised, &self.intact), &self.gaps())
+        without(&self.missed_in(&self.intact), &self.gaps())
+    }
+
+    fn missed_in(&self, found: &ByEpoch) -> Vec<Range<i64>> {
+        let mut missed = Vec::new();
+        for (epoch, promised) in &self.promised {
+            let left = found.range(..=epoch).fold(promised.clone(), |left, (_, found)| without(&left, found));
+            left.into_iter().for_each(|it| add(&mut missed, it));
+        }
+        missed
     }
 }
 
@@ -91,6 +115,7 @@ fn add(ranges: &mut Vec<Range<i64>>, mut new: Range<i64>) {
 mod tests {
     use protocol::private_messages::catalog::{CatalogPartition, CatalogTopic};
     use protocol::private_messages::chain::Chain;
+    use protocol::private_messages::tail_index::TailEpoch;
 
     use super::*;
 
@@ -111,6 +136,16 @@ mod tests {
                 ..Default::default()
             });
         }
+        let epochs = vec![TailEpoch { epoch: 7, offset: 30, ..Default::default() }];
+        let of_another_history = TailPiece {
+            topic_id,
+            chain_id: 3,
+            start_offset: 20,
+            end_offset: 70,
+            epochs,
+            ..Default::default()
+        };
+        coverage.add_piece(&of_another_history);
         for (start_offset, end_offset) in [(5, 35), (20, 60)] {
             let chain = crate::encode(&Chain { end_offset, ..Default::default() }).unwrap();
             let partitions = vec![CatalogPartition { start_offset, end_offset, chain, ..Default::default() }];
@@ -118,7 +153,7 @@ mod tests {
             coverage.add_catalog(&Catalog { topics, ..Default::default() });
         }
         let partition = coverage.partitions().next().unwrap();
-        assert_eq!(partition.stored, [0..30, 40..50]);
+        assert_eq!(partition.stored[&-1], [0..30, 40..50]);
         assert_eq!(partition.gaps(), [30..40, 50..60]);
         assert_eq!(partition.damaged(), [5..10, 40..50]);
         coverage.add_catalog(&Catalog { erased: topic_id, ..Default::default() });

@@ -41,7 +41,7 @@ mod survey_test;
 mod topic;
 
 pub use catalog::{catalog_of, decode, encode, in_requests, restored_records};
-pub use chain::{ChainedLog, Chains, describes, chain_of, choose_chain, contradicts};
+pub use chain::{ChainedLog, Chains, chain_of, choose_chain, contradicts, describes};
 pub use coverage::{Coverage, PartitionCoverage};
 pub use deletion::{Candidate, Ground};
 pub use extent::{EPOCH_LEAP, dividing_epoch, source_offsets};
@@ -53,7 +53,8 @@ pub use selection::{Content, Selection, Treatment};
 pub use source::{Source, choose_source, is_wanted};
 pub use stretch::Stretch;
 pub use succession::{
-    Progress, complete, hold_back, lags_behind, limit_by_next, partition_in, topic_in, unled_partition, with_ends,
+    Progress, complete, hold_back, lags_behind, limit_by_next, partition_in, topic_in, unled_partition,
+    with_ends,
 };
 pub use survey::{Goal, Survey};
 pub use topic::{RestoredSettings, audit_topic, id_of_copy, is_same_or_copy, restore_of, settings_of};

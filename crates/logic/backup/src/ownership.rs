@@ -26,6 +26,8 @@ pub enum Replacement {
     Adopted(Uuid),
     /// The store has been used by a history that this cluster's ledger lacks.
     Overtaken,
+    /// The cluster had found one of these before its start, and cannot read the markers now.
+    Remembered,
 }
 
 /// What a cluster has, read after the owner marker.
@@ -67,6 +69,9 @@ impl fmt::Display for Replacement {
             Self::Adopted(adopter) => write!(
                 f,
                 "a restore has given this cluster's objects to the cluster with the source id {adopter}; move the clients there"
+            ),
+            Self::Remembered => f.write_str(
+                "this cluster was not the owner before its start, and cannot read the store now; milena storage check says why",
             ),
             Self::Overtaken => f.write_str(
                 "the store is newer than this cluster's disks, which are a copy, are outdated, or have lost __remote_log_metadata; if no other cluster runs in its place: milena backup --take-over",

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use config::StorageMode;
-use protocol::private_messages::backup_response::LedPartition;
 use protocol::private_messages::catalog::{Catalog, CatalogPartition, CatalogTopic, DeletedTopic};
 use types::{ColdCollect, Uuid};
 
@@ -16,6 +16,27 @@ use crate::topic::settings_of;
 
 /// How long catalogs name a deleted topic after the backup's period.
 const REMEMBERED_MS: i64 = 7 * 24 * 3_600_000;
+
+/// How far a leader has saved a partition.
+#[derive(Clone, Debug)]
+pub struct Progress {
+    /// The name of the topic.
+    pub topic: String,
+    /// Its id.
+    pub topic_id: Uuid,
+    /// The index of the partition.
+    pub partition: i32,
+    /// The high watermark.
+    pub end_offset: i64,
+    /// The offset up to which the store has the records.
+    pub saved_end: i64,
+    /// Whether new records are saved within seconds, in tails or packs.
+    pub is_continuous: bool,
+    /// Whether the partition is in the archive.
+    pub is_archived: bool,
+    /// The encoded chain; empty without one.
+    pub chain: Bytes,
+}
 
 /// A topic of a catalog, whose topics are sorted by name.
 pub fn topic_in<'a>(catalog: &'a Catalog, name: &str, id: Uuid) -> Option<&'a CatalogTopic> {
@@ -33,7 +54,7 @@ pub fn partition_in<'a>(
     topic_in(catalog, name, id)?.partitions.get(index as usize)
 }
 
-fn led_in<'a>(catalog: &'a mut Catalog, led: &LedPartition) -> Option<&'a mut CatalogPartition> {
+fn led_in<'a>(catalog: &'a mut Catalog, led: &Progress) -> Option<&'a mut CatalogPartition> {
     let index = catalog.topics.binary_search_by(|it| it.name.cmp(&led.topic)).ok()?;
     Some(&mut catalog.topics[index])
         .filter(|it| it.topic_id == led.topic_id)?
@@ -42,7 +63,7 @@ fn led_in<'a>(catalog: &'a mut Catalog, led: &LedPartition) -> Option<&'a mut Ca
 }
 
 /// The topics of a cut, with the later ends that their leaders have told.
-pub fn with_ends(cut: &Catalog, led: &[LedPartition]) -> Catalog {
+pub fn with_ends(cut: &Catalog, led: &[Progress]) -> Catalog {
     let mut ends = Catalog { topics: cut.topics.clone(), ..Default::default() };
     for it in led {
         led_in(&mut ends, it)
@@ -64,13 +85,13 @@ pub fn limit_by_next(catalog: &mut Catalog, next: &Catalog) {
 }
 
 /// Whether a partition that is saved continuously lacks records from before the cut.
-pub fn lags_behind(cut: &Catalog, led: &LedPartition) -> bool {
+pub fn lags_behind(cut: &Catalog, led: &Progress) -> bool {
     let known = partition_in(cut, &led.topic, led.topic_id, led.partition);
-    led.unsaved_ms >= 0 && known.is_some_and(|it| led.saved_end < it.end_offset)
+    led.is_continuous && known.is_some_and(|it| led.saved_end < it.end_offset)
 }
 
 /// A diskless or selected partition that has had no leader since the cut. Its last records may be on a lost disk only.
-pub fn unled_partition(cut: &Catalog, led: &[LedPartition], selection: &Selection) -> Option<String> {
+pub fn unled_partition(cut: &Catalog, led: &[Progress], selection: &Selection) -> Option<String> {
     let is_saved =
         |it: &&CatalogTopic| selection.has(&it.name) || StorageMode::of(&settings_of(it)).may_have_pointers();
     with_ends(cut, led).topics.iter().filter(is_saved).find_map(|topic| {
@@ -106,13 +127,7 @@ pub fn hold_back(cut: &mut Catalog, previous: &Catalog) {
 
 /// Completes a catalog with its cut, with what the leaders have saved, and with what only the previous catalog knows. `period_ms` is
 /// `milena.backup.retention.ms`.
-pub fn complete(
-    catalog: &mut Catalog,
-    previous: &Catalog,
-    cut: Catalog,
-    led: &[LedPartition],
-    period_ms: i64,
-) {
+pub fn complete(catalog: &mut Catalog, previous: &Catalog, cut: Catalog, led: &[Progress], period_ms: i64) {
     for it in led {
         if let Some(partition) = led_in(catalog, it) {
             (partition.saved_end, partition.chain) = (it.saved_end, it.chain.clone());

@@ -57,6 +57,7 @@ impl Survey {
         pieces: &[&TailPiece],
         goal: &Goal,
     ) -> Self {
+        let goal = &goal.with_saved(known, pieces);
         let (indexes, pieces) = goal.usable(known, pieces);
         let newest = newest_segment(&segments);
         let earlier: Vec<_> = pieces.iter().copied().filter(|it| it.saved_ms <= goal.until_ms).collect();
@@ -114,6 +115,15 @@ impl Goal {
     /// Whether a segment has no records from after the wanted time.
     pub fn admits(&self, segment: &RemoteSegment, known: &CatalogPartition) -> bool {
         segment.started_ms <= self.until_ms || segment.end.0 <= known.end_offset
+    }
+
+    /// The limit from the next catalog may be that of a log that has lost records since, and takes nothing that was saved in time.
+    fn with_saved(&self, known: &CatalogPartition, pieces: &[&TailPiece]) -> Self {
+        let is_of_next_catalog =
+            self.until_ms < i64::MAX && chain_of(&known.chain).is_none_or(|it| !it.has_positions);
+        let in_time = pieces.iter().filter(|it| is_of_next_catalog && it.saved_ms <= self.until_ms);
+        let last = in_time.map(|it| (it.leader_epoch, it.end_offset)).max();
+        Self { limit: last.map_or(self.limit, |(_, end)| end.max(self.limit)), ..*self }
     }
 
     /// The pieces that may be of the wanted log, with their indexes. Those of the archive come first, so that an index means the same

@@ -69,6 +69,10 @@ pub enum TierWait {
         /// Why not, and what helps.
         reason: String,
     },
+    /// The leader compares the log with remote storage, or does not know yet who owns the objects.
+    NotCompared,
+    /// A restore has created the topic, and has not opened it.
+    NotRestored,
     /// Objects in the directory of the partition belong to no known segment.
     Strays {
         /// Their size.
@@ -79,7 +83,7 @@ pub enum TierWait {
 impl TierWait {
     /// Whether it does not end by itself.
     pub fn is_defect(&self) -> bool {
-        !matches!(self, Self::NotCopied { .. })
+        !matches!(self, Self::NotCopied { .. } | Self::NotCompared)
     }
 }
 
@@ -165,6 +169,18 @@ impl From<&TierWait> for Explanation {
                 "producers are refused, because this cluster does not own its objects in remote storage",
                 reason.clone(),
                 "the move of the clients to the owner, or `milena backup --take-over`",
+            ),
+            TierWait::NotCompared => Self::of(
+                "partition.tier-not-compared",
+                "clients wait until the leader has compared its disks with remote storage",
+                "the store may have more records, or another owner".to_owned(),
+                "the store's answer; if a log has lost records, `milena doctor` says what it waits for",
+            ),
+            TierWait::NotRestored => Self::of(
+                "partition.tier-not-restored",
+                "clients are refused, because the restore of the topic has not finished",
+                "the topic has the setting milena.restore.id".to_owned(),
+                "the end of `milena restore`; if that has failed, run it again, or delete the topic",
             ),
             TierWait::Strays { bytes } => Self::of(
                 "partition.tier-stray-objects",

@@ -265,9 +265,10 @@ impl Node {
         if let Some(diskless) = broker.diskless() {
             diskless.drain().await;
         }
-        if let Some(tier) = broker.tiered_storage() {
-            tier.save_at_stop().await;
-        }
+        let unsaved = match broker.tiered_storage() {
+            Some(tier) => tier.save_at_stop().await,
+            None => Vec::new(),
+        };
         self.release_waits();
         self.shut_down_in_order().await;
         if let Some(watch) = &self.directory_watch {
@@ -284,7 +285,10 @@ impl Node {
         if !unclosed.is_empty() {
             stopped = stopped.and(Err(NodeError::NotClosed { directories: unclosed }));
         }
-        stopped.and(self.metadata.stop().await)
+        stopped.and(self.metadata.stop().await)?;
+        unsaved.first().map_or(Ok(()), |first| {
+            Err(NodeError::Unsaved { partitions: unsaved.len(), first: first.to_string() })
+        })
     }
 }
 

@@ -171,6 +171,16 @@ pub enum NodeError {
         /// Data directories with a log or a checkpoint that could not be closed.
         directories: Vec<PathBuf>,
     },
+    /// The store has not taken the last records of archived or diskless partitions that no other broker leads.
+    #[error(
+        "the node has stopped cleanly, but the backup may lack the newest records of {first} (partitions in all: {partitions})"
+    )]
+    Unsaved {
+        /// How many they are.
+        partitions: usize,
+        /// One of them.
+        first: String,
+    },
     /// A signal arrived while the node was starting, or a second one while it was stopping.
     #[error("a signal ended the node before it had started, or a second one before it had stopped")]
     EndedAtOnce,
@@ -308,6 +318,7 @@ impl NodeError {
                 _,
             ) => "node-failed",
             (Self::NotClosed { .. }, _) => "unclean-stop",
+            (Self::Unsaved { .. }, _) => "unsaved-at-stop",
             (Self::EndedAtOnce, _) => "ended-at-once",
         }
     }
@@ -411,6 +422,7 @@ impl NodeError {
                 "the log says above which file failed; look at the disk before the next start: df -h"
                     .to_owned()
             }
+            Self::Unsaved { .. } => "keep its disks, start it when the store works, and run: milena backup".to_owned(),
             Self::EndedAtOnce => "nothing is lost: the next start recovers the logs".to_owned(),
             _ => "see what the log says: milena start --log-level debug".to_owned(),
         }

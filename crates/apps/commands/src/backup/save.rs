@@ -116,8 +116,9 @@ impl Backup {
             }
             if told_at.elapsed().as_secs() >= 5 {
                 told_at = Instant::now();
+                let reason = self.status.problems.first().map(|it| format!(": {it}")).unwrap_or_default();
                 caller.advise(format!(
-                    "waiting for {}",
+                    "waiting for {}{reason}",
                     words::counted(wanted.len() + unanswered, "partition")
                 ));
             }

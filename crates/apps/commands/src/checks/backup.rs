@@ -92,7 +92,7 @@ fn catalog(status: &BackupStatus) -> Finding {
         _ if !status.problems.is_empty() => {
             finding(State::Warning, "the backup in remote storage is not kept up to date")
                 .seen(named(&status.problems))
-                .help("milena storage check tries the store")
+                .help("milena backup shows what is not saved, and milena storage check tries the store")
         }
         Some(ms) if ms > age_max_ms => finding(State::Warning, &aged(ms)).help(help),
         Some(ms) => finding(State::Fine, &aged(ms)),

@@ -130,9 +130,10 @@ impl Node {
         Self { child, directory, bootstrap, console, metrics, start_log }
     }
 
-    /// Stops it cleanly.
-    pub(crate) fn stop(mut self) {
+    /// Stops it cleanly, and returns its exit code.
+    pub(crate) fn stop(mut self) -> Option<i32> {
         self.end();
+        self.child.wait().ok()?.code()
     }
 
     /// Ends it with kill -9.

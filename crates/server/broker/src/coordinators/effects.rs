@@ -170,6 +170,7 @@ fn failure(error: &PartitionAppendError) -> AppendFailure {
         PartitionAppendError::NotEnoughReplicas { .. }
         | PartitionAppendError::NoRoomForFallback
         | PartitionAppendError::Replaced(_)
+        | PartitionAppendError::OwnerUnknown
         | PartitionAppendError::Append(AppendError::Producer(_)) => AppendFailure::NotNow,
         PartitionAppendError::Append(
             AppendError::Invalid(ValidateError::TooLarge { .. }) | AppendError::SegmentTooSmall { .. },

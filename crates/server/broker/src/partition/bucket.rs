@@ -1,5 +1,5 @@
 //! What the bucket keeps a partition from doing. A log that may have lost records is *held* until it is compared with the bucket, and a
-//! cluster that no longer owns its objects is *fenced*.
+//! cluster that no longer owns its objects is *fenced*. So are the saved topics of a starting broker, until it knows the owner.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -8,7 +8,7 @@ use backup::{Replacement, Selection};
 use bytes::Bytes;
 use storage::TierStart;
 use tokio::sync::Notify;
-use types::{LeaderEpoch, Mutex, Offset, TopicIdPartition};
+use types::{LeaderEpoch, Mutex, Offset, TopicIdPartition, Uuid};
 
 use super::{FollowError, Partition, PartitionAppendError, ReplicationProgress};
 
@@ -17,32 +17,45 @@ use super::{FollowError, Partition, PartitionAppendError, ReplicationProgress};
 pub(crate) struct BucketGate {
     /// Read by each append, so it is kept beside `fence`.
     is_fenced: AtomicBool,
-    fence: Mutex<Option<(Replacement, Selection)>>,
+    fence: Mutex<Fence>,
     /// The partitions whose logs were missing at the start, or are shorter than those in the bucket.
     pub(crate) gone: Mutex<BTreeSet<TopicIdPartition>>,
     /// Notified when a partition that is held can be found among the broker's partitions.
     pub(crate) held: Notify,
 }
 
+/// Which topics take no records.
+#[derive(Debug, Default)]
+pub(crate) struct Fence {
+    /// With `Some`, all that are tiered, diskless or selected.
+    pub(crate) replaced: Option<(Replacement, Selection)>,
+    /// Those that wait for the first look at the owner marker.
+    pub(crate) unconfirmed: BTreeSet<Uuid>,
+}
+
 impl BucketGate {
-    /// With `Some`, tiered, diskless and selected topics take no records.
-    pub(crate) fn set_fence(&self, fence: Option<(Replacement, Selection)>) {
-        let mut known = self.fence.lock();
-        self.is_fenced.store(fence.is_some(), Ordering::Relaxed);
-        *known = fence;
+    pub(crate) fn with_fence<T>(&self, change: impl FnOnce(&mut Fence) -> T) -> T {
+        let mut fence = self.fence.lock();
+        let result = change(&mut fence);
+        self.is_fenced.store(fence.replaced.is_some() || !fence.unconfirmed.is_empty(), Ordering::Relaxed);
+        result
     }
 }
 
 impl Partition {
     pub(super) fn check_fence(&self) -> Result<(), PartitionAppendError> {
         let gate = &self.context.bucket;
-        if gate.is_fenced.load(Ordering::Relaxed)
-            && let Some((replacement, selection)) = &*gate.fence.lock()
-            && (self.log.is_tiered() || selection.has(&self.name.topic))
-        {
-            return Err(PartitionAppendError::Replaced(*replacement));
+        if !gate.is_fenced.load(Ordering::Relaxed) {
+            return Ok(());
         }
-        Ok(())
+        let fence = gate.fence.lock();
+        match &fence.replaced {
+            Some((replacement, selection)) if self.log.is_tiered() || selection.has(&self.name.topic) => {
+                Err(PartitionAppendError::Replaced(*replacement))
+            }
+            _ if fence.unconfirmed.contains(&self.id.topic_id) => Err(PartitionAppendError::OwnerUnknown),
+            _ => Ok(()),
+        }
     }
 
     /// Clients and followers get NOT_LEADER_OR_FOLLOWER until [`Self::release`], or until another broker leads.

@@ -62,6 +62,11 @@ pub enum PartitionAppendError {
     /// The records could never be saved, because the cluster no longer owns its objects in remote storage.
     #[error("{0}")]
     Replaced(backup::Replacement),
+    /// The broker has just started, and has not read the owner marker yet.
+    #[error(
+        "the broker has just started, and does not know yet whether another cluster has replaced this one"
+    )]
+    OwnerUnknown,
     /// The topic validates schema ids, and the batch has not passed.
     #[error(transparent)]
     Schema(#[from] SchemaError),

@@ -152,8 +152,12 @@ impl Partition {
 
     /// What waits for remote storage, and what is wrong there.
     pub(crate) fn tier_waits(&self) -> Vec<TierWait> {
-        if let Err(reason) = self.check_fence() {
-            return vec![TierWait::NotOwner { reason: reason.to_string() }];
+        match self.check_fence() {
+            Err(super::PartitionAppendError::Replaced(reason)) => {
+                return vec![TierWait::NotOwner { reason: reason.to_string() }];
+            }
+            fence if fence.is_err() || self.is_held() => return vec![TierWait::NotCompared],
+            _ => {}
         }
         let Some(state) = self.known_tier().map(TierStatus::lock) else { return Vec::new() };
         let is_told = |(work, failure): &(&TierWork, &Failure)| {

@@ -143,6 +143,7 @@ fn is_expected(error: &PartitionAppendError) -> bool {
         PartitionAppendError::NotEnoughReplicas { .. }
         | PartitionAppendError::NoRoomForFallback
         | PartitionAppendError::Replaced(_)
+        | PartitionAppendError::OwnerUnknown
         | PartitionAppendError::Schema(_) => false,
         PartitionAppendError::Append(error) => matches!(
             error,

@@ -277,6 +277,11 @@ impl Partitions {
             let first_dirty = log.first_dirty_offset().unwrap_or(log.log_start_offset());
             waits.push(PartitionWait::NotCleaned { first_dirty });
         }
+        if partition.led_epoch().is_none()
+            && backup::restore_of(&self.metadata.image(), &partition.name().topic).is_some()
+        {
+            waits.push(PartitionWait::Tier(TierWait::NotRestored));
+        }
         waits.extend(partition.tier_waits().into_iter().filter(TierWait::is_defect).map(PartitionWait::Tier));
         waits
     }

@@ -6,6 +6,7 @@
 //! | `ledger_topic` | reads and writes the *ledger*: the list of remote segments in the topic `__remote_log_metadata` |
 //! | `rounds_driver`, `inspection` | inspects every tiered partition periodically, and starts the work that is due |
 //! | `copy`, `removal`, `sweep` | copies segments, deletes segments, and compares the store with the ledger |
+//! | `repair`, `tail_pointers` | copies lost segments again; finds the shared objects that only tails still need |
 //! | `cleaning`, `recall` | compacts the segments in the store, and brings them back to the local disks |
 //! | `ledger_head` | deletes the first records of the ledger |
 //! | `shared` | reads the batches of diskless topics from shared objects |
@@ -37,12 +38,14 @@ mod limits;
 mod owner;
 mod recall;
 mod removal;
+mod repair;
 mod requests;
 mod restore;
 mod resumption;
 mod rounds_driver;
 mod shared;
 mod sweep;
+mod tail_pointers;
 
 use std::sync::Arc;
 
@@ -66,6 +69,7 @@ use limits::Limits;
 pub use restore::{restore_replicas, run as run_backups};
 pub use rounds_driver::run;
 pub(crate) use shared::{memory_budget, run as run_fills};
+pub(crate) use tail_pointers::TailPointers;
 
 /// The tiered storage of a broker.
 #[derive(Debug)]
@@ -85,6 +89,7 @@ pub struct TieredStorage {
     backups: backups::Backups,
     ownership: owner::Ownership,
     restores: restore::Jobs,
+    sweeps: sweep::Sweeps,
     /// Held during a cleaning, which takes the memory of `log.cleaner.dedupe.buffer.size`.
     cleaner_turn: tokio::sync::Mutex<()>,
     round_wanted: tokio::sync::Notify,
@@ -106,6 +111,7 @@ impl TieredStorage {
             backups: backups::Backups::new(ledger.leaders.peers.apart()),
             ownership: owner::Ownership::default(),
             restores: restore::Jobs::default(),
+            sweeps: sweep::Sweeps::default(),
             cleaner_turn: tokio::sync::Mutex::default(),
             round_wanted: tokio::sync::Notify::new(),
             segments,

@@ -147,7 +147,8 @@ fn marker_error(partition: &TopicPartition, error: &PartitionAppendError) -> Mar
         PartitionAppendError::Leadership(_) => MarkerError::NotLeader,
         PartitionAppendError::NotEnoughReplicas { .. }
         | PartitionAppendError::NoRoomForFallback
-        | PartitionAppendError::Replaced(_) => MarkerError::NotEnoughReplicas,
+        | PartitionAppendError::Replaced(_)
+        | PartitionAppendError::OwnerUnknown => MarkerError::NotEnoughReplicas,
         PartitionAppendError::Append(AppendError::Producer(error)) => refused(error),
         PartitionAppendError::Append(_)
         | PartitionAppendError::Flush(_)

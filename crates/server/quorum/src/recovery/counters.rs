@@ -13,8 +13,8 @@ use super::StoppedNode;
 use super::found::{FoundPartition, UNWRITTEN_EPOCHS_MAX};
 use crate::inspection::log_scan;
 
-/// A larger producer id was invented by a client.
-const PRODUCER_ID_MAX: i64 = i64::MAX / 2;
+/// A larger producer id was invented by a client, or by the restore of a local topic.
+const PRODUCER_ID_MAX: i64 = (1 << 48) - 1;
 /// Room for the producers that have written to no log of this node.
 const PRODUCER_ID_LEAP: i64 = 1_000_000_000;
 

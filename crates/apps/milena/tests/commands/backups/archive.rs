@@ -1,9 +1,13 @@
 //! The archive has local topics, and undoes mistakes.
 
+use std::fs;
+
 use io::Clock;
 use serde_json::json;
 
-use super::{ARCHIVE_ALL, BACKUP, LOCAL, Site, all_done, extents, lines, put, read, wait_until, words};
+use super::{
+    ARCHIVE_ALL, BACKUP, LOCAL, Site, TIERED, all_done, extents, lines, put, read, wait_until, words,
+};
 use crate::commands::tiers::metric;
 
 #[test]
@@ -98,4 +102,50 @@ fn a_deleted_topic_comes_back_until_it_is_erased() {
     let erased = node.answer(&words("backup --erase t --yes"));
     assert!(erased["objects"].as_i64() > Some(0) && site.packs().is_empty(), "{erased}");
     node.refused(&words(&site.restore("--topic t --as v --require-all")), 1, "error[restore]");
+}
+
+#[test]
+fn a_missing_pack_is_noticed_and_written_again_without_a_command() {
+    let site = Site::new();
+    let node = site.start(
+        "old",
+        &[ARCHIVE_ALL, "milena.backup.interval.ms=1000", "milena.tiering.sweep.interval.ms=1000"],
+    );
+    node.done(&words(LOCAL));
+    for numbers in [0..3, 3..6] {
+        put(&node, "t", numbers);
+        node.done(&words(BACKUP));
+    }
+    let packs = site.packs();
+    fs::remove_file(&packs[0]).expect("removed");
+    let dry_run = site.restore("--topic t --as u --dry-run --require-all");
+    wait_until("the records are saved again", &|| {
+        site.packs().len() >= packs.len() && node.ask(&words(&dry_run)).code == Some(0)
+    });
+    node.done(&words(&site.restore("--topic t --as u --require-all")));
+    assert_eq!(read(&node, "u"), lines(0..6));
+}
+
+#[test]
+fn an_orderly_stop_saves_the_active_segment_of_a_tiered_topic() {
+    let site = Site::new();
+    let node = site.start("old", &["milena.backup.interval.ms=60000"]);
+    node.done(&words(TIERED));
+    put(&node, "t", 0..3);
+    node.done(&words(BACKUP));
+    put(&node, "t", 3..6);
+    assert_eq!(node.stop(), Some(0));
+    let new = site.standby();
+    new.done(&words(&site.restore("")));
+    assert_eq!(read(&new, "t"), lines(0..6));
+}
+
+#[test]
+fn a_stop_that_cannot_save_the_last_records_fails() {
+    let site = Site::new();
+    let node = site.start("old", &[ARCHIVE_ALL]);
+    all_done(&node, &[LOCAL, BACKUP]);
+    fs::write(site.path("bucket/milena/archive"), "not a directory").expect("written");
+    put(&node, "t", 0..3);
+    assert_eq!(node.stop(), Some(1));
 }

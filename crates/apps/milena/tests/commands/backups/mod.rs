@@ -1,10 +1,12 @@
 //! What a backup outlasts: lost disks and objects, copies of a node, and mistakes of operators. The store is a directory.
 
 mod archive;
+mod batches;
 mod checks;
 mod contents;
 mod lost_logs;
 mod owners;
+mod repairs;
 
 use std::fs;
 use std::ops::Range;

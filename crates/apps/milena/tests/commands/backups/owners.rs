@@ -75,6 +75,22 @@ fn a_replaced_cluster_takes_no_records() {
 }
 
 #[test]
+fn an_emptied_bucket_gets_the_archive_again() {
+    let site = Site::new();
+    let node = site.start("old", &[ARCHIVE_ALL, "milena.backup.archive.interval.ms=1000"]);
+    node.done(&words(LOCAL));
+    put(&node, "t", 0..5);
+    node.done(&words(BACKUP));
+    // A stamp that is under way can bring the marker back before anybody has missed it.
+    fs::rename(site.path("bucket/milena/archive"), site.path("away")).expect("moved");
+    wait_until("the archive is written anew", &|| {
+        site.objects("milena/markers/").iter().for_each(|it| _ = fs::remove_file(it));
+        !site.packs().is_empty()
+    });
+    site.await_saved(&node, 5);
+}
+
+#[test]
 fn an_older_disk_that_takes_records_while_the_store_is_away_mixes_no_histories() {
     let site = Site::new();
     let real = site.start("real", &[ARCHIVE_ALL]);

@@ -100,7 +100,6 @@ fn a_tail_whose_log_has_lost_its_records_keeps_their_shared_objects_until_they_e
     site.await_saved(&node, 9);
     node.kill();
     let until_ms = Clock::System.now_ms();
-    let catalogs = site.objects("milena/catalogs/");
     let mut needed = shared();
     needed.retain(|it| !copied.contains(it));
 
@@ -113,10 +112,6 @@ fn a_tail_whose_log_has_lost_its_records_keeps_their_shared_objects_until_they_e
     put(&node, "t", 100..110);
     node.done(&words(BACKUP));
     node.stop();
-    // A restore ends where the next catalog does, which may be that of the shortened log.
-    for later in site.objects("milena/catalogs/").iter().filter(|it| !catalogs.contains(it)) {
-        fs::remove_file(later).expect("removed");
-    }
     for (content, path) in tails {
         fs::create_dir_all(path.parent().expect("a folder")).expect("made");
         fs::write(path, content).expect("written");

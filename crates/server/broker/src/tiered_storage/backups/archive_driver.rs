@@ -6,7 +6,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use backup::Chains;
 use futures_util::{FutureExt, StreamExt, stream};
+use protocol::private_messages::chain::Chain;
 use storage::{ReadRequest, ReadUpTo};
 use tokio::time::{Instant, sleep};
 use types::{ColdSort, LeaderEpoch, Offset, Uuid};
@@ -57,7 +59,8 @@ impl TieredStorage {
         self.find_chains(source, &archived).await?;
         let (mut outcome, mut lanes) = (Ok(()), 1);
         loop {
-            let mut backlogs: Vec<_> = archived.iter().filter_map(|it| self.backlog(it)).collect();
+            let mut backlogs: Vec<_> =
+                archived.iter().filter_map(|it| self.backlogs(it)).flatten().flatten().collect();
             let order = |it: &Backlog| (it.partition.id().topic_id, it.target.0 - it.from.0);
             backlogs.cold_sort_by(|a, b| order(a).cmp(&order(b)));
             let topics = backlogs.chunk_by(|a, b| order(a).0 == order(b).0);
@@ -80,19 +83,27 @@ impl TieredStorage {
         }
     }
 
-    fn backlog(&self, partition: &Arc<Partition>) -> Option<Backlog> {
+    /// Those of the current chain and of its successor.
+    fn backlogs(&self, partition: &Arc<Partition>) -> Option<[Option<Backlog>; 2]> {
         let (epoch, log_start) = (self.saving_epoch(partition)?, partition.log().log_start_offset());
         let state = self.backups.state.lock();
         let selected = state.selected.get(&partition.id()).filter(|it| it.epoch == Some(epoch))?;
-        let (chain, target) = (selected.chain.as_ref()?, selected.target);
-        let from = log_start.max(Offset(chain.end_offset));
-        (from < target).then(|| Backlog {
-            partition: partition.clone(),
-            epoch,
-            chain_id: chain.id,
-            from,
-            target,
-        })
+        let Chains { current, successor } =
+            selected.chains.as_ref().filter(|_| selected.target > Offset(0))?;
+        let backlog = |chain: &Chain, target| {
+            let from = log_start.max(Offset(chain.end_offset));
+            (from < target).then(|| Backlog {
+                partition: partition.clone(),
+                epoch,
+                chain_id: chain.id,
+                from,
+                target,
+            })
+        };
+        Some([
+            backlog(current, selected.target),
+            successor.as_ref().and_then(|it| backlog(it, Offset(current.end_offset))),
+        ])
     }
 
     /// Writes one pack for partitions of one topic. A partition that fails is left until the next round.
@@ -132,12 +143,12 @@ impl TieredStorage {
             let mut state = self.backups.state.lock();
             let selected = state.selected.get_mut(&partition_of(&piece));
             if let Some(selected) = selected.filter(|it| it.epoch == Some(LeaderEpoch(piece.leader_epoch)))
-                && let Some(chain) = &mut selected.chain
+                && let Some(chains) = &mut selected.chains
             {
-                (chain.end_offset, chain.last_epoch) =
-                    (piece.end_offset, piece.epochs.last().map_or(-1, |it| it.epoch));
-                chain.bytes += i64::from(piece.length);
-                selected.reach(Offset(piece.end_offset));
+                chains.add(&piece);
+                selected.damaged =
+                    selected.damaged.max(piece.is_damaged.then_some(Offset(piece.end_offset - 1)));
+                selected.reach(Offset(piece.log_start));
             }
         }
         outcome

@@ -135,12 +135,7 @@ impl TieredStorage {
         let image = self.current_image().await?;
         let mut catalog = backup::catalog_of(&image, self.may_save_secrets())?;
         self.add_log_offsets(&image, &mut catalog.topics).await?;
-        // The clock of the previous writer may be ahead.
-        let ms = self
-            .ports
-            .clock
-            .now_ms()
-            .max(self.backups.state.lock().catalog_ms.unwrap_or(0).saturating_add(1));
+        let ms = self.after_last_catalog_ms();
         (catalog.cluster_id, catalog.written_ms) = (self.partitions.metadata().cluster_id().to_owned(), ms);
         backup::complete(&mut catalog, &previous, cut, &led, self.period_ms());
         if let Occasion::Erasure(id) = occasion {
@@ -172,6 +167,11 @@ impl TieredStorage {
             }),
         );
         Ok(omissions)
+    }
+
+    /// The present time, unless the clock of the last catalog's writer was ahead.
+    pub(in crate::tiered_storage) fn after_last_catalog_ms(&self) -> i64 {
+        self.ports.clock.now_ms().max(self.backups.state.lock().catalog_ms.unwrap_or(0).saturating_add(1))
     }
 
     /// `earlier` are all but the newest.

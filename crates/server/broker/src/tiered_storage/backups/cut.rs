@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use backup::Progress;
 use futures_util::future::join_all;
 use metadata::MetadataImage;
 use protocol::messages::list_transactions_request::ListTransactionsRequest;
@@ -18,8 +19,8 @@ use crate::leaders::checked;
 use crate::tiered_storage::TieredStorage;
 
 const PAUSE: Duration = Duration::from_millis(100);
-/// How long a catalog waits for the markers and the records of its cut.
-const PATIENCE: Duration = Duration::from_secs(15);
+/// How long a catalog waits for the markers and the records of its cut. A request that waits for its turn must not time out.
+const PATIENCE: Duration = Duration::from_secs(10);
 
 impl TieredStorage {
     /// A catalog with only the offsets of groups, and after them those of partitions.
@@ -37,7 +38,7 @@ impl TieredStorage {
 
     /// Has all leaders save their records. Returns what they say, and why the store may lack records from before this call.
     #[io::boxed]
-    pub(super) async fn save_up_to(&self, cut: &Catalog) -> (Vec<LedPartition>, Result<(), Failed>) {
+    pub(super) async fn save_up_to(&self, cut: &Catalog) -> (Vec<Progress>, Result<(), Failed>) {
         let (began, mut ends) = (Instant::now(), None);
         loop {
             let (led, answered) = self.ask_leaders().await;
@@ -55,14 +56,14 @@ impl TieredStorage {
 
     /// Begins a round of tails and packs on each broker. Returns the partitions of those that answer, and the first failure.
     #[io::boxed]
-    pub(in crate::tiered_storage) async fn ask_leaders(&self) -> (Vec<LedPartition>, Result<(), Failed>) {
+    pub(in crate::tiered_storage) async fn ask_leaders(&self) -> (Vec<Progress>, Result<(), Failed>) {
         let calls: Vec<_> = savers(&self.partitions.metadata().image())
             .into_iter()
             .map(|node| self.ask_leader(node))
             .collect();
         let (mut led, mut outcome) = (Vec::new(), Ok(()));
         for answer in join_all(calls).await {
-            outcome = outcome.and(answer.map(|partitions| led.extend(partitions)));
+            outcome = outcome.and(answer.map(|partitions| led.extend(partitions.into_iter().map(progress))));
         }
         (led, outcome)
     }
@@ -104,5 +105,29 @@ impl TieredStorage {
         let listed = self.ask(node, &ListTransactionsRequest { state_filters, ..Default::default() }).await?;
         checked(listed.error_code).map_err(|error| format!("the transactions of node {node}: {error}"))?;
         Ok(listed.transaction_states)
+    }
+}
+
+fn progress(led: LedPartition) -> Progress {
+    let LedPartition {
+        topic,
+        topic_id,
+        partition,
+        end_offset,
+        saved_end,
+        is_archived,
+        unsaved_ms,
+        chain,
+        ..
+    } = led;
+    Progress {
+        topic,
+        topic_id,
+        partition,
+        end_offset,
+        saved_end,
+        is_archived,
+        is_continuous: unsaved_ms >= 0,
+        chain,
     }
 }

@@ -6,17 +6,19 @@
 //! | `catalog`, `cut`, `offsets` | writes catalogs, with offsets of groups whose records are saved; asks the brokers for offsets |
 //! | `tails`, `tail_removal` | writes tails; deletes those that the tier has overtaken |
 //! | `selected`, `archive_driver`, `packs` | which partitions are archived; copies their records; the objects of the archive |
-//! | `expiry` | deletes and merges packs |
-//! | `pieces` | what tails and packs consist of |
+//! | `expiry`, `scrub` | deletes and merges packs; finds missing ones |
+//! | `pieces`, `damage` | what tails and packs consist of; what replaces damaged batches |
 //! | `stop` | saves the last records before an orderly stop |
 
 mod archive_driver;
 mod catalog;
 mod cut;
+mod damage;
 mod expiry;
 mod offsets;
 pub(super) mod packs;
 pub(super) mod pieces;
+mod scrub;
 mod selected;
 mod status;
 mod steps;
@@ -24,7 +26,7 @@ mod stop;
 mod tail_removal;
 mod tails;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -69,10 +71,10 @@ struct State {
     selected: BTreeMap<TopicIdPartition, selected::Selected>,
     /// What this broker led when its stop began. No other leader may follow who would save the last records.
     led_at_stop: BTreeMap<TopicIdPartition, LeaderEpoch>,
+    /// The tiered partitions among them that no other broker has taken over. Their active segments are saved as tails.
+    left_at_stop: BTreeSet<TopicIdPartition>,
     /// Deleted topics that have packs, but were never in a catalog. The next one records their deletion.
     never_catalogued: Vec<DeletedTopic>,
-    /// The partitions whose chains may be of another history, or gone. Each begins a chain that replaces none.
-    unchained: Vec<TopicIdPartition>,
     /// Why a log that has lost records does not go on.
     waiting_logs: Vec<String>,
     /// What fails, and why.
@@ -95,12 +97,9 @@ impl Backups {
         Self { peers, state, tails_wanted, packs_wanted, catalog_turn, packs_turn }
     }
 
-    /// The store is not as this broker has left it, so these partitions are archived anew, and earlier failures are outdated.
-    pub(super) fn begin_again(&self, partitions: Vec<TopicIdPartition>) {
-        let mut state = self.state.lock();
-        state.selected.values_mut().for_each(|it| it.is_renewed = true);
-        state.problems.clear();
-        state.unchained = partitions;
+    /// For a cluster that is the owner again.
+    pub(super) fn forget_problems(&self) {
+        self.state.lock().problems.clear();
     }
 
     /// Keeps the reasons for `milena doctor`, and logs new ones.
@@ -135,12 +134,14 @@ impl TieredStorage {
     pub(super) async fn keep_backups(&self, creation: &TopicCreation) {
         if self.has_backups() {
             futures_util::future::join_all([
+                self.admit_topics(),
                 self.keep_ownership(),
                 self.write_catalogs(creation),
                 self.write_tails(),
                 self.delete_tails(),
                 self.write_packs(creation),
                 self.expire_packs(),
+                self.scrub_packs(),
             ])
             .await;
         }

@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use backup::{ChainedLog, Content, Selection, Treatment, chain_of, partition_in};
+use backup::{ChainedLog, Chains, Content, Selection, Treatment, chain_of, partition_in};
 use config::INTERNAL_TOPICS;
-use protocol::private_messages::chain::Chain;
 use record::Batches;
 use storage::{ReadRequest, ReadUpTo};
 use types::{LeaderEpoch, Offset, Uuid};
@@ -21,8 +20,10 @@ pub(super) struct Selected {
     /// `None` until a compacted log has a record that tells.
     content: Option<Content>,
     /// `None` until the catalog is read.
-    pub(super) chain: Option<Chain>,
-    /// Whether an operator has asked for a new chain.
+    pub(super) chains: Option<Chains>,
+    /// The last offset that no replica had intact.
+    pub(super) damaged: Option<Offset>,
+    /// Whether a check has found packs missing, and has asked for a new chain.
     pub(super) is_renewed: bool,
     /// The high watermark at the start of the last round; 0 if nothing is to be copied.
     pub(super) target: Offset,
@@ -35,15 +36,16 @@ pub(super) struct Selected {
 impl Selected {
     /// The time up to which all records are saved.
     pub(super) fn complete_ms(&self) -> Option<i64> {
-        self.chain
+        self.chains
             .as_ref()
+            .map(|it| &it.current)
             .map(|it| if it.complete_ms >= 0 { it.complete_ms } else { it.id })
             .or(self.since_ms)
     }
 
     /// Notes that nothing below `offset` is left to copy.
     pub(super) fn reach(&mut self, offset: Offset) {
-        if let Some(chain) = &mut self.chain
+        if let Some(Chains { current: chain, .. }) = &mut self.chains
             && let Some((_, at_ms)) =
                 self.milestone.take_if(|(end, _)| *end <= offset.max(Offset(chain.end_offset)))
         {
@@ -83,6 +85,7 @@ impl TieredStorage {
     #[io::boxed]
     pub(super) async fn select_partitions(&self) -> Vec<Arc<Partition>> {
         let (selection, mut archived, mut outcome) = (self.selection(), Vec::new(), Ok(()));
+        let mut intact = Ok(());
         for partition in self.partitions.all() {
             let epoch = self.saving_epoch(&partition);
             let Some(epoch) = epoch.filter(|_| !INTERNAL_TOPICS.contains(&&*partition.name().topic)) else {
@@ -102,6 +105,9 @@ impl TieredStorage {
                     return *it = Selected { epoch: it.epoch, content: it.content, ..Selected::default() };
                 }
                 it.since_ms.get_or_insert(now_ms);
+                if let Some(offset) = it.damaged.filter(|it| *it >= offsets.log_start) {
+                    intact = Err(format!("offset {offset} of {}", partition.name()).into());
+                }
                 if content.is_ok() {
                     it.target = it.target.max(offsets.high_watermark);
                     it.milestone.get_or_insert((it.target, now_ms));
@@ -114,6 +120,7 @@ impl TieredStorage {
             }
         }
         self.backups.note("a compacted topic cannot be read", outcome);
+        self.backups.note("records are damaged on all replicas, and the backup goes on without them", intact);
         archived
     }
 
@@ -124,7 +131,7 @@ impl TieredStorage {
         for partition in archived {
             let Some(epoch) = self.saving_epoch(partition) else { continue };
             let (id, log, mut current) = (partition.id(), partition.log(), None);
-            self.with_selected(partition, epoch, &mut |it| current.clone_from(&it.chain));
+            self.with_selected(partition, epoch, &mut |it| current.clone_from(&it.chains));
             if current.is_none() {
                 if catalog.is_none() {
                     catalog = Some(self.newest_catalog(source).await?);
@@ -132,7 +139,7 @@ impl TieredStorage {
                 let known = catalog
                     .as_ref()
                     .and_then(|it| partition_in(it, &partition.name().topic, id.topic_id, id.partition.0));
-                current = known.and_then(|it| chain_of(&it.chain));
+                current = known.and_then(|it| chain_of(&it.chain)).map(Chains::from);
             }
             let (config, offsets, epochs) = (log.config(), log.offsets(), &log.leader_epochs());
             let stored =
@@ -140,23 +147,25 @@ impl TieredStorage {
             let compaction = stored
                 .filter(|_| config.cleanup_policy.compact)
                 .map(|it| (it + log.data_bytes(), config.delete_retention_ms));
-            let log = ChainedLog { start: offsets.log_start, end: offsets.log_end, epochs, compaction };
-            if let Some(lost) = current.as_ref().filter(|it| !log.continues(it)) {
+            let log = ChainedLog {
+                start: offsets.log_start,
+                end: offsets.log_end,
+                epochs,
+                compaction,
+                chains_from_ms: self.ownership.chains_from_ms(),
+            };
+            let previous = current.as_ref().map(|it| &it.current);
+            if let Some(lost) = previous.filter(|it| !log.continues(it)) {
                 tracing::warn!(code = "remote-storage", partition = %partition.name(), saved_end = lost.end_offset, "the log lacks records that the backup has; `milena restore --until` brings them back");
             }
             let now_ms = self.ports.clock.now_ms();
-            if self.backups.state.lock().unchained.extract_if(.., |it| *it == id).count() > 0 {
-                let new = log.new_chain(current.as_ref(), now_ms);
-                current = Some(Chain { replaces_from: new.id, ..new });
-            }
             self.with_selected(partition, epoch, &mut |it| {
-                let next = if std::mem::take(&mut it.is_renewed) {
-                    ChainedLog::new_chain
-                } else {
-                    ChainedLog::chain
+                let mut chains = match std::mem::take(&mut it.is_renewed) {
+                    true => log.new_chain(previous, now_ms).into(),
+                    false => log.chains(current.as_ref(), now_ms),
                 };
-                let has_positions = it.content == Some(Content::Positions);
-                it.chain = Some(Chain { has_positions, ..next(&log, current.as_ref(), now_ms) });
+                chains.current.has_positions = it.content == Some(Content::Positions);
+                it.chains = Some(chains);
                 it.milestone.get_or_insert((it.target, now_ms));
                 it.reach(log.start);
             });

@@ -59,7 +59,9 @@ impl TieredStorage {
         let (log, offsets, now_ms) = (partition.log(), partition.log().offsets(), self.ports.clock.now_ms());
         let (treatment, selected) = self.treatment(selection, partition);
         let is_archived = treatment == Treatment::Archived;
-        let chain = selected.chain.as_ref().filter(|_| is_archived && !selected.is_renewed);
+        let chain = selected.chains.as_ref().map(|it| &it.current);
+        let chain = chain
+            .filter(|it| is_archived && !selected.is_renewed && it.id >= self.ownership.chains_from_ms());
         let (saved_end, is_continuous, complete_ms) = if is_archived {
             (
                 offsets.log_start.max(Offset(chain.map_or(0, |it| it.end_offset))),
@@ -94,7 +96,8 @@ impl TieredStorage {
     }
 
     pub(super) fn has_tails(&self, partition: &Partition) -> bool {
-        partition.log().config().storage_mode.may_have_pointers()
+        let is_left = || self.backups.state.lock().left_at_stop.contains(&partition.id());
+        (partition.log().config().storage_mode.may_have_pointers() || is_left())
             && !self.config().tail_interval.is_zero()
             && self.has_backups()
     }

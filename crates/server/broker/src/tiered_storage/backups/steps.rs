@@ -43,6 +43,9 @@ impl TieredStorage {
         for wanted in &request.wanted {
             self.begin_copy(wanted).await?;
         }
+        if request.wanted.iter().any(|it| it.begins_chain) {
+            self.await_sweeps().await;
+        }
         if request.saves_now {
             self.save_now(SAVE_WAIT).await;
         }
@@ -123,6 +126,7 @@ impl TieredStorage {
             return Ok(());
         };
         if wanted.begins_chain {
+            self.sweep_soon(id);
             self.with_selected(&partition, epoch, &mut |it| it.is_renewed = true);
         }
         let Some(log) = Some(partition.log().clone()).filter(|it| it.is_tiered()) else { return Ok(()) };

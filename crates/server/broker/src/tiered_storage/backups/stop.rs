@@ -1,11 +1,16 @@
-//! An orderly stop is no accident, so it leaves no acknowledged record of a diskless or archived topic unsaved.
+//! An orderly stop is no accident, so it leaves no acknowledged record of a diskless or archived topic unsaved. With regular catalogs,
+//! it also saves the active segments of tiered topics.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
+use types::{NodeId, TopicPartition};
 
+use super::tails::fits_tails;
 use super::{Failed, Occasion};
 use crate::TopicCreation;
+use crate::partition::Partition;
 use crate::tiered_storage::TieredStorage;
 
 /// How long a store that fails can delay the steps of a stop. A broker that has just crashed first has to ask for a twin.
@@ -33,25 +38,53 @@ impl TieredStorage {
         self.begin_stop();
     }
 
-    /// The last step of a stop, when no more records arrive. Takes at most 12 seconds, and logs what it cannot save.
+    /// The last step of a stop, when no more records arrive. Takes at most 12 seconds. Returns the diskless and archived partitions whose
+    /// newest records neither this broker has saved, nor another one is going to.
     #[io::boxed]
-    pub async fn save_at_stop(&self) {
+    pub async fn save_at_stop(&self) -> Vec<TopicPartition> {
         if !self.begin_stop() {
-            return;
+            return Vec::new();
         }
-        let is_saved = match self.catalog_interval().is_zero() {
-            true => self.await_saved(RECORDS_WAIT).await,
-            false => self.save_now(RECORDS_WAIT).await,
-        };
-        if !is_saved {
-            tracing::warn!(
-                code = "remote-storage",
-                "the newest records are not in the backup: keep this broker's disks"
-            );
+        let began = Instant::now();
+        let is_regular = !self.catalog_interval().is_zero();
+        let is_saved =
+            if is_regular { self.save_now(RECORDS_WAIT).await } else { self.await_saved(RECORDS_WAIT).await };
+        let selection = self.selection();
+        let mut unsaved = Vec::new();
+        let mut tiered = Vec::new();
+        for partition in self.partitions.all().into_iter().filter(|it| self.is_last_leader(it)) {
+            let saved = self.describe_saved(&partition, &selection, true);
+            if saved.unsaved_ms > 0 && !is_saved {
+                unsaved.push(partition.name().clone());
+            } else if is_regular
+                && saved.unsaved_ms < 0
+                && saved.is_copying
+                && saved.saved_end < saved.end_offset
+            {
+                tiered.push(partition);
+            }
         }
+        self.save_active_segments(tiered, RECORDS_WAIT.saturating_sub(began.elapsed())).await;
         if self.is_only_broker() {
             _ = timeout(STAMP_WAIT, self.stamp_at_stop()).await;
         }
+        unsaved
+    }
+
+    /// As tails, because a copy needs the ledger, which may have stopped.
+    async fn save_active_segments(&self, mut tiered: Vec<Arc<Partition>>, patience: Duration) {
+        let small: Vec<_> = tiered.iter().filter(|it| fits_tails(it.log())).map(|it| it.id()).collect();
+        self.backups.state.lock().left_at_stop.extend(small);
+        self.await_saved(patience).await;
+        tiered.retain(|it| self.saved_end(it) < it.log().high_watermark());
+        if let Some(first) = tiered.first() {
+            tracing::warn!(code = "remote-storage", partitions = tiered.len(), first = %first.name(), "the newest records of tiered topics are only on disks; `milena backup` or milena.backup.topics saves them");
+        }
+    }
+
+    fn is_last_leader(&self, partition: &Partition) -> bool {
+        self.saving_epoch(partition).is_some()
+            && [NodeId::NONE, self.partitions.metadata().node_id()].contains(&partition.leadership().leader())
     }
 
     /// Remembers the partitions that this broker leads. Returns whether it may save anything.

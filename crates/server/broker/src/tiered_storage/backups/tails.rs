@@ -1,9 +1,9 @@
 //! Tails: the committed log bytes of diskless partitions that no copied segment has yet. Without them, nothing in the store says which
-//! batches of the shared objects were appended, and at which offsets.
+//! batches of the shared objects were appended, and at which offsets. Other tiered partitions get a tail only at an orderly stop.
 
 use metadata::DISKLESS_FEATURE;
 use remote_storage::{ParcelId, ParcelKind};
-use storage::{ReadRequest, ReadUpTo};
+use storage::{Log, ReadRequest, ReadUpTo};
 use tokio::time::{Instant, sleep};
 use types::{LeaderEpoch, Offset, Uuid};
 
@@ -33,7 +33,8 @@ impl TieredStorage {
     }
 
     async fn write_new_pieces(&self) -> Result<(), Failed> {
-        let is_on = self.partitions.metadata().image().features.level(DISKLESS_FEATURE) > 0;
+        let is_on = self.partitions.metadata().image().features.level(DISKLESS_FEATURE) > 0
+            || !self.backups.state.lock().left_at_stop.is_empty();
         let Some(source) = self.source_id().filter(|_| is_on && !self.config().tail_interval.is_zero())
         else {
             return Ok(());
@@ -43,15 +44,11 @@ impl TieredStorage {
         let (mut pieces, mut bytes, mut outcome) = (Vec::new(), 0, Ok(()));
         for partition in self.partitions.all() {
             let log = partition.log();
-            let Some(epoch) =
-                self.saving_epoch(&partition).filter(|_| log.config().storage_mode.may_have_pointers())
-            else {
+            let Some(epoch) = self.saving_epoch(&partition).filter(|_| self.has_tails(&partition)) else {
                 continue;
             };
             let has_tail = self.backups.state.lock().tails.contains_key(&partition.id());
-            if !has_tail
-                && (log.only_local_bytes() + log.size()).saturating_sub(log.data_bytes()) > BACKLOG_BYTES_MAX
-            {
+            if !has_tail && !fits_tails(log) {
                 is_complete = false;
                 continue;
             }
@@ -95,4 +92,8 @@ impl TieredStorage {
         }
         Ok(())
     }
+}
+
+pub(super) fn fits_tails(log: &Log) -> bool {
+    (log.only_local_bytes() + log.size()).saturating_sub(log.data_bytes()) <= BACKLOG_BYTES_MAX
 }

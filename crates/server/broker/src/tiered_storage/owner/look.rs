@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use backup::{Evidence, Replacement, Standing};
 use protocol::private_messages::marker::Marker;
-use remote_storage::{Cause, ParcelKind, StoreError};
+use remote_storage::{Cause, StoreError};
 use tokio::time::{Instant, sleep};
 use types::Offset;
 
 use super::Memory;
-use super::markers::{self, ADOPTION, ANSWER, ANSWER_WAIT, CLAIM, OWNER};
+use super::markers::{self, ANSWER, ANSWER_WAIT, CLAIM};
 use crate::tiered_storage::TieredStorage;
 
 const PAUSE: Duration = Duration::from_millis(500);
@@ -68,11 +68,13 @@ impl TieredStorage {
     #[io::boxed]
     pub(super) async fn look(&self, memory: &mut Memory) -> Result<Standing, StoreError> {
         let (began, source) = (Instant::now(), memory.source);
-        let read = |name| markers::read(&self.segments, markers::id(source, name));
-        let (adoption, marker) = (read(ADOPTION).await?, read(OWNER).await?);
+        let [adoption, marker] = markers::read_standing(&self.segments, source).await?;
+        self.ownership.has_read_marker.store(true, Ordering::Relaxed);
+        self.ownership
+            .chains_from_ms
+            .fetch_max(marker.as_ref().map_or(0, |it| it.chains_from_ms), Ordering::Relaxed);
         let standing = match (adoption, &marker, memory.looked) {
             (Some(adoption), ..) => Standing::Replaced(Replacement::Adopted(adoption.id)),
-            // Markers also seem to be missing when all rights are revoked.
             (None, None, looked) => looked.map_or(Standing::Owner, |(_, known)| known),
             // Logs grow, but what they had lost does not come back.
             (
@@ -89,10 +91,7 @@ impl TieredStorage {
             let was_stopped = standing == Standing::Owner && marker.as_ref().is_some_and(|it| it.is_stopped);
             self.ownership.was_stopped.store(was_stopped, Ordering::Relaxed);
         }
-        if memory.marker.is_some()
-            && marker.is_none()
-            && self.segments.list_parcels(ParcelKind::Marker, Some(source)).await.is_ok()
-        {
+        if memory.marker.is_some() && marker.is_none() {
             tracing::error!(
                 code = "remote-storage",
                 "the owner marker has gone, so the store may have lost more: the archive is written anew, and `milena backup` checks the rest"

@@ -6,6 +6,7 @@
 //! | `claim` | a restore, a take-over, a starting broker | a random id, which asks whether an owner runs |
 //! | `answer` | the owner, with a new stamp | the id of the claim |
 //! | `adoption` | a restore | the source id of the new owner |
+//! | `probe` | a broker without the right to list | nothing; reading it shows that a denied marker is missing |
 
 use std::time::Duration;
 
@@ -19,6 +20,7 @@ pub(in crate::tiered_storage) const OWNER: &str = "owner";
 pub(in crate::tiered_storage) const CLAIM: &str = "claim";
 pub(in crate::tiered_storage) const ANSWER: &str = "answer";
 pub(in crate::tiered_storage) const ADOPTION: &str = "adoption";
+const PROBE: &str = "probe";
 /// How often a source looks for a claim.
 pub(in crate::tiered_storage) const CLAIM_INTERVAL: Duration = Duration::from_secs(2);
 /// How long a claim waits for its answer.
@@ -33,17 +35,43 @@ pub(in crate::tiered_storage) async fn read(
     store: &RemoteSegments,
     id: ParcelId,
 ) -> Result<Option<Marker>, StoreError> {
+    Ok(peek(store, id).await?.flatten())
+}
+
+/// The adoption and the owner marker. Fails if the store denies everything, where [`read`] would find them missing.
+#[io::boxed]
+pub(super) async fn read_standing(
+    store: &RemoteSegments,
+    source: Uuid,
+) -> Result<[Option<Marker>; 2], StoreError> {
+    let witness = match (peek(store, id(source, ADOPTION)).await?, peek(store, id(source, OWNER)).await?) {
+        (Some(adoption), Some(owner)) => return Ok([adoption, owner]),
+        (_, Some(Some(_))) => id(source, OWNER),
+        _ => {
+            write(store, id(source, PROBE), &Marker::default()).await?;
+            id(source, PROBE)
+        }
+    };
+    // Rights can come or go between any two requests.
+    store.open_parcel(&witness, None).await?;
+    let markers = [read(store, id(source, ADOPTION)).await?, read(store, id(source, OWNER)).await?];
+    store.open_parcel(&witness, None).await?;
+    Ok(markers)
+}
+
+/// `None` if reading and listing are denied. Without the right to list, S3 denies a missing object.
+#[io::boxed]
+async fn peek(store: &RemoteSegments, id: ParcelId) -> Result<Option<Option<Marker>>, StoreError> {
     match store.open_parcel(&id, None).await {
-        Err(error) if error.cause == Cause::NotFound => Ok(None),
+        Err(error) if error.cause == Cause::NotFound => Ok(Some(None)),
         Err(error) if error.cause == Cause::Denied => {
             match store.list_parcels(ParcelKind::Marker, Some(id.source)).await {
-                Ok(listed) if listed.iter().all(|it| it.id != id) => Ok(None),
-                // Without the right to list, S3 denies a missing object.
+                Ok(listed) if listed.iter().all(|it| it.id != id) => Ok(Some(None)),
                 Err(unlisted) if unlisted.cause == Cause::Denied => Ok(None),
                 _ => Err(error),
             }
         }
-        opened => backup::decode(opened?.0).map(Some).map_err(|error| id.damaged(error)),
+        opened => backup::decode(opened?.0).map(|it| Some(Some(it))).map_err(|error| id.damaged(error)),
     }
 }
 

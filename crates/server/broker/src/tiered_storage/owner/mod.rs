@@ -5,14 +5,16 @@
 //! | `markers` | the objects through which clusters tell each other |
 //! | `look` | compares the markers with the ledger; asks at the start whether a twin runs |
 //! | `stamp_driver` | writes stamps, and answers claims |
+//! | `admission` | keeps records out of saved topics until the first look |
 //!
 //! *Invariant:* a broker begins a deletion, a catalog, a tail or a pack only within [`LEASE`] of a look that has found it the owner.
 
+mod admission;
 mod look;
 pub(super) mod markers;
 mod stamp_driver;
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::Duration;
 
 use backup::{Replacement, Standing};
@@ -26,6 +28,8 @@ use super::TieredStorage;
 
 /// How long a broker relies on its last look at the markers.
 const LEASE: Duration = Duration::from_secs(5);
+/// The stamp by which a replaced cluster remembers that. No owner marker has it.
+const REPLACED: Uuid = Uuid::from_halves(0, 2);
 pub(super) const FORGETFUL: &str = "the metadata have lost their latest changes, so a missing topic may never have been deleted; check the topics and their retention, and run: milena backup --take-over";
 
 #[derive(Debug, Default)]
@@ -35,6 +39,10 @@ pub(super) struct Ownership {
     /// `None` until a look has ended, and `Some(None)` until one has succeeded.
     standing: watch::Sender<Option<Option<Standing>>>,
     was_stopped: AtomicBool,
+    /// Whether the logs of the start are open.
+    has_started: AtomicBool,
+    has_read_marker: AtomicBool,
+    chains_from_ms: AtomicI64,
 }
 
 /// What this process knows about one source id.
@@ -64,6 +72,16 @@ impl Ownership {
     /// Whether this broker is the only one, and has started on the disks of an orderly stop.
     pub(super) fn was_stopped(&self) -> bool {
         self.was_stopped.load(Ordering::Relaxed)
+    }
+
+    /// Chains that began earlier may be of another history, or gone. The owner marker keeps this time.
+    pub(super) fn chains_from_ms(&self) -> i64 {
+        self.chains_from_ms.load(Ordering::Relaxed)
+    }
+
+    /// Whether the store has answered, but no look has succeeded.
+    fn awaits_ledger(&self) -> bool {
+        self.known().is_none() && self.has_read_marker.load(Ordering::Relaxed)
     }
 
     /// Waits until a look has ended.
@@ -118,9 +136,13 @@ impl TieredStorage {
         Some(memory)
     }
 
+    fn last_stamp(&self) -> Option<Uuid> {
+        self.ledger.shards().ok()?[0].state().stamps.back().copied()
+    }
+
+    /// Each partition begins a chain that replaces none.
     fn archive_anew(&self) {
-        let led = self.partitions.all().into_iter().filter(|it| it.led_epoch().is_some());
-        self.backups.begin_again(led.map(|it| it.id()).collect());
+        self.ownership.chains_from_ms.fetch_max(self.after_last_catalog_ms(), Ordering::Relaxed);
     }
 
     /// Acts on the result of a look.
@@ -135,14 +157,22 @@ impl TieredStorage {
             (None, Some(reason)) => {
                 tracing::error!(code = "remote-storage", %reason, "this cluster does not own its objects: it changes none, and takes no records for them")
             }
-            (Some(_), None) => {
+            (Some(reason), None) => {
                 tracing::info!("this cluster owns its objects again");
-                self.archive_anew();
+                // A take-over has done that in its marker.
+                if reason != Replacement::Overtaken {
+                    self.archive_anew();
+                }
+                self.backups.forget_problems();
                 self.hold_led_partitions();
             }
             _ => {}
         }
-        self.partitions.context().bucket.set_fence(standing.replacement().map(|it| (it, self.selection())));
+        let replaced = standing.replacement().map(|it| (it, self.selection()));
+        self.partitions.context().bucket.with_fence(|fence| {
+            fence.replaced = replaced;
+            fence.unconfirmed.clear();
+        });
         let deletes = if standing == Standing::Forgetful { Err(FORGETFUL.into()) } else { Ok(()) };
         self.backups.note("nothing is deleted from the store", deletes);
     }

@@ -8,9 +8,10 @@ use protocol::private_messages::marker::Marker;
 use remote_storage::{Cause, StoreError};
 use tiering::Event;
 use tokio::time::{Instant, sleep, timeout};
+use types::Uuid;
 
 use super::markers::{self, ANSWER, CLAIM, CLAIM_INTERVAL, OWNER};
-use super::{LEASE, Memory, allowed};
+use super::{LEASE, Memory, REPLACED, admission, allowed};
 use crate::tiered_storage::TieredStorage;
 
 /// The shortest time between regular stamps, and so the age from which a snapshot is known as outdated.
@@ -48,17 +49,25 @@ impl TieredStorage {
                     let reason = format!("{error}; milena backup --take-over writes a new one");
                     self.backups.note("the owner marker cannot be read", Err(reason.into()));
                 }
-                Err(_) => {}
+                Err(_) if self.replacement().is_some() => _ = self.stamp_ledger(REPLACED).await,
+                Err(error) if error.cause == Cause::Other => {}
+                Err(_) => _ = self.recall_replacement(),
             }
-            sleep(CLAIM_INTERVAL).await;
+            let is_urgent = self.ownership.awaits_ledger() && tried_at.elapsed() < admission::LEDGER_PATIENCE;
+            sleep(if is_urgent { admission::PAUSE } else { CLAIM_INTERVAL }).await;
         }
     }
 
     /// Shared objects leave no trace in the ledger, so a cluster that may write them stamps all the time.
     async fn is_stamp_due(&self, has_ledger_changed: bool) -> bool {
         let image = self.partitions.metadata().image();
+        let is_outdated = |it: &Marker| it.chains_from_ms < self.ownership.chains_from_ms();
         self.is_keeper(&image) && (has_ledger_changed || image.features.level(DISKLESS_FEATURE) > 0)
-            || self.owner_memory().await.is_some_and(|it| it.unpublished.is_some() || it.marker.is_none())
+            || self.last_stamp() == Some(REPLACED)
+            || self
+                .owner_memory()
+                .await
+                .is_some_and(|it| it.unpublished.is_some() || it.marker.as_ref().is_none_or(is_outdated))
     }
 
     async fn answer_claim(&self) -> Result<(), StoreError> {
@@ -102,9 +111,25 @@ impl TieredStorage {
     ) -> Result<(), StoreError> {
         let Some(mut memory) = self.owner_memory().await else { return Ok(()) };
         (memory.marker, memory.is_settled) = (None, true);
+        if self.replacement().is_some() {
+            self.archive_anew();
+        }
         self.write_stamp(&mut memory, standing, false).await?;
         memory.looked = Some((Instant::now(), standing));
         allowed(self.look(&mut memory).await?).map(drop)
+    }
+
+    #[io::boxed]
+    async fn stamp_ledger(&self, id: Uuid) -> Result<(), StoreError> {
+        if self.last_stamp() == Some(id) {
+            return Ok(());
+        }
+        let shards = self.ledger.shards().map_err(|error| Cause::Other.because(error))?;
+        let stamp = Event::stamp(id, self.partitions.metadata().node_id(), self.ports.clock.now_ms());
+        let written = timeout(LEASE / 2, self.ledger.write(&shards[0], vec![stamp])).await;
+        written
+            .unwrap_or_else(|_| Err(shards[0].failed("it takes no record".to_owned())))
+            .map_err(|error| Cause::Other.because(error))
     }
 
     /// The ledger has a stamp before the store has it. The caller has just looked.
@@ -118,13 +143,7 @@ impl TieredStorage {
         let (metadata, id) =
             (self.partitions.metadata(), *memory.unpublished.get_or_insert_with(|| self.ports.new_id()));
         let shards = self.ledger.shards().map_err(|error| Cause::Other.because(error))?;
-        if shards[0].state().stamps.back() != Some(&id) {
-            let stamp = Event::stamp(id, metadata.node_id(), self.ports.clock.now_ms());
-            let written = timeout(LEASE / 2, self.ledger.write(&shards[0], vec![stamp])).await;
-            written
-                .unwrap_or_else(|_| Err(shards[0].failed("it takes no record".to_owned())))
-                .map_err(|error| Cause::Other.because(error))?;
-        }
+        self.stamp_ledger(id).await?;
         let marked = |index: usize| {
             memory.marker.as_ref().and_then(|it| it.ledger_ends.get(index).copied()).unwrap_or(0)
         };
@@ -138,6 +157,7 @@ impl TieredStorage {
             metadata_offset: metadata.image().provenance.offset.0,
             is_stopped,
             has_lost_metadata: standing == Standing::Forgetful,
+            chains_from_ms: self.ownership.chains_from_ms(),
             ..Default::default()
         };
         markers::write(&self.segments, markers::id(memory.source, OWNER), &marker).await?;

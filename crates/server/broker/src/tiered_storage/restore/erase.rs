@@ -1,7 +1,7 @@
 //! `milena backup --erase`: deletes the packs of a topic before the period ends, also those of the clusters that this one has adopted.
 //! With `--source`, it deletes those of another cluster that no longer runs.
 
-use backup::{Candidate, Progress, is_wanted};
+use backup::{Candidate, is_wanted};
 use config::StorageMode;
 use metadata::ConfigResource;
 use remote_storage::{ListedParcel, ParcelKind};
@@ -49,12 +49,9 @@ impl Restore<'_> {
         topics.dedup();
         let (image, selection) = (self.image(), self.tier.selection());
         let mode = |name: &str| StorageMode::of(image.configs.of(&ConfigResource::topic(name)));
-        // A diskless partition is saved continuously also without the archive.
-        let is_archived =
-            |it: &Progress| !it.chain.is_empty() || it.is_continuous && !mode(&it.topic).may_have_pointers();
         let is_saved = |(id, name): &mut (Uuid, String)| {
             image.topics.by_id(*id).is_some() && selection.has(name)
-                || led.iter().any(|it| it.topic_id == *id && is_archived(it))
+                || led.iter().any(|it| it.topic_id == *id && it.is_archived)
         };
         match (topics.extract_if(.., is_saved).last(), topics.is_empty()) {
             (None, true) => {

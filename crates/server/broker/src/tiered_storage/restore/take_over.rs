@@ -3,6 +3,8 @@
 //! The ledger gets the segments that it lacks, and leader epochs and producer ids pass those that the store has seen. The logs then go on
 //! from the store (`resumption`). If the store knows topics or settings that the cluster lacks, nothing is deleted before a second take-over.
 
+use std::collections::BTreeSet;
+
 use backup::{Replacement, Standing, topic_in};
 use config::{INTERNAL_TOPICS, StorageMode};
 use metadata::{ConfigResource, MetadataImage, TopicImage};
@@ -10,7 +12,7 @@ use protocol::private_messages::catalog::Catalog;
 use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
 use remote_storage::Cause;
 use tiering::SegmentState;
-use types::TopicIdPartition;
+use types::{ColdCollect, Offset, TopicIdPartition};
 
 use super::found::{Found, FoundTopic};
 use super::segments::{SEGMENTS_OF_WRITE, started};
@@ -49,6 +51,9 @@ impl Restore<'_> {
             let found = found.remove(&topic.id).unwrap_or_default();
             let is_tiered =
                 StorageMode::of(image.configs.of(&ConfigResource::topic(&*topic.name))) != StorageMode::Local;
+            if is_tiered {
+                self.note_deleted(topic, &found).await?;
+            }
             let of_segments = if is_tiered { self.list_again(topic, &found).await? } else { 0 };
             let known = topic_in(&catalog, &topic.name, topic.id).into_iter().flat_map(|it| &it.partitions);
             let of_pieces =
@@ -106,6 +111,23 @@ impl Restore<'_> {
         }));
         self.report.lock().notes.extend(notes);
         Ok(differs)
+    }
+
+    /// Names the partitions whose ledger has segments that the former owner has deleted.
+    async fn note_deleted(&self, topic: &TopicImage, found: &FoundTopic) -> Result<(), Failed> {
+        for (&partition, _) in topic.partitions.iter() {
+            let id = TopicIdPartition { topic_id: topic.id, partition };
+            let stored = found.partitions.get(&partition.0).into_iter().flat_map(|it| &it.segments);
+            let stored: BTreeSet<_> = stored.map(|it| it.id.id).cold_collect();
+            let shard = self.tier.ledger.current(id).await?;
+            let state = shard.state();
+            let listed = state.ledger.tier(&id).finished_after(Offset(0)).map(|it| &it.segment);
+            if let Some(end) = listed.filter(|it| !stored.contains(&it.id.id)).map(|it| it.end).max() {
+                let name = format!("{}-{partition}", topic.name);
+                self.note(format!("{name} has segments that the former owner has deleted or compacted; if milena backup then misses them, milena partition delete-records {name}={end} gives them up"));
+            }
+        }
+        Ok(())
     }
 
     /// Adds the segments that the ledger lacks, and returns their highest leader epoch.

@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
-use backup::{AtGap, History, Route, chain_of, choose_chain, newest_segment};
+use backup::{AtGap, History, Route, chain_of, choose_chain, describes, newest_segment};
 use bytes::Bytes;
 use protocol::private_messages::catalog::CatalogPartition;
+use remote_storage::ParcelPart;
 use storage::{Log, TierStart};
+use tokio::sync::Semaphore;
 use types::{LeaderEpoch, Offset};
 
 use super::saved::{Pieces, Saved};
@@ -14,20 +16,37 @@ use crate::tiered_storage::TieredStorage;
 use crate::tiered_storage::backups::Failed;
 use crate::tiered_storage::requests::retried;
 
+/// The pieces that continue a held log.
+pub(super) struct Refill {
+    pub(super) partition: Arc<Partition>,
+    pub(super) epoch: LeaderEpoch,
+    parts: Vec<ParcelPart>,
+    log_start: Offset,
+    known: CatalogPartition,
+    /// Whether further pieces lie beyond a gap.
+    has_gap: bool,
+}
+
+impl Refill {
+    pub(super) fn is_empty(&self) -> bool {
+        self.parts.is_empty()
+    }
+}
+
 impl TieredStorage {
-    /// Fails unless the log then has all that the store is known to have had.
-    pub(super) async fn refill(
+    /// Lets the log go on after the tier, and finds the pieces that follow. `None` if no piece can matter.
+    pub(super) async fn plan_refill(
         &self,
         partition: &Arc<Partition>,
         epoch: LeaderEpoch,
         saved: &mut Saved<'_>,
-    ) -> Result<(), Failed> {
+    ) -> Result<Option<Refill>, Failed> {
         if self.has_backups() {
             self.ownership.looked().await;
         }
         // It takes no records, and is held again after a take-over.
         if self.replacement().is_some() {
-            return Ok(());
+            return Ok(None);
         }
         let log = partition.log();
         if log.is_tiered() {
@@ -36,16 +55,17 @@ impl TieredStorage {
         let has_tails = log.config().storage_mode.may_have_pointers();
         if !self.has_backups() || !has_tails && !self.may_be_archived(partition) && !self.has_loss(partition)
         {
-            return Ok(());
+            return Ok(None);
         }
         let known = saved.known(partition).await?;
-        let is_short = || log.log_end_offset().0 < known.saved_end && is_known_by(&known, log);
-        if is_short() {
+        if is_short(log, &known) {
             self.note_loss(partition);
         }
         if self.ownership.was_stopped() && log.log_end_offset() > Offset(0) && !self.has_loss(partition) {
-            return Ok(());
+            return Ok(None);
         }
+        // Other tiered logs get a tail only at an orderly stop.
+        let has_tails = has_tails || log.is_tiered() && self.has_loss(partition);
         let mut pieces = if has_tails { saved.tails(partition).await? } else { Pieces::new() };
         if chain_of(&known.chain).is_some() || self.selection().has(&partition.name().topic) {
             let mut packed = saved.packs(partition).await?;
@@ -62,7 +82,24 @@ impl TieredStorage {
         }
         // The log of this leader can have no record of a later one.
         pieces.retain(|(it, _)| it.leader_epoch <= epoch.0);
-        if !self.resume_with_pieces(partition, epoch, &known, &pieces).await? || is_short() {
+        self.choose_pieces(partition, epoch, known, &pieces).await.map(Some)
+    }
+
+    /// Fails unless the log then has all that the store is known to have had. Each piece takes one of the `turns`.
+    pub(super) async fn refill(&self, refill: &Refill, turns: &Semaphore) -> Result<(), Failed> {
+        let Refill { partition, epoch, log_start, .. } = refill;
+        let log = partition.log();
+        for part in &refill.parts {
+            self.note_loss(partition);
+            let _turn = turns.acquire().await;
+            let batches = retried(|| self.segments.parcel_part(part)).await?;
+            self.append_to_held(partition, *epoch, batches, *log_start).await?;
+        }
+        if self.has_loss(partition) {
+            // Deleted records do not come back with the tier.
+            self.append_to_held(partition, *epoch, Bytes::new(), *log_start).await?;
+        }
+        if refill.has_gap || is_short(log, &refill.known) {
             self.note_loss(partition);
             return Err(format!("the store lacks offset {}", log.log_end_offset()).into());
         }
@@ -95,20 +132,22 @@ impl TieredStorage {
         self.resume_at(partition, epoch, start).await
     }
 
-    /// Returns false if pieces are left beyond a gap.
-    async fn resume_with_pieces(
+    async fn choose_pieces(
         &self,
         partition: &Arc<Partition>,
         epoch: LeaderEpoch,
-        known: &CatalogPartition,
+        known: CatalogPartition,
         pieces: &Pieces,
-    ) -> Result<bool, Failed> {
+    ) -> Result<Refill, Failed> {
         let (log, indexes): (_, Vec<_>) = (partition.log(), pieces.iter().map(|(it, _)| it).collect());
         // Only what was written since the log's last record can know a later log start.
         let latest = log.latest_epoch().map_or(-1, |it| it.0);
         let starts = indexes.iter().filter(|it| it.leader_epoch >= latest).map(|it| it.log_start);
-        let log_start =
-            Offset(starts.chain(is_known_by(known, log).then_some(known.start_offset)).fold(0, i64::max));
+        let log_start = Offset(
+            starts
+                .chain(describes(&known, log.latest_epoch()).then_some(known.start_offset))
+                .fold(0, i64::max),
+        );
         if log_start > log.log_end_offset() {
             let start = TierStart {
                 log_start,
@@ -120,16 +159,19 @@ impl TieredStorage {
         }
         let own = History { epochs: log.leader_epochs(), ..History::empty_at(log.log_end_offset()) };
         let route = Route::of(own, &indexes, AtGap::KeepOlder);
-        for index in route.tail {
-            self.note_loss(partition);
-            let batches = retried(|| self.segments.parcel_part(&pieces[index].1)).await?;
-            self.append_to_held(partition, epoch, batches, log_start).await?;
+        let chosen = route.tail.iter().map(|index| &pieces[*index]);
+        for (piece, _) in chosen.clone().filter(|(it, _)| it.is_damaged) {
+            tracing::error!(code = "remote-storage", partition = %partition.name(), first = piece.start_offset, last = piece.end_offset - 1, "records are lost, because they were damaged before they could be saved");
         }
-        if self.has_loss(partition) {
-            // Deleted records do not come back with the tier.
-            self.append_to_held(partition, epoch, Bytes::new(), log_start).await?;
-        }
-        Ok(route.history.gaps.is_empty())
+        let parts = chosen.map(|(_, part)| part.clone()).collect();
+        Ok(Refill {
+            partition: partition.clone(),
+            epoch,
+            parts,
+            log_start,
+            known,
+            has_gap: !route.history.gaps.is_empty(),
+        })
     }
 
     pub(super) async fn append_to_held(
@@ -155,12 +197,7 @@ impl TieredStorage {
     }
 }
 
-/// Whether a catalog describes this log. A partition without a leader has the offsets of an earlier catalog, of an unknown epoch.
-fn is_known_by(known: &CatalogPartition, log: &Log) -> bool {
-    let epoch = if known.end_offset < 0 {
-        chain_of(&known.chain).map(|it| it.last_epoch)
-    } else {
-        Some(known.leader_epoch)
-    };
-    log.latest_epoch().map(|it| it.0) <= epoch
+/// Whether the log lacks records that a catalog calls saved.
+fn is_short(log: &Log, known: &CatalogPartition) -> bool {
+    log.log_end_offset().0 < known.saved_end && describes(known, log.latest_epoch())
 }

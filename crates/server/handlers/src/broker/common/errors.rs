@@ -298,7 +298,9 @@ pub(crate) fn append_error(error: &PartitionAppendError) -> AppendRefusal {
     let (code, reached_log) = match error {
         PartitionAppendError::Leadership(error) => is_quiet(leadership_error(error)),
         PartitionAppendError::NotEnoughReplicas { .. } => (ErrorCode::NotEnoughReplicas, true),
-        PartitionAppendError::NoRoomForFallback | PartitionAppendError::Replaced(_) => {
+        PartitionAppendError::NoRoomForFallback
+        | PartitionAppendError::Replaced(_)
+        | PartitionAppendError::OwnerUnknown => {
             refusal.message = Some(error.to_string());
             (ErrorCode::NotEnoughReplicas, true)
         }
