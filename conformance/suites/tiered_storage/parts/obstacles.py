@@ -41,6 +41,7 @@ def full_disk(store: Bucket) -> None:
         search("node 2.*No space left.*not complete", told)
         equal(new.end_offsets(TOPIC, 2), [-1, -1], "the ends that clients get")
         refuses_records(new)
+        true(new.has_cause(TOPIC, "tier-not-restored"), "why names the unfinished restore")
         true(all(it.runs for it in new.nodes), "all nodes run")
         stone.unlink()
         new.restore("--require-all")
@@ -71,7 +72,7 @@ class WatchingProxy(StoreProxy):
 
 
 def revoked_replaced(store: Bucket) -> None:
-    """a replaced cluster still refuses records when the store denies all its requests"""
+    """a replaced cluster still refuses records when the store denies all its requests, also after a restart"""
     proxy = WatchingProxy(store)
     with proxy, eager(1, proxy.bucket) as old:
         old.create_topic(TOPIC, [[1], [1]])
@@ -87,6 +88,11 @@ def revoked_replaced(store: Bucket) -> None:
                 refuses_records(old)
                 search("a fault stops the backup", old.refusal("doctor"))
                 equal(old.read(TOPIC), new.read(TOPIC), "the records of the replaced cluster")
+                old.broker(1).kill()
+                old.start()
+                refuses_records(old)
+                await_value(lambda: old.metric("backup_faults"), {1: 1}, "the faults after the restart")
+                refuses_records(old)
                 old.erase()
             write(new, 3, 6)
             comes_back(new, store, 6)
@@ -107,6 +113,7 @@ def revoked_owner(store: Bucket) -> None:
             proxy.await_looks()
             write(site, 3, 6)
             await_value(lambda: "AccessDenied" in str(site.do("doctor")), True, "whether doctor names the cause")
+            search("AccessDenied", site.refusal("backup", "--wait", "1s"))
             site.broker(1).kill()
             site.start()
             proxy.await_looks()

@@ -37,11 +37,13 @@ pub struct Chains {
     pub current: Chain,
     /// A smaller copy of a compacted log. It becomes the current chain when it has caught up.
     pub successor: Option<Chain>,
+    /// The size of the current chain when its last successor was given up.
+    given_up_bytes: u64,
 }
 
 impl From<Chain> for Chains {
     fn from(current: Chain) -> Self {
-        Self { current, successor: None }
+        Self { current, successor: None, given_up_bytes: 0 }
     }
 }
 
@@ -60,7 +62,7 @@ impl Chains {
         }
         let Chain { end_offset, complete_ms, has_positions, .. } = self.current;
         if let Some(successor) = self.successor.take_if(|it| it.end_offset >= end_offset) {
-            self.current = Chain { complete_ms, has_positions, ..successor };
+            *self = Chain { complete_ms, has_positions, ..successor }.into();
         }
     }
 }
@@ -90,20 +92,28 @@ impl ChainedLog<'_> {
 
     /// The chains that get the log's next records: the `known` ones, or new ones.
     pub fn chains(&self, known: Option<&Chains>, now_ms: i64) -> Chains {
-        let Some(Chains { current, successor }) = known else { return self.new_chain(None, now_ms).into() };
+        let Some(mut chains) = known.cloned() else { return self.new_chain(None, now_ms).into() };
+        let current = &chains.current;
         let compaction = self.compaction.filter(|_| current.complete_ms >= 0);
-        // Compaction may have removed a tombstone that the chain lacks.
-        let is_late = compaction.is_some_and(|(_, tombstone_ms)| {
-            current.end_offset < self.end.0
-                && now_ms.saturating_sub(current.complete_ms) > tombstone_ms.max(TOMBSTONE_MS_MIN)
-        });
-        if is_late || !self.is_own(current) {
+        // Compaction may have removed a tombstone that a chain lacks.
+        let is_late = |since_ms: i64| {
+            compaction.is_some_and(|(_, tombstone_ms)| {
+                now_ms.saturating_sub(since_ms) > tombstone_ms.max(TOMBSTONE_MS_MIN)
+            })
+        };
+        if current.end_offset < self.end.0 && is_late(current.complete_ms) || !self.is_own(current) {
             return self.new_chain(Some(current), now_ms).into();
         }
-        let is_large =
-            compaction.is_some_and(|(bytes, _)| current.bytes.unsigned_abs() > 2 * bytes + SURPLUS_BYTES);
-        let successor = successor.clone().or_else(|| is_large.then(|| self.new_chain(Some(current), now_ms)));
-        Chains { current: current.clone(), successor }
+        let chain_bytes = current.bytes.unsigned_abs();
+        if chains.successor.take_if(|it| is_late(it.id)).is_some() {
+            chains.given_up_bytes = chain_bytes;
+        }
+        if compaction
+            .is_some_and(|(bytes, _)| chain_bytes > 2 * bytes.max(chains.given_up_bytes) + SURPLUS_BYTES)
+        {
+            chains.successor.get_or_insert_with(|| self.new_chain(Some(current), now_ms));
+        }
+        chains
     }
 
     fn is_own(&self, chain: &Chain) -> bool {
@@ -203,6 +213,9 @@ mod tests {
             compaction: Some((1 << 20, 1000)),
             chains_from_ms: 0,
         };
+        let mut slow = log.chains(Some(&saved().into()), 10);
+        slow.current.complete_ms = TOMBSTONE_MS_MIN;
+        assert_eq!(log.chains(Some(&slow), TOMBSTONE_MS_MIN + 11).successor, None);
         for (is_damaged, replaces_from) in [(false, 3), (true, 10)] {
             let mut chains = log.chains(Some(&saved().into()), 10);
             for (chain_id, end_offset, current) in

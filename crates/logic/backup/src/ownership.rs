@@ -6,7 +6,7 @@
 use std::fmt;
 
 use protocol::private_messages::marker::Marker;
-use types::{Offset, Uuid};
+use types::{NodeId, Offset, Uuid};
 
 /// What a cluster may do with the objects under its source id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,6 +28,8 @@ pub enum Replacement {
     Overtaken,
     /// The cluster had found one of these before its start, and cannot read the markers now.
     Remembered,
+    /// Only this broker is not: its store has no owner marker, and is not the store of that other broker.
+    OtherStore(NodeId),
 }
 
 /// What a cluster has, read after the owner marker.
@@ -69,6 +71,10 @@ impl fmt::Display for Replacement {
             Self::Adopted(adopter) => write!(
                 f,
                 "a restore has given this cluster's objects to the cluster with the source id {adopter}; move the clients there"
+            ),
+            Self::OtherStore(node) => write!(
+                f,
+                "this broker's store is not that of broker {node}; give all brokers the same bucket and rsm.config.key.prefix"
             ),
             Self::Remembered => f.write_str(
                 "this cluster was not the owner before its start, and cannot read the store now; milena storage check says why",

@@ -122,8 +122,8 @@ impl Goal {
         let is_of_next_catalog =
             self.until_ms < i64::MAX && chain_of(&known.chain).is_none_or(|it| !it.has_positions);
         let in_time = pieces.iter().filter(|it| is_of_next_catalog && it.saved_ms <= self.until_ms);
-        let last = in_time.map(|it| (it.leader_epoch, it.end_offset)).max();
-        Self { limit: last.map_or(self.limit, |(_, end)| end.max(self.limit)), ..*self }
+        let ends = in_time.filter(|it| it.leader_epoch >= known.leader_epoch).map(|it| it.end_offset);
+        Self { limit: ends.fold(self.limit, i64::max), ..*self }
     }
 
     /// The pieces that may be of the wanted log, with their indexes. Those of the archive come first, so that an index means the same

@@ -40,6 +40,10 @@ pub(super) fn show(backup: Backup, arguments: &BackupArguments, caller: &Caller<
     caller.show(&arguments.ask, Report::one(report, view))?;
     let failures = status.failures.values().map(ToString::to_string);
     failures.chain(status.problems).for_each(|problem| caller.warn(problem));
+    let mut losses = losses.into_iter();
+    if reasons.is_empty() {
+        reasons.extend(losses.next());
+    }
     for reason in of_local.into_iter().chain(omissions).chain(losses) {
         match arguments.require_all {
             true => reasons.push(reason),

@@ -10,7 +10,7 @@ use client::admin::{Admin, FencedBrokers};
 use terminal::failure::Failure;
 use terminal::output::words;
 use tokio::time::{Instant, sleep};
-use types::{ColdCollect, ErrorCode, NodeId, TopicPartition};
+use types::{ColdCollect, ErrorCode, NodeId, Offset, TopicPartition};
 
 use super::seen::{Seen, State};
 use super::{PAUSE, backup_failure};
@@ -42,13 +42,24 @@ pub(super) async fn save(admin: &Admin, caller: &Caller<'_>, patience: Duration)
     let has_joined = backup
         .names_in(&[State::Local, State::Withheld])
         .any(|name| backup.status.partitions.get(name).is_some_and(|now| now.is_archived));
+    // An intact archive hides which partition's tier has a gap.
+    let doubled = backup
+        .status
+        .partitions
+        .iter()
+        .filter(|(_, it)| it.is_archived && it.is_copying && !backup.losses.is_empty());
+    let suspects: BTreeMap<_, _> = doubled.map(|(name, _)| (name.clone(), Offset(-1))).cold_collect();
+    if !suspects.is_empty() {
+        caller.warn(format!("{}; segments that the leaders still have are saved again", backup.losses[0]));
+        admin.begin_copies(&suspects).await?;
+    }
     if !lost.is_empty() {
         caller.warn(format!(
             "the store has lost records of {}; those that the leaders still have are saved again",
             some_of(&lost)
         ));
         admin.archive_anew(&lost).await?;
-    } else if !has_joined {
+    } else if !has_joined && suspects.is_empty() {
         return Ok(backup);
     }
     Backup::make(admin, caller, patience).await

@@ -153,6 +153,13 @@ impl Admin {
 impl BackupStatus {
     fn add(&mut self, node: NodeId, answer: BackupResponse) {
         let age_ms = Some(answer.catalog_age_ms).filter(|ms| *ms >= 0);
+        // Brokers may mount one directory at different paths.
+        if !self.store.is_empty() && self.store != answer.store && !self.store.starts_with("file:") {
+            self.problems.push(format!(
+                "node {node} has the store {}, and another broker {}",
+                answer.store, self.store
+            ));
+        }
         self.store = answer.store;
         self.catalog_age_ms = self.catalog_age_ms.into_iter().chain(age_ms).min();
         self.catalog_interval_ms =

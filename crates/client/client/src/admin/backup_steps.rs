@@ -36,7 +36,7 @@ impl Admin {
     }
 
     /// Has the leaders roll and copy their segments up to these offsets, and does not wait for the copies.
-    /// Needs ALTER on the cluster.
+    /// An offset of -1 asks for the segments that the store has lost. Needs ALTER on the cluster.
     ///
     /// # Errors
     /// If the cluster is not reached.

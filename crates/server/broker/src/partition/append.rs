@@ -119,7 +119,10 @@ impl Partition {
         time_max: Option<Duration>,
         inspector: Option<Inspector<'_>>,
     ) -> Result<Option<CheckedAppend>, PartitionAppendError> {
-        self.check_fence()?;
+        // A follower that acts for the leader need not know the owner.
+        if let Err(replaced @ PartitionAppendError::Replaced(_)) = self.check_fence() {
+            return Err(replaced);
+        }
         self.check_from(AppendOrigin::Client, records, acks, now_ms, time_max, inspector)
     }
 

@@ -94,7 +94,7 @@ fn the_batches_around_damaged_ones_are_restored() {
     damage(&site, "old", 1, LENGTH);
     archive_all(&node);
     wait_until("the archive has begun", &|| !site.packs().is_empty());
-    for line in ["backup", "backup --verify", &site.restore("--topic t --as u")] {
+    for line in ["backup", "backup --verify", &site.restore("--topic t --as u --require-all")] {
         let told = node.ask(&words(line));
         assert_eq!(told.code, Some(1), "{line}: {told:?}");
     }

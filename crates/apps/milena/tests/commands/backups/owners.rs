@@ -114,3 +114,17 @@ fn an_older_disk_that_takes_records_while_the_store_is_away_mixes_no_histories()
     all_done(&older, &["backup --take-over --yes", BACKUP, &site.restore("--topic t --as u --require-all")]);
     assert_eq!(read(&older, "u"), lines(0..8));
 }
+
+#[test]
+fn a_broker_with_another_store_writes_nothing_there() {
+    let site = Site::new();
+    let node = site.start("old", &[]);
+    all_done(&node, &[super::TIERED, BACKUP]);
+    let _second = Node::start_by(
+        super::node_command(site.0.path(), "second", "typo", &[]).args(["--join", &node.bootstrap]),
+    );
+    await_fault(&node);
+    node.refused(&["backup"], 1, "store is not that of broker");
+    assert!(super::files(&site.path("typo")).is_empty());
+    put(&node, "t", 0..1);
+}

@@ -41,12 +41,14 @@ fn the_sweep_copies_lost_segments_again() {
 
 #[test]
 fn a_backup_has_lost_segments_copied_again() {
-    let site = Site::new();
-    let node = with_lost_segments(&site, &[]);
-    // On a slow machine, the command ends before the repair.
-    let told = node.ask(&words(BACKUP));
-    assert!(told.err.contains("are saved again"), "{told:?}");
-    assert_is_repaired(&site, &node);
+    for settings in [&[][..], &[super::ARCHIVE_ALL]] {
+        let site = Site::new();
+        let node = with_lost_segments(&site, settings);
+        // On a slow machine, the command ends before the repair.
+        let told = node.ask(&words(BACKUP));
+        assert!(told.err.contains("are saved again"), "{told:?}");
+        assert_is_repaired(&site, &node);
+    }
 }
 
 /// A node that has written the offsets 0 to 4 of the tiered topic `t` to a tail at its last stop.
@@ -87,7 +89,7 @@ fn a_tail_whose_log_has_lost_its_records_keeps_their_shared_objects_until_they_e
     let site = Site::new();
     let shared = || {
         let mut objects = site.objects("milena/");
-        objects.retain(|it| it.to_string_lossy().contains("/shared/"));
+        objects.retain(|it| it.iter().any(|folder| folder == "shared"));
         objects
     };
     let only_pointers = "milena.diskless.fallback.enable=false";

@@ -88,11 +88,10 @@ impl TieredStorage {
         let (epoch, log_start) = (self.saving_epoch(partition)?, partition.log().log_start_offset());
         let state = self.backups.state.lock();
         let selected = state.selected.get(&partition.id()).filter(|it| it.epoch == Some(epoch))?;
-        let Chains { current, successor } =
-            selected.chains.as_ref().filter(|_| selected.target > Offset(0))?;
+        let Chains { current, successor, .. } = selected.chains.as_ref()?;
         let backlog = |chain: &Chain, target| {
             let from = log_start.max(Offset(chain.end_offset));
-            (from < target).then(|| Backlog {
+            (from < target && !selected.postponed.contains(&chain.id)).then(|| Backlog {
                 partition: partition.clone(),
                 epoch,
                 chain_id: chain.id,
@@ -106,11 +105,12 @@ impl TieredStorage {
         ])
     }
 
-    /// Writes one pack for partitions of one topic. A partition that fails is left until the next round.
+    /// Writes one pack for partitions of one topic. A chain that fails is left until the next round.
     #[io::boxed]
     async fn write_pack(&self, source: Uuid, backlogs: &[Backlog]) -> Result<(), Failed> {
-        let postpone =
-            |it: &Backlog| self.with_selected(&it.partition, it.epoch, &mut |it| it.target = Offset(0));
+        let postpone = |it: &Backlog| {
+            self.with_selected(&it.partition, it.epoch, &mut |selected| selected.postponed.push(it.chain_id))
+        };
         let (mut pieces, mut bytes, mut outcome) = (Vec::<Piece>::new(), 0, Ok(()));
         for backlog @ Backlog { partition, epoch, chain_id, target, .. } in backlogs {
             let mut from = backlog.from;

@@ -25,8 +25,10 @@ pub(super) struct Selected {
     pub(super) damaged: Option<Offset>,
     /// Whether a check has found packs missing, and has asked for a new chain.
     pub(super) is_renewed: bool,
-    /// The high watermark at the start of the last round; 0 if nothing is to be copied.
+    /// The high watermark at the start of the last round.
     pub(super) target: Offset,
+    /// The chains that have failed in this round.
+    pub(super) postponed: Vec<i64>,
     /// The oldest target that the chain has not reached, and its time.
     milestone: Option<(Offset, i64)>,
     /// When this broker first had to save the partition.
@@ -166,6 +168,7 @@ impl TieredStorage {
                 };
                 chains.current.has_positions = it.content == Some(Content::Positions);
                 it.chains = Some(chains);
+                it.postponed.clear();
                 it.milestone.get_or_insert((it.target, now_ms));
                 it.reach(log.start);
             });

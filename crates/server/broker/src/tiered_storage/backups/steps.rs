@@ -43,7 +43,7 @@ impl TieredStorage {
         for wanted in &request.wanted {
             self.begin_copy(wanted).await?;
         }
-        if request.wanted.iter().any(|it| it.begins_chain) {
+        if request.wanted.iter().any(is_repair) {
             self.await_sweeps().await;
         }
         if request.saves_now {
@@ -125,8 +125,10 @@ impl TieredStorage {
         else {
             return Ok(());
         };
-        if wanted.begins_chain {
+        if is_repair(wanted) {
             self.sweep_soon(id);
+        }
+        if wanted.begins_chain {
             self.with_selected(&partition, epoch, &mut |it| it.is_renewed = true);
         }
         let Some(log) = Some(partition.log().clone()).filter(|it| it.is_tiered()) else { return Ok(()) };
@@ -138,4 +140,9 @@ impl TieredStorage {
         self.hurry();
         Ok(())
     }
+}
+
+/// Whether lost segments are to be copied again. A negative end asks for only that.
+fn is_repair(wanted: &WantedCopy) -> bool {
+    wanted.begins_chain || wanted.end_offset < 0
 }

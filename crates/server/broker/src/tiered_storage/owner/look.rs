@@ -4,16 +4,19 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use backup::{Evidence, Replacement, Standing};
+use protocol::private_messages::backup_request::BackupRequest;
 use protocol::private_messages::marker::Marker;
 use remote_storage::{Cause, StoreError};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use types::Offset;
 
 use super::Memory;
 use super::markers::{self, ANSWER, ANSWER_WAIT, CLAIM};
 use crate::tiered_storage::TieredStorage;
+use crate::tiered_storage::backups::savers;
 
 const PAUSE: Duration = Duration::from_millis(500);
+const PEER_WAIT: Duration = Duration::from_secs(5);
 
 impl TieredStorage {
     /// Looks, and the first time makes sure that no twin runs.
@@ -75,7 +78,10 @@ impl TieredStorage {
             .fetch_max(marker.as_ref().map_or(0, |it| it.chains_from_ms), Ordering::Relaxed);
         let standing = match (adoption, &marker, memory.looked) {
             (Some(adoption), ..) => Standing::Replaced(Replacement::Adopted(adoption.id)),
-            (None, None, looked) => looked.map_or(Standing::Owner, |(_, known)| known),
+            (None, None, None | Some((_, Standing::Replaced(Replacement::OtherStore(_))))) => {
+                self.judge_unmarked().await?
+            }
+            (None, None, Some((_, known))) => known,
             // Logs grow, but what they had lost does not come back.
             (
                 None,
@@ -101,6 +107,26 @@ impl TieredStorage {
         (memory.looked, memory.marker) = (Some((began, standing)), marker);
         self.publish(standing);
         Ok(standing)
+    }
+
+    /// A store without an owner marker is new, emptied, or a mistake in this broker's settings.
+    #[io::boxed]
+    async fn judge_unmarked(&self) -> Result<Standing, StoreError> {
+        let metadata = self.partitions.metadata();
+        let store = self.segments.settings().url();
+        for node in savers(&metadata.image()).into_iter().filter(|it| *it != metadata.node_id()) {
+            let answer = timeout(PEER_WAIT, self.ask(node, &BackupRequest::default())).await;
+            if matches!(answer, Ok(Ok(it)) if it.error_code == 0 && it.faults.is_empty() && it.store != store)
+            {
+                // Before the first stamp, the marker is also missing in one directory that is mounted at different paths.
+                let shards = self.ledger.shards().map_err(|error| Cause::Other.because(error))?;
+                self.ledger.read_to_end(&shards[0]).await.map_err(|error| Cause::Other.because(error))?;
+                if self.last_stamp().is_some() {
+                    return Ok(Standing::Replaced(Replacement::OtherStore(node)));
+                }
+            }
+        }
+        Ok(Standing::Owner)
     }
 
     async fn judge(&self, marker: &Marker, is_first: bool) -> Result<Standing, String> {

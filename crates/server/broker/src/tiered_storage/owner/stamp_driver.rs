@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use backup::Standing;
+use backup::{Replacement, Standing};
 use metadata::DISKLESS_FEATURE;
 use protocol::private_messages::marker::Marker;
 use remote_storage::{Cause, StoreError};
@@ -49,7 +49,14 @@ impl TieredStorage {
                     let reason = format!("{error}; milena backup --take-over writes a new one");
                     self.backups.note("the owner marker cannot be read", Err(reason.into()));
                 }
-                Err(_) if self.replacement().is_some() => _ = self.stamp_ledger(REPLACED).await,
+                Err(_)
+                    if matches!(
+                        self.replacement(),
+                        Some(Replacement::Adopted(_) | Replacement::Overtaken)
+                    ) =>
+                {
+                    _ = self.stamp_ledger(REPLACED).await
+                }
                 Err(error) if error.cause == Cause::Other => {}
                 Err(_) => _ = self.recall_replacement(),
             }

@@ -36,7 +36,7 @@ impl Restore<'_> {
             }
             (Ok(_), _) => true,
             (_, Some(Replacement::Overtaken)) => false,
-            (Err(error), None) if error.cause == Cause::Damaged => false,
+            (Err(error), None | Some(Replacement::Remembered)) if error.cause == Cause::Damaged => false,
             (Err(error), _) => return Err(error.into()),
         };
         if !self.request.is_dry_run && !is_forgetful && self.is_answered(own).await? {
