@@ -125,6 +125,16 @@ pub fn hold_back(cut: &mut Catalog, previous: &Catalog) {
     }
 }
 
+/// For a cluster that has lost metadata: a topic that was tiered keeps its settings, or a restore would ignore its segments.
+pub fn keep_tiers(catalog: &mut Catalog, previous: &Catalog) {
+    let is_local = |topic: &CatalogTopic| StorageMode::of(&settings_of(topic)) == StorageMode::Local;
+    for topic in catalog.topics.iter_mut().filter(|it| is_local(it)) {
+        if let Some(earlier) = topic_in(previous, &topic.name, topic.topic_id).filter(|it| !is_local(it)) {
+            topic.settings.clone_from(&earlier.settings);
+        }
+    }
+}
+
 /// Completes a catalog with its cut, with what the leaders have saved, and with what only the previous catalog knows. `period_ms` is
 /// `milena.backup.retention.ms`.
 pub fn complete(catalog: &mut Catalog, previous: &Catalog, cut: Catalog, led: &[Progress], period_ms: i64) {

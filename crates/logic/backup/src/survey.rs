@@ -114,7 +114,8 @@ impl Survey {
 impl Goal {
     /// Whether a segment has no records from after the wanted time.
     pub fn admits(&self, segment: &RemoteSegment, known: &CatalogPartition) -> bool {
-        segment.started_ms <= self.until_ms || segment.end.0 <= known.end_offset
+        segment.started_ms <= self.until_ms
+            || segment.end.0 <= known.end_offset && segment.last_epoch().0 <= known.leader_epoch
     }
 
     /// The limit from the next catalog may be that of a log that has lost records since, and takes nothing that was saved in time.

@@ -154,7 +154,17 @@ impl Admin {
             self.require_archive(node).await?;
         }
         loop {
-            let mut answer = self.call_milena(node, &request).await?;
+            let mut answer = self.call_milena(node, &request).await.map_err(|error| match error {
+                ClientError::Disconnected { address, .. } | ClientError::NotMilena { address }
+                    if !request.job_id.is_zero() =>
+                {
+                    ClientError::Disconnected {
+                        address,
+                        reason: "the job may be unfinished, and can be repeated".to_owned(),
+                    }
+                }
+                error => error,
+            })?;
             outcome(&format!("node {node}"), answer.error_code, answer.error_message.take(), "ALTER")?;
             if answer.is_done {
                 return Ok(report(answer));

@@ -25,6 +25,7 @@ impl TieredStorage {
         meter: &Meter,
     ) -> Result<(), TierError> {
         let (mut doomed, mut last_ground) = (Vec::new(), None);
+        let mut is_replaced = false;
         for segment in segments {
             let shard = self.ledger.shard(segment.id.partition)?;
             let state = shard.state();
@@ -32,10 +33,16 @@ impl TieredStorage {
                 Candidate::Segment { id: segment.id.id, tier: state.ledger.tier(&segment.id.partition) };
             if let Some(ground) = candidate.ground() {
                 doomed.push(segment.clone());
+                let mut later = state.ledger.tier(&segment.id.partition).finished_after(segment.start);
+                is_replaced |= later.next().is_some_and(|it| it.segment.start < segment.end);
                 last_ground = Some(ground);
             }
         }
         let Some(ground) = last_ground else { return Ok(()) };
+        if is_replaced {
+            // A snapshot whose ledger lacks the replacement must not pass for the owner. A store that is full takes no stamp.
+            _ = self.stamp().await;
+        }
         self.check_ground(ground).await?;
         for segment in unfinished {
             self.segments.abort_uploads(segment, meter).await?;

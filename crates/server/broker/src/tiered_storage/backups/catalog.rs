@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use backup::Candidate;
+use backup::{Candidate, Standing};
 use metadata::{DISKLESS_FEATURE, MetadataImage, TopicChange};
 use protocol::private_messages::catalog::Catalog;
 use remote_storage::{ListedParcel, ParcelId, ParcelKind};
@@ -106,8 +106,13 @@ impl TieredStorage {
     ) -> Result<Vec<String>, Failed> {
         self.segments.source("")?;
         let source = self.become_source(creation).await?;
-        self.check_owner().await?;
-        let _turn = self.backups.catalog_turn.lock().await;
+        let standing = self.check_owner().await?;
+        let mut is_last_written = self.backups.catalog_turn.lock().await;
+        // Brokers that stop together each ask for one. A second would find some of them gone.
+        if *is_last_written && matches!(occasion, Occasion::Regular) {
+            return Ok(Vec::new());
+        }
+        let is_stopping = self.backups.state.lock().is_stopping;
         let (mut cut, (led, saved)) = match &occasion {
             Occasion::Backup(cut) => (Catalog::clone(cut), self.ask_leaders().await),
             Occasion::Regular | Occasion::Erasure(_) => {
@@ -138,6 +143,9 @@ impl TieredStorage {
         let ms = self.after_last_catalog_ms();
         (catalog.cluster_id, catalog.written_ms) = (self.partitions.metadata().cluster_id().to_owned(), ms);
         backup::complete(&mut catalog, &previous, cut, &led, self.period_ms());
+        if standing == Standing::Forgetful {
+            backup::keep_tiers(&mut catalog, &previous);
+        }
         if let Occasion::Erasure(id) = occasion {
             catalog.erased = id;
             let erased = catalog.topics.iter_mut().filter(|it| it.topic_id == id);
@@ -156,6 +164,7 @@ impl TieredStorage {
         let id = ParcelId { kind: ParcelKind::Catalog, source, name: format!("{ms:020}") };
         self.segments.put_parcel(id, vec![backup::encode(&catalog)?]).await?;
         self.backups.state.lock().catalog_ms = Some(ms);
+        *is_last_written = is_stopping;
         self.backups.note(
             "old catalogs cannot be deleted",
             self.delete_catalogs(&earlier, catalog.has_archive).await,

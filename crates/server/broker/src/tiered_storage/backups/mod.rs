@@ -51,8 +51,8 @@ pub(super) struct Backups {
     state: Mutex<State>,
     tails_wanted: Notify,
     packs_wanted: Notify,
-    /// Held while a catalog is made from the previous one.
-    catalog_turn: tokio::sync::Mutex<()>,
+    /// Held while a catalog is made from the previous one. Says whether the last one before the stop is written.
+    catalog_turn: tokio::sync::Mutex<bool>,
     /// Held while packs are deleted or merged, and by a restore, which reads them.
     pub(super) packs_turn: tokio::sync::Mutex<()>,
 }
@@ -69,6 +69,7 @@ struct State {
     tails_complete_ms: Option<i64>,
     /// What the archive has of the partitions that this broker leads.
     selected: BTreeMap<TopicIdPartition, selected::Selected>,
+    is_stopping: bool,
     /// What this broker led when its stop began. No other leader may follow who would save the last records.
     led_at_stop: BTreeMap<TopicIdPartition, LeaderEpoch>,
     /// The tiered partitions among them that no other broker has taken over. Their active segments are saved as tails.
@@ -196,7 +197,7 @@ impl TieredStorage {
 
     /// Fails unless tails and packs may be written. In a cluster that stops, the ledger may no longer be readable.
     async fn check_may_save(&self) -> Result<(), Failed> {
-        let is_stopping = !self.backups.state.lock().led_at_stop.is_empty();
+        let is_stopping = self.backups.state.lock().is_stopping;
         match is_stopping && self.ownership.known().is_some() {
             true => Ok(self.check_not_replaced().await?),
             false => Ok(self.check_owner().await.map(drop)?),

@@ -151,6 +151,10 @@ impl TieredStorage {
     }
 
     async fn read_store(&self, partition: &Partition, from: Offset) -> Result<Bytes, Failed> {
+        // During a stop, nobody answers the Fetch. The next round then finds the batches on the disk.
+        if from >= partition.log().offsets().local_start {
+            self.request_fill(partition.id(), from);
+        }
         let began = Instant::now();
         while began.elapsed() < DOWNLOAD_WAIT {
             match self.ledger.leaders.read(partition.id(), from).await? {

@@ -101,6 +101,8 @@ impl TieredStorage {
             self.with_selected(&partition, epoch, &mut |it| {
                 it.content = it.content.or(content.clone().ok().flatten())
             });
+            // The store may have the secrets of a tiered topic, whose first record cannot be read during a stop.
+            let may_copy = content.is_ok() || partition.log().is_tiered();
             let is_archived = self.treatment(&selection, &partition).0 == Treatment::Archived;
             self.with_selected(&partition, epoch, &mut |it| {
                 if !is_archived {
@@ -110,16 +112,16 @@ impl TieredStorage {
                 if let Some(offset) = it.damaged.filter(|it| *it >= offsets.log_start) {
                     intact = Err(format!("offset {offset} of {}", partition.name()).into());
                 }
-                if content.is_ok() {
+                if may_copy {
                     it.target = it.target.max(offsets.high_watermark);
                     it.milestone.get_or_insert((it.target, now_ms));
                     it.reach(offsets.log_start);
                 }
             });
-            match content {
-                Ok(_) => archived.extend(is_archived.then_some(partition)),
-                Err(Failed(reason)) => outcome = Err(format!("{}: {reason}", partition.name()).into()),
+            if let Err(Failed(reason)) = content {
+                outcome = Err(format!("{}: {reason}", partition.name()).into());
             }
+            archived.extend((is_archived && may_copy).then_some(partition));
         }
         self.backups.note("a compacted topic cannot be read", outcome);
         self.backups.note("records are damaged on all replicas, and the backup goes on without them", intact);
@@ -166,7 +168,7 @@ impl TieredStorage {
                     true => log.new_chain(previous, now_ms).into(),
                     false => log.chains(current.as_ref(), now_ms),
                 };
-                chains.current.has_positions = it.content == Some(Content::Positions);
+                chains.current.has_positions |= it.content == Some(Content::Positions);
                 it.chains = Some(chains);
                 it.postponed.clear();
                 it.milestone.get_or_insert((it.target, now_ms));

@@ -111,7 +111,7 @@ impl TieredStorage {
         let led = |id: &TopicIdPartition| self.partitions.get(id).filter(|it| it.led_epoch().is_some());
         let is_tiered = |id: &TopicIdPartition| led(id).is_some_and(|it| it.log().is_tiered());
         let mut state = self.backups.state.lock();
-        if state.led_at_stop.is_empty() {
+        if !state.is_stopping {
             state.wanted.retain(|id, _| is_tiered(id));
             state.tails.retain(|id, _| is_tiered(id));
             state.selected.retain(|id, _| led(id).is_some());

@@ -4,22 +4,24 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use protocol::private_messages::backup_request::BackupRequest;
 use tokio::time::{Instant, timeout};
 use types::{NodeId, TopicPartition};
 
 use super::tails::fits_tails;
-use super::{Failed, Occasion};
+use super::{Failed, Occasion, savers};
 use crate::TopicCreation;
 use crate::partition::Partition;
 use crate::tiered_storage::TieredStorage;
 
 /// How long a store that fails can delay the steps of a stop. A broker that has just crashed first has to ask for a twin.
-const CATALOG_WAIT: Duration = Duration::from_secs(3);
+const CATALOG_WAIT: Duration = Duration::from_secs(5);
 const RECORDS_WAIT: Duration = Duration::from_secs(10);
 const STAMP_WAIT: Duration = Duration::from_secs(2);
 
 impl TieredStorage {
-    /// The first step of a stop, while the broker still leads and answers: a stamp, and the keeper's last regular catalog.
+    /// The first step of a stop, while the broker still leads and answers: a stamp, and a regular catalog. The keeper needs all
+    /// brokers for that, so each waits for it.
     #[io::boxed]
     pub async fn prepare_stop(&self, creation: &TopicCreation) {
         if !self.begin_stop() {
@@ -29,13 +31,27 @@ impl TieredStorage {
             // Later, too few replicas of the ledger may be left.
             _ = timeout(STAMP_WAIT, self.stamp_at_stop()).await;
         }
-        if !self.catalog_interval().is_zero() && self.is_keeper(&self.partitions.metadata().image()) {
-            let written = timeout(CATALOG_WAIT, self.write_catalog(creation, Occasion::Regular)).await;
+        if !self.catalog_interval().is_zero() {
+            let written = timeout(CATALOG_WAIT, self.await_catalog(creation)).await;
             if let Err(Failed(reason)) = written.unwrap_or_else(|elapsed| Err(elapsed.into())) {
                 tracing::info!(reason, "no catalog is written before the stop");
             }
         }
         self.begin_stop();
+    }
+
+    async fn await_catalog(&self, creation: &TopicCreation) -> Result<(), Failed> {
+        let metadata = self.partitions.metadata();
+        match savers(&metadata.image()).into_iter().min().ok_or("no broker is in service")? {
+            keeper if keeper == metadata.node_id() => {
+                self.write_catalog(creation, Occasion::Regular).await.map(drop)
+            }
+            keeper => {
+                let answer =
+                    self.ask(keeper, &BackupRequest { writes_catalog: true, ..Default::default() }).await?;
+                answer.error_message.map_or(Ok(()), |reason| Err(Failed(reason)))
+            }
+        }
     }
 
     /// The last step of a stop, when no more records arrive. Takes at most 12 seconds. Returns the diskless and archived partitions whose
@@ -92,6 +108,7 @@ impl TieredStorage {
         let led: Vec<_> =
             self.partitions.all().iter().filter_map(|it| Some((it.id(), it.led_epoch()?))).collect();
         self.backups.state.lock().led_at_stop.extend(led);
+        self.backups.state.lock().is_stopping = true;
         self.has_backups() && self.replacement().is_none()
     }
 }

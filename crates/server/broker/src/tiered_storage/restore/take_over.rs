@@ -51,7 +51,7 @@ impl Restore<'_> {
             let found = found.remove(&topic.id).unwrap_or_default();
             let is_tiered =
                 StorageMode::of(image.configs.of(&ConfigResource::topic(&*topic.name))) != StorageMode::Local;
-            if is_tiered {
+            if is_tiered && !is_forgetful {
                 self.note_deleted(topic, &found).await?;
             }
             let of_segments = if is_tiered { self.list_again(topic, &found).await? } else { 0 };
@@ -92,6 +92,23 @@ impl Restore<'_> {
                 ));
             } else if catalog.deleted.iter().all(|it| it.topic_id != *id) {
                 notes.push(format!("{name} is in the store, but not in this cluster; afterwards, milena restore --from URL --topic={id} brings it back"));
+            }
+        }
+        for topic in
+            own.topics.iter().filter(|it| StorageMode::of(&backup::settings_of(it)) == StorageMode::Local)
+        {
+            if found
+                .get(&topic.topic_id)
+                .is_some_and(|it| it.partitions.values().any(|it| !it.segments.is_empty()))
+            {
+                let danger = format!(
+                    "{0} is local here, so its segments in the store would be deleted; run milena topic alter {0} -c remote.storage.enable=true, or delete the topic",
+                    topic.name
+                );
+                if is_final {
+                    return Err(danger.into());
+                }
+                notes.push(danger);
             }
         }
         for saved in &catalog.topics {
