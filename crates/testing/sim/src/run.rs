@@ -66,7 +66,8 @@ counts! {
     switches_from_local switches_to_diskless drains_finished recalls_finished segments_cleaned table_scans
     tombstones_removed ledger_heads_deleted
     partitions_restored records_restored backups_complete backups_incomplete directories_lost take_overs
-    strangers_refused restores_in_place deletions_undone topics_erased topics_expired
+    strangers_refused restores_in_place deletions_undone topics_erased topics_expired forgetful_starts
+    batches_on_older_disks store_faults_ended unsaved_stops
 }
 
 /// A run that broke a promise.

@@ -90,6 +90,7 @@ fn saved_records_outlast_the_accidents_of_operators() {
     assert!(counts.backups_complete > 10 && counts.records_restored > 50, "{counts:?}");
     assert!(counts.directories_lost > 0 && counts.strangers_refused > 0, "{counts:?}");
     assert!(counts.restores_in_place > 0 && counts.deletions_undone > 0, "{counts:?}");
+    assert!(counts.forgetful_starts > 0 && counts.batches_on_older_disks > 0, "{counts:?}");
 }
 
 #[test]

@@ -212,10 +212,20 @@ async fn live(cluster: Rc<Cluster>, id: Place, is_over: IsOver, mut stop: onesho
         _ = stop => {}
     }
     let [clients, controllers] = servers;
+    let earlier_faults = cluster.counts.borrow().store_faults_ended;
+    if cluster.plan.hands_over
+        && let Running::Node(node) = &mut node
+    {
+        node.hand_over().await;
+    }
     node.release_waits();
     clients.shutdown(Duration::from_secs(1)).await;
-    if let Err(error) = node.stop().await {
-        cluster.fail(Violation::new("nodes_stop", format!("node {id}: {error}")));
+    let stopped = node.stop().await;
+    let has_store_failed = cluster.counts.borrow().store_faults > earlier_faults;
+    match stopped {
+        Ok(()) => {}
+        Err(NodeError::Unsaved { .. }) if has_store_failed => cluster.counts.borrow_mut().unsaved_stops += 1,
+        Err(error) => cluster.fail(Violation::new("nodes_stop", format!("node {id}: {error}"))),
     }
     controllers.shutdown(Duration::ZERO).await;
 }

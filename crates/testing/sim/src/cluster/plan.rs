@@ -55,6 +55,8 @@ pub(super) struct Plan {
     pub(super) put_median: Duration,
     /// Otherwise nodes notice failures within a second.
     pub(super) has_default_timeouts: bool,
+    /// A clean stop begins with `Node::hand_over`, as in the program.
+    pub(super) hands_over: bool,
     /// A share group and a streams group are at work.
     pub(super) has_groups: bool,
     /// Several controllers, not only the first node.
@@ -143,6 +145,7 @@ impl Plan {
             is_diskless: false,
             put_median: Duration::ZERO,
             has_default_timeouts: false,
+            hands_over: false,
             has_groups: false,
             quorum: None,
             pause: Duration::from_millis(20 + entropy.below(60)),

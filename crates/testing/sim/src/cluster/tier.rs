@@ -34,13 +34,29 @@ pub(super) fn topic_configs(retention_bytes: &str) -> Vec<CreatableTopicConfig> 
 
 /// Lets one kind of request, or all, fail for a while.
 pub(super) async fn fail(cluster: &Cluster, operation: Option<Operation>, fault: Fault, lasts: Duration) {
-    use Operation::{Abort, Delete, Get, List, Part, Put};
     cluster.trace.line("store", &format!("{operation:?}: {fault:?} for {lasts:?}"));
-    cluster.counts.borrow_mut().store_faults += 1;
+    fail_during(cluster, operation, fault, sleep(lasts)).await;
+}
+
+/// As [`fail`], until `work` is done.
+pub(super) async fn fail_during(
+    cluster: &Cluster,
+    operation: Option<Operation>,
+    fault: Fault,
+    work: impl Future<Output = ()>,
+) {
+    use Operation::{Abort, Delete, Get, List, Part, Put};
     let operations = operation.map_or_else(|| vec![Put, Part, Abort, Get, Delete, List], |one| vec![one]);
     operations.iter().for_each(|operation| cluster.store().set_fault(*operation, Some(fault)));
-    sleep(lasts).await;
+    count_fault(cluster, work).await;
     operations.iter().for_each(|operation| cluster.store().set_fault(*operation, None));
+}
+
+/// The store is faulty until `work` is done, so a stop may leave records unsaved.
+pub(super) async fn count_fault(cluster: &Cluster, work: impl Future<Output = ()>) {
+    cluster.counts.borrow_mut().store_faults += 1;
+    work.await;
+    cluster.counts.borrow_mut().store_faults_ended += 1;
 }
 
 /// Checks all the time that log start ≤ local start ≤ high watermark in every replica.

@@ -1,19 +1,17 @@
 //! Restarts, lost directories, and older and copied disks.
 
-use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-use io::Disk;
+use protocol::restore_codes::Action;
 use remote_storage::{Cause, Fault, Operation};
 use tokio::time::sleep;
 
-use super::calls::{self, Action, patiently};
-use super::strangers::{DOUBT, check_journal, faults, offer_records, tempt};
+use super::calls::{self, patiently};
+use super::strangers::{DOUBT, check_journal, offer_records, status, tempt};
 use super::{Operator, nodes, restoring};
 use crate::cluster::diskless::plan::any;
 use crate::cluster::machine::End;
-use crate::cluster::plan::DIRECTORIES;
 use crate::cluster::{tier, whole};
 use crate::invariants::Violation;
 
@@ -41,26 +39,17 @@ impl Operator {
 
     /// One node or all lose the directory of a partition, or those of a whole topic, which may be an internal one.
     pub(super) async fn lose_directory(&mut self) {
-        let (cluster, root) = (self.cluster(), Path::new(DIRECTORIES[0]));
+        let cluster = self.cluster();
         let image = whole::image(&cluster).unwrap_or_default();
         let Some(topic) = self.choose(image.topics.iter()) else { return };
         let one = self.choose(0..topic.partitions.len()).filter(|_| self.entropy.below(2) == 0);
         let node = any(&self.entropy, &[None, Some(self.client.draw_node())]);
         for machine in cluster.machines.iter().rev().filter(|it| node.is_none_or(|node| node == it.id)) {
             machine.end(&cluster, any(&self.entropy, &nodes::ENDS)).await;
-            let disk = Disk::Simulated(machine.disk());
-            let indexes = one.map_or(0..topic.partitions.len(), |one| one..one + 1);
-            for path in
-                indexes.map(|index| root.join(format!("{}-{index}", topic.name))).filter(|it| disk.exists(it))
-            {
-                self.client.tell(&format!("node {} loses {}", machine.id, path.display()));
-                disk.remove_directory(&path)
-                    .and_then(|()| disk.sync_directory(root))
-                    .expect("the disk works");
-                cluster.counts.borrow_mut().directories_lost += 1;
+            for index in one.map_or(0..topic.partitions.len(), |one| one..one + 1) {
+                nodes::lose(&cluster, machine, &format!("{}-{index}", topic.name));
             }
         }
-        self.has_lost_logs = true;
         if self.starts_as_stranger().await {
             self.take_over().await;
         }
@@ -91,13 +80,37 @@ impl Operator {
             }
             self.take_over().await;
         }
-        self.has_lost_logs = true;
+        self.note_returned_topics();
+        self.give_up_later_topics().await;
+    }
+
+    /// The cluster starts from the copies while the store is away, and takes records. Later it takes the bucket over.
+    pub(super) async fn start_older_disks_without_store(&mut self) {
+        let cluster = self.cluster();
+        nodes::end_somehow(&cluster).await;
+        let ended_ms = self.now_ms();
+        nodes::insert_disks(&cluster, &self.older_disks);
+        cluster.bucket.take_journal();
+        tier::fail_during(&cluster, None, Fault::Refused(Cause::Away), async {
+            self.start().await;
+            for (_, id) in calls::partitions(&self.client).into_iter().filter(|(name, _)| *name != "diskless")
+            {
+                for _ in 0..=self.entropy.below(4) {
+                    cluster.counts.borrow_mut().batches_on_older_disks += u64::from(self.write(id).await);
+                }
+                self.promises.displace(id, ended_ms);
+            }
+        })
+        .await;
+        if self.is_stranger().await {
+            self.take_over().await;
+        }
         self.note_returned_topics();
         self.give_up_later_topics().await;
     }
 
     /// Copies the topics that the disks lack. A second take-over then deletes those that it names.
-    async fn give_up_later_topics(&mut self) {
+    pub(super) async fn give_up_later_topics(&mut self) {
         let lacking = self.promises.saved.iter().filter(|it| {
             it.deleted_ms.is_none() && calls::find_topic(&self.client, &it.topic) != Some(it.id.0)
         });
@@ -106,9 +119,7 @@ impl Operator {
             sleep(DOUBT).await;
         }
         self.cluster().check(restoring::restore_topics(&mut self.client, lacking, &self.promises).await);
-        let report =
-            patiently(async || calls::run_job(&mut self.client, &Action::TakeOver.request()).await).await;
-        let notes = report.unwrap_or_default().notes.concat();
+        let notes = self.run_take_over().await;
         self.promises.delete(self.now_ms(), |it| notes.contains(&it.id.0.to_string()));
     }
 
@@ -122,24 +133,34 @@ impl Operator {
         tempt(&twin, is_outdated).await;
     }
 
-    async fn start(&mut self) {
+    pub(super) async fn start(&mut self) {
         self.client = nodes::start(&self.cluster(), "operator").await;
     }
 
     /// Starts the nodes, and tells whether they ask for a take-over.
-    async fn starts_as_stranger(&mut self) -> bool {
+    pub(super) async fn starts_as_stranger(&mut self) -> bool {
         self.cluster().bucket.take_journal();
         self.start().await;
-        sleep(DOUBT).await;
-        faults(&mut self.client).await.iter().any(|fault| fault.contains("--take-over"))
+        self.is_stranger().await
     }
 
-    async fn take_over(&mut self) {
+    async fn is_stranger(&mut self) -> bool {
+        sleep(DOUBT).await;
+        status(&mut self.client).await.faults.iter().any(|fault| fault.contains("--take-over"))
+    }
+
+    pub(super) async fn take_over(&mut self) {
         let cluster = self.cluster();
         check_journal(&cluster);
-        match patiently(async || calls::run_job(&mut self.client, &Action::TakeOver.request()).await).await {
-            Ok(_) => cluster.counts.borrow_mut().take_overs += 1,
-            Err(reason) => cluster.fail(Violation::new("take_overs_end", reason)),
-        }
+        self.run_take_over().await;
+        cluster.counts.borrow_mut().take_overs += 1;
+    }
+
+    /// Returns the notes of `milena backup --take-over`.
+    async fn run_take_over(&mut self) -> String {
+        let request = calls::job(Action::TakeOver);
+        let report = patiently(async || calls::run_job(&mut self.client, &request).await).await;
+        let report = report.map_err(|reason| self.cluster().fail(Violation::new("take_overs_end", reason)));
+        report.unwrap_or_default().notes.concat()
     }
 }

@@ -10,6 +10,7 @@ use protocol::private_messages::backup_request::BackupRequest;
 use protocol::private_messages::backup_response::BackupResponse;
 use protocol::private_messages::restore_request::RestoreRequest;
 use protocol::private_messages::restore_response::RestoreResponse;
+use protocol::restore_codes::Action;
 use record::{AnyBatch, Batches};
 use tokio::time::{Instant, sleep};
 use types::Uuid;
@@ -32,20 +33,10 @@ pub(super) const GROUP: &str = "group";
 pub(super) const PATIENCE: Duration = Duration::from_secs(12);
 const BACKOFF: Duration = Duration::from_millis(500);
 
-/// The jobs other than a restore.
-#[derive(Clone, Copy)]
-pub(super) enum Action {
-    Check = 1,
-    Verify = 2,
-    Erase = 3,
-    TakeOver = 4,
-}
-
-impl Action {
-    pub(super) fn request(self) -> RestoreRequest {
-        let is_dry_run = matches!(self, Self::Check | Self::Verify);
-        RestoreRequest { action: self as i8, is_dry_run, ..Default::default() }
-    }
+/// The request for a job other than a restore.
+pub(super) fn job(action: Action) -> RestoreRequest {
+    let is_dry_run = matches!(action, Action::Check | Action::Verify);
+    RestoreRequest { action: action as i8, is_dry_run, ..Default::default() }
 }
 
 /// Repeats an attempt that may also fail for good.

@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use protocol::private_messages::backup_request::BackupRequest;
 use protocol::private_messages::restore_request::RestoreRequest;
+use protocol::restore_codes::Action;
 use tokio::time::sleep;
 use types::Uuid;
 
 use super::Operator;
-use super::calls::{self, Action, patiently};
+use super::calls::{self, patiently};
 use super::plan::{PERIOD_MS, is_compacted};
 use crate::cluster::diskless::operator::age_metadata;
 use crate::invariants::Violation;
@@ -21,6 +22,10 @@ const JUMPS_MAX: usize = 20;
 impl Operator {
     pub(super) async fn delete_topic(&mut self) {
         let Some((name, (id, _))) = self.choose(calls::partitions(&self.client)) else { return };
+        self.delete(name, id).await;
+    }
+
+    pub(super) async fn delete(&mut self, name: &'static str, id: Uuid) {
         self.promises.delete(self.now_ms(), |it| it.id.0 == id);
         calls::delete_topic(&mut self.client, name).await;
         self.deleted.insert(id, name);
@@ -45,7 +50,7 @@ impl Operator {
         let able = self.deleted.iter().filter(|(id, name)| is_gone(name) && self.pack_of(**id).is_some());
         let Some((&id, &name)) = self.choose(able) else { return };
         self.promises.saved.retain(|it| it.topic != name);
-        let request = RestoreRequest { topic: Some(name.to_owned()), ..Action::Erase.request() };
+        let request = RestoreRequest { topic: Some(name.to_owned()), ..calls::job(Action::Erase) };
         let outcome = patiently(async || calls::run_job(&mut self.client, &request).await).await;
         match self.pack_of(id) {
             Some(key) => {
@@ -79,9 +84,11 @@ impl Operator {
         self.cluster().fail(Violation::new("expired_packs_leave", left().join(", ")));
     }
 
-    /// Forgets the deletions that older disks or an older catalog have taken back.
+    /// Notes the deletions that older disks or an older catalog have taken back.
     pub(super) fn note_returned_topics(&mut self) {
-        self.deleted.retain(|id, name| calls::find_topic(&self.client, name) != Some(*id));
+        self.returned.extend(
+            self.deleted.extract_if(.., |id, name| calls::find_topic(&self.client, name) == Some(*id)),
+        );
     }
 
     /// The key of any pack of a topic.

@@ -12,6 +12,7 @@
 //! | `saving` | `milena backup` | `backups_are_complete` |
 //! | `deleting` | deletions, erasures, the end of the period | `erased_packs_leave`, `expired_packs_leave` |
 //! | `accidents` | restarts, lost directories, older and copied disks | `take_overs_end` |
+//! | `forgetting` | lost and older metadata logs, a lost broker | `recoveries_end` |
 //! | `strangers` | clusters that do not own the bucket | `only_owners_write`, `only_owners_acknowledge` |
 //! | `restoring` | rehearsals, restores in place, undone deletions | `restores_end`, `rehearsals_change_nothing`, `saved_records_are_restored` |
 //! | `restored` | compares a report with the restored partitions | `restores_report_what_they_lack`, `restores_invent_nothing`, `groups_keep_their_offsets` |
@@ -19,6 +20,7 @@
 mod accidents;
 mod calls;
 mod deleting;
+mod forgetting;
 mod nodes;
 pub(super) mod plan;
 mod promises;
@@ -52,8 +54,8 @@ struct Operator {
     older_disks: Vec<SimulatedDisk>,
     /// The topics that were deleted and not erased.
     deleted: BTreeMap<Uuid, &'static str>,
-    /// After the loss of a directory or a disk, a partition may wait for the operator, and a transaction may stay open.
-    has_lost_logs: bool,
+    /// The deleted topics that older disks or an older catalog have brought back.
+    returned: BTreeMap<Uuid, &'static str>,
 }
 
 pub(super) async fn tell(cluster: &Rc<Cluster>) {
@@ -65,13 +67,10 @@ pub(super) async fn tell(cluster: &Rc<Cluster>) {
         promises: Promises::default(),
         older_disks: Vec::new(),
         deleted: BTreeMap::new(),
-        has_lost_logs: false,
+        returned: BTreeMap::new(),
     };
-    for step in plan::steps(&operator.entropy) {
-        operator.client.tell(&format!("step {step:?}"));
-        Box::pin(operator.take(step)).await;
-        operator.client.pause(Duration::from_millis(any(&operator.entropy, &[10, 100, 1_000]))).await;
-    }
+    operator.take_all(plan::steps(&operator.entropy)).await;
+    operator.take_all(plan::further_steps(&cluster.plan, &operator.entropy)).await;
 }
 
 impl Operator {
@@ -90,12 +89,21 @@ impl Operator {
         values.into_iter().nth(index)
     }
 
+    async fn take_all(&mut self, steps: Vec<Step>) {
+        for step in steps {
+            self.client.tell(&format!("step {step:?}"));
+            Box::pin(self.take(step)).await;
+            self.client.pause(Duration::from_millis(any(&self.entropy, &[10, 100, 1_000]))).await;
+        }
+    }
+
     async fn take(&mut self, step: Step) {
         if !matches!(step, Step::Rehearse | Step::RestoreInPlace) {
             self.promises.unchanged.clear();
         }
         match step {
-            Step::CreateTopic => self.create_topic().await,
+            Step::CreateTopic => self.create_topic(&plan::TOPICS).await,
+            Step::CreateTieredTopic => self.create_topic(&["tiered"]).await,
             Step::Produce => self.produce().await,
             Step::Transact => self.transact().await,
             Step::Commit => self.commit().await,
@@ -110,6 +118,10 @@ impl Operator {
             Step::LoseDirectory => self.lose_directory().await,
             Step::CopyDisks => self.copy_disks().await,
             Step::StartOlderDisks => self.start_older_disks().await,
+            Step::StartOlderDisksWithoutStore => self.start_older_disks_without_store().await,
+            Step::LoseMetadata => self.lose_metadata().await,
+            Step::LoseMetadataOfOne => self.lose_metadata_of_one().await,
+            Step::LoseBroker => self.lose_broker().await,
             Step::StartTwin => self.start_twin().await,
             Step::Undo => self.undo().await,
             Step::Rehearse => self.rehearse().await,

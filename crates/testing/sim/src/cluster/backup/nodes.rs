@@ -9,7 +9,7 @@ use io::disk::{OpenMode, SimulatedDisk};
 
 use crate::cluster::client::Client;
 use crate::cluster::diskless::plan::any;
-use crate::cluster::machine::End;
+use crate::cluster::machine::{End, Machine};
 use crate::cluster::plan::{DIRECTORIES, Plan};
 use crate::cluster::waiting::until;
 use crate::cluster::{Cluster, whole};
@@ -55,6 +55,18 @@ pub(super) async fn end_somehow(cluster: &Cluster) {
     end(cluster, any(&cluster.entropy, &ENDS)).await;
 }
 
+/// Removes an entry of the data directory of a machine that is down, if it has that entry.
+pub(super) fn lose(cluster: &Cluster, machine: &Machine, name: &str) {
+    let disk = Disk::Simulated(machine.disk());
+    let root = Path::new(DIRECTORIES[0]);
+    let path = root.join(name);
+    if disk.exists(&path) {
+        cluster.trace.line("operator", &format!("node {} loses {name}", machine.id));
+        disk.remove_directory(&path).and_then(|()| disk.sync_directory(root)).expect("the disk works");
+        cluster.counts.borrow_mut().directories_lost += 1;
+    }
+}
+
 /// Snapshots of all disks at one moment.
 pub(super) fn copy_disks(cluster: &Cluster) -> Vec<SimulatedDisk> {
     cluster.machines.iter().map(|machine| copy(&machine.disk())).collect()
@@ -72,7 +84,7 @@ fn copy(original: &SimulatedDisk) -> SimulatedDisk {
     copy
 }
 
-fn copy_directory(from: &Disk, to: &Disk, directory: &Path) -> std::io::Result<()> {
+pub(super) fn copy_directory(from: &Disk, to: &Disk, directory: &Path) -> std::io::Result<()> {
     to.create_directory(directory)?;
     for entry in from.read_directory(directory)? {
         let path = directory.join(&entry.name);

@@ -31,6 +31,7 @@ const ONE_NODE: [(&str, &str); 7] = [
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Step {
     CreateTopic,
+    CreateTieredTopic,
     Produce,
     Transact,
     Commit,
@@ -45,6 +46,10 @@ pub(super) enum Step {
     LoseDirectory,
     CopyDisks,
     StartOlderDisks,
+    StartOlderDisksWithoutStore,
+    LoseMetadata,
+    LoseMetadataOfOne,
+    LoseBroker,
     StartTwin,
     Undo,
     Rehearse,
@@ -92,6 +97,34 @@ pub(super) fn steps(entropy: &Entropy) -> Vec<Step> {
     [&steps[..], any(entropy, &work), &[Rehearse]].concat()
 }
 
+/// Accidents that need a preparation or a repair. They follow [`steps`] in every run with several brokers, and in half of the others.
+pub(super) fn further_steps(plan: &Plan, entropy: &Entropy) -> Vec<Step> {
+    use Step::*;
+    let events: [&[Step]; 4] = [
+        &[Produce, BackUp, LoseMetadata],
+        &[CopyDisks, CreateTopic, Restart, Produce, BackUp, LoseMetadata],
+        &[
+            CreateTieredTopic,
+            Produce,
+            BackUp,
+            CopyDisks,
+            Produce,
+            Restart,
+            Produce,
+            BackUp,
+            StartOlderDisksWithoutStore,
+        ],
+        &[CreateTieredTopic, CopyDisks, Produce, Produce, BackUp, StartOlderDisksWithoutStore],
+    ];
+    let of_one_node: &[Step] = match plan.brokers {
+        1 if entropy.below(2) == 0 => return Vec::new(),
+        1 => &[],
+        _ => &[any(entropy, &[LoseMetadataOfOne, LoseMetadataOfOne, LoseBroker])],
+    };
+    let afterwards: [&[Step]; 3] = [&[], &[Produce, BackUp], &[Produce, BackUp, PassMostOfPeriod]];
+    [of_one_node, any(entropy, &events), any(entropy, &afterwards), &[Rehearse]].concat()
+}
+
 /// One node, or three in one run of ten. Two runs of three have an archive.
 pub(in crate::cluster) fn draw(entropy: &Entropy) -> Plan {
     let mut settings = vec![
@@ -130,6 +163,7 @@ pub(in crate::cluster) fn draw(entropy: &Entropy) -> Plan {
         is_tiered: true,
         is_diskless: true,
         has_default_timeouts: true,
+        hands_over: true,
         put_median: Duration::from_millis(any(entropy, &[2, 10, 30])),
         settings,
         ..Plan::draw(entropy)

@@ -30,12 +30,14 @@ pub(super) struct Promise {
     pub(super) saved_ms: i64,
     /// The last moment before a client deleted it, or replaced the value of its key.
     pub(super) deleted_ms: Option<i64>,
+    /// No client has deleted it: at `deleted_ms`, older disks began another history of its partition.
+    pub(super) is_displaced: bool,
 }
 
 impl Promise {
-    /// Without an archive, the period is zero.
+    /// Without an archive, the period after a deletion is zero.
     pub(super) fn holds(&self, now_ms: i64) -> bool {
-        self.deleted_ms.is_none_or(|at| self.is_archived && now_ms < at + PERIOD_MS)
+        self.deleted_ms.is_none_or(|at| (self.is_archived || self.is_displaced) && now_ms < at + PERIOD_MS)
     }
 
     /// The time that brings a deleted record back: that of its backup, or that of its deletion if the backup is older than the period.
@@ -60,6 +62,15 @@ impl Promises {
     pub(super) fn delete(&mut self, now_ms: i64, is_deleted: impl Fn(&Promise) -> bool) {
         for promise in self.saved.iter_mut().filter(|it| is_deleted(it)) {
             promise.deleted_ms.get_or_insert(now_ms);
+            promise.is_displaced = false;
+        }
+    }
+
+    /// A partition has taken records at offsets that may have others in the bucket. `--until` has to give those.
+    pub(super) fn displace(&mut self, id: PartitionId, at_ms: i64) {
+        for promise in self.saved.iter_mut().filter(|it| it.id == id && it.deleted_ms.is_none()) {
+            promise.deleted_ms = Some(at_ms);
+            promise.is_displaced = true;
         }
     }
 

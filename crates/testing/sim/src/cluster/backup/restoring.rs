@@ -90,12 +90,11 @@ impl Operator {
         cluster.bucket.content().objects.retain(|key, _| !key.as_str().starts_with(REHEARSAL));
     }
 
-    /// A rehearsal on a copy of the bucket that has lost a pack, a tail, a shared object or a part of a segment.
+    /// A rehearsal on a copy of the bucket that has lost any one object.
     pub(super) async fn rehearse_without_object(&mut self) {
         let cluster = Rc::new(Cluster { bucket: self.cluster().bucket.copy(), ..self.rehearsal() });
         let keys = Vec::from_iter(cluster.bucket.content().objects.keys().cloned());
-        let has_records = |key: &str| !key.contains("/catalogs/") && !key.contains("/markers/");
-        let Some(key) = self.choose(keys.iter().filter(|it| has_records(it.as_str()))) else { return };
+        let Some(key) = self.choose(&keys) else { return };
         cluster.bucket.content().objects.remove(key);
         cluster.counts.borrow_mut().objects_lost += 1;
         let client = &mut nodes::start(&cluster, "rehearsal").await;
@@ -119,7 +118,7 @@ impl Operator {
         self.client = nodes::start(&new, "operator").await;
         new.check(restore_cluster(&mut self.client, &self.promises).await.map(drop));
         new.counts.borrow_mut().restores_in_place += 1;
-        (self.older_disks, self.has_lost_logs) = (nodes::copy_disks(&new), false);
+        self.older_disks = nodes::copy_disks(&new);
         self.note_returned_topics();
         if self.entropy.below(2) == 0 {
             strangers::tempt(&old, true).await;

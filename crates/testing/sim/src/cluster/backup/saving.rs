@@ -2,10 +2,11 @@
 
 use protocol::private_messages::backup_request::{BackupRequest, WantedCopy};
 use protocol::private_messages::backup_response::{BackupResponse, LedPartition};
+use protocol::restore_codes::Action;
 use types::Uuid;
 
 use super::Operator;
-use super::calls::{self, Action, LOWEST, patiently};
+use super::calls::{self, LOWEST, patiently};
 use super::promises::Promise;
 use super::writing::TRANSACTOR;
 use crate::cluster::calls::Isolation;
@@ -42,17 +43,23 @@ async fn save(client: &mut Client, ends: &[LedPartition]) -> Result<(), String> 
 }
 
 impl Operator {
-    /// A backup, which has to be complete unless logs were lost.
+    /// A backup, which has to be complete. But a deleted topic can have returned without the objects that its deletion has removed:
+    /// then the backup has to be complete once that topic is deleted again.
     pub(super) async fn back_up(&mut self) {
         let cluster = self.cluster();
-        match self.try_back_up().await {
-            Ok(()) => cluster.counts.borrow_mut().backups_complete += 1,
-            Err(reason) if self.has_lost_logs => {
-                self.client.tell(&format!("the backup is incomplete: {reason}"));
-                cluster.counts.borrow_mut().backups_incomplete += 1;
-            }
-            Err(reason) => cluster.fail(Violation::new("backups_are_complete", reason)),
+        while let Err(reason) = self.try_back_up().await {
+            self.client.tell(&format!("the backup is incomplete: {reason}"));
+            let lacks_objects = self.returned.iter().find(|(id, name)| {
+                !name.starts_with("local") && calls::find_topic(&self.client, name) == Some(**id)
+            });
+            let Some((&id, &name)) = lacks_objects else {
+                return cluster.fail(Violation::new("backups_are_complete", reason));
+            };
+            cluster.counts.borrow_mut().backups_incomplete += 1;
+            self.promises.unchanged.clear();
+            self.delete(name, id).await;
         }
+        cluster.counts.borrow_mut().backups_complete += 1;
     }
 
     async fn try_back_up(&mut self) -> Result<(), String> {
@@ -64,7 +71,7 @@ impl Operator {
         let request = BackupRequest { writes_catalog: true, cut, ..Default::default() };
         patiently(async || calls::ask(client, LOWEST, &request).await).await?;
         let action = any(&self.entropy, &[Action::Check, Action::Check, Action::Verify]);
-        let check = calls::run_job(client, &action.request()).await?;
+        let check = calls::run_job(client, &calls::job(action)).await?;
         let status = calls::ask_all(client, &BackupRequest::default()).await?;
         for led in ends {
             let log_start = find(&status, &led).unwrap_or(&led).log_start;
@@ -98,7 +105,16 @@ impl Operator {
         self.client.tell(&format!("{}-{} is saved: {}..{}", led.topic, id.1, led.log_start, led.end_offset));
         for (index, record) in records.iter().enumerate().filter(|(_, it)| is_committed(it)) {
             let (topic, record, is_archived) = (led.topic.clone(), record.clone(), led.is_archived);
-            let promise = Promise { topic, id, record, is_archived, source, saved_ms, deleted_ms: None };
+            let promise = Promise {
+                topic,
+                id,
+                record,
+                is_archived,
+                source,
+                saved_ms,
+                deleted_ms: None,
+                is_displaced: false,
+            };
             let is_replaced = records[index + 1..].iter().any(|later| promise.is_replaced_by(&later.value));
             self.promises.add(Promise { deleted_ms: is_replaced.then_some(saved_ms), ..promise });
         }

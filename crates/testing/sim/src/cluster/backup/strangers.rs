@@ -4,12 +4,14 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use protocol::private_messages::backup_request::BackupRequest;
+use protocol::private_messages::backup_response::BackupResponse;
 use tokio::time::sleep;
 
-use super::calls::{self, LOWEST, patiently};
+use super::calls::{self, LOWEST};
 use super::{nodes, writing};
 use crate::cluster::Cluster;
 use crate::cluster::client::Client;
+use crate::cluster::waiting::insist;
 use crate::invariants::Violation;
 
 /// So long after its start, a cluster knows whether it is the owner.
@@ -25,7 +27,7 @@ pub(super) async fn tempt(cluster: &Rc<Cluster>, is_outdated: bool) {
     }
     sleep(DOUBT).await;
     offer_records(client).await;
-    if faults(client).await.is_empty() {
+    if status(client).await.faults.is_empty() {
         cluster.fail(Violation::new("only_owners_write", "the stranger reports no fault".to_owned()));
     }
     // Only the effects on the bucket count.
@@ -64,9 +66,11 @@ pub(super) fn check_journal(cluster: &Cluster) {
     }
 }
 
-pub(super) async fn faults(client: &mut Client) -> Vec<String> {
-    let status = patiently(async || calls::ask_all(client, &BackupRequest::default()).await).await;
-    let faults = status.unwrap_or_default().faults;
-    client.tell(&format!("faults: {faults:?}"));
-    faults
+/// What `milena doctor` learns from the brokers.
+pub(super) async fn status(client: &mut Client) -> BackupResponse {
+    let cluster = client.cluster.clone();
+    let ask = async || calls::ask_all(client, &BackupRequest::default()).await;
+    let status = insist(&cluster, "nodes_come_up_again", ask).await;
+    client.tell(&format!("faults: {:?}; problems: {:?}", status.faults, status.problems));
+    status
 }

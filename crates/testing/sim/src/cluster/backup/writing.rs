@@ -10,7 +10,7 @@ use types::{ProducerEpoch, ProducerId, Sequence};
 
 use super::Operator;
 use super::calls::{self, GROUP, LOWEST, PATIENCE, patiently};
-use super::plan::{TOPICS, topic_settings};
+use super::plan::topic_settings;
 use crate::actors::batch::{build, build_with};
 use crate::cluster::calls::{base_offset, produce_request};
 use crate::cluster::client::Client;
@@ -40,9 +40,9 @@ pub(super) async fn send(client: &mut Client, id: PartitionId, values: &[String]
 }
 
 impl Operator {
-    /// Its name may be that of a deleted topic.
-    pub(super) async fn create_topic(&mut self) {
-        let free = TOPICS.into_iter().filter(|name| calls::find_topic(&self.client, name).is_none());
+    /// Takes one of the names that is free, which may be that of a deleted topic.
+    pub(super) async fn create_topic(&mut self, names: &[&str]) {
+        let free = names.iter().copied().filter(|name| calls::find_topic(&self.client, name).is_none());
         let Some(name) = self.choose(free) else { return };
         if !name.starts_with("local") {
             set_features(&mut self.client, 1).await;
@@ -56,14 +56,22 @@ impl Operator {
     pub(super) async fn produce(&mut self) {
         for (_, id) in calls::partitions(&self.client) {
             for _ in 0..any(&self.entropy, &[0, 1, 1, 2]) {
-                let values = draw_values(&self.client);
-                self.promises.publish(id, &values, self.now_ms());
-                if patiently(async || send(&mut self.client, id, &values).await).await.is_err() {
+                if !self.write(id).await {
                     return;
                 }
-                self.cluster().counts.borrow_mut().records_acknowledged += values.len() as u64;
             }
         }
+    }
+
+    /// Returns whether one more batch was acknowledged.
+    pub(super) async fn write(&mut self, id: PartitionId) -> bool {
+        let values = draw_values(&self.client);
+        self.promises.publish(id, &values, self.now_ms());
+        let is_taken = patiently(async || send(&mut self.client, id, &values).await).await.is_ok();
+        if is_taken {
+            self.cluster().counts.borrow_mut().records_acknowledged += values.len() as u64;
+        }
+        is_taken
     }
 
     /// Writes to all partitions. Then it commits, aborts, or leaves the transaction to its timeout.

@@ -59,13 +59,13 @@ async fn befall(client: &mut Client) -> Result<(), Lost> {
         88..94 => {
             client.tell(&format!("the store loses new objects for {lasts:?}"));
             cluster.bucket.content().is_losing = true;
-            sleep(lasts).await;
+            tier::count_fault(cluster, sleep(lasts)).await;
             cluster.bucket.content().is_losing = false;
         }
         94..100 => {
             client.tell(&format!("the store confuses objects for {lasts:?}"));
             cluster.bucket.content().is_confused = true;
-            sleep(lasts).await;
+            tier::count_fault(cluster, sleep(lasts)).await;
             cluster.bucket.content().is_confused = false;
         }
         100..102 => {
