@@ -170,7 +170,7 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
 pub(crate) fn shortfall(report: &RestoreReport) -> Option<String> {
     let RestoreReport { partitions, left_out, .. } = report;
     let lacking = some_of(partitions.iter().filter(|it| missing(it) > 0).map(|it| &it.name));
-    let advice = partitions.iter().find_map(help).map(|command| {
+    let advice = partitions.iter().find_map(help).filter(|_| report.losses.is_empty()).map(|command| {
         format!("; no backup has the records of a local topic until the source archives it ({ARCHIVING_COMMAND}) or makes it tiered ({command})")
     });
     let unknown = some_of(partitions.iter().filter(|it| it.is_source_end_unknown).map(|it| &it.name));

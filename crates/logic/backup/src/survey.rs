@@ -44,6 +44,8 @@ pub struct Survey {
     pub leader_epoch: i32,
     /// The offsets that were saved, and that the store lacks.
     pub gaps: Vec<Range<Offset>>,
+    /// The offsets before the log that only the archive has, which ends too early to be used.
+    pub archived_before: Range<Offset>,
     /// The offsets in `tail` that the source could not read.
     damaged: Vec<Range<i64>>,
 }
@@ -78,6 +80,7 @@ impl Survey {
         let is_archived = chain_of(&known.chain).is_some_and(|it| it.end_offset >= known.saved_end);
         let checks_archive = is_archived && goal.is_check;
         let mut gaps = if checks_archive { route.history.gaps.clone() } else { Vec::new() };
+        let archived = archive.offsets();
         if checks_archive || !packed.is_empty() && archive.outdoes(&route) {
             route = archive;
             segments = Vec::new();
@@ -97,6 +100,7 @@ impl Survey {
             damaged: damaged.map(|(index, from)| from.0..pieces[index].end_offset).collect(),
             tail: steps.map(|(index, from)| (indexes[index], from)).collect(),
             end: end.min(Offset(goal.limit)).max(history.offsets.end),
+            archived_before: archived.start..archived.end.min(history.offsets.start),
             history,
             all_segments: segments,
             source_offsets,

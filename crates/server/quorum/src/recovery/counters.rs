@@ -13,8 +13,8 @@ use super::StoppedNode;
 use super::found::{FoundPartition, UNWRITTEN_EPOCHS_MAX};
 use crate::inspection::log_scan;
 
-/// A larger producer id was invented by a client, or by the restore of a local topic.
-const PRODUCER_ID_MAX: i64 = (1 << 48) - 1;
+/// A producer id this far above the next one was invented by a client, or by the restore of a local topic.
+const PRODUCER_ID_DISTANCE_MAX: i64 = 1 << 47;
 /// Room for the producers that have written to no log of this node.
 const PRODUCER_ID_LEAP: i64 = 1_000_000_000;
 
@@ -38,7 +38,10 @@ pub(super) fn raise(
             newer = Some(&log.path);
         }
         let next = image.producer_ids.next().map_or(0, |next| next.0);
-        if let Some(highest) = highest_producer_id(&node.disk, &log.path).filter(|id| *id >= next) {
+        if let Some(highest) =
+            highest_producer_id(&node.disk, &log.path, next.saturating_add(PRODUCER_ID_DISTANCE_MAX))
+                .filter(|id| *id >= next)
+        {
             let record = ProducerIdsRecord {
                 broker_id: NodeId::NONE.0,
                 broker_epoch: -1,
@@ -53,7 +56,7 @@ pub(super) fn raise(
 }
 
 /// Reads the newest producer snapshot, and the last segment, which no snapshot covers after a crash.
-fn highest_producer_id(disk: &Disk, partition: &Path) -> Option<i64> {
+fn highest_producer_id(disk: &Disk, partition: &Path, below: i64) -> Option<i64> {
     let names = disk.read_directory(partition).ok()?.into_iter().map(|entry| entry.name);
     let snapshot = names.filter(|name| name.ends_with(".snapshot")).max();
     let producers =
@@ -69,5 +72,5 @@ fn highest_producer_id(disk: &Disk, partition: &Path) -> Option<i64> {
         Some(header.producer_id.0)
     });
     let in_snapshot = producers.into_iter().flatten().map(|it| it.producer_id.0);
-    in_snapshot.chain(in_segment).filter(|id| *id <= PRODUCER_ID_MAX).max()
+    in_snapshot.chain(in_segment).filter(|id| *id < below).max()
 }

@@ -19,6 +19,9 @@ use crate::snapshot_taker::write_snapshot;
 /// The new log continues the elections of the old one.
 pub(super) const QUORUM_STATE: &str = "quorum-state";
 
+/// Brokers may have the lost records. If the new log used their epochs again, they would continue their copies with it.
+const EPOCHS_SKIPPED: i32 = 100_000;
+
 /// Renames partitions back that were moved aside.
 pub(super) fn take_back_directories(
     node: &StoppedNode,
@@ -51,12 +54,14 @@ pub(super) fn write_metadata(
     let made = disk.create_directory(&directory).and_then(|()| disk.sync_directory(&node.metadata_directory));
     made.map_err(RecoveryError::io(&directory))?;
     let mut image = kept.image.clone();
+    let mut next = kept.next;
     if has_lost_records {
         skip_producer_ids(&mut image, now_ms);
+        next.epoch.0 = next.epoch.0.saturating_add(EPOCHS_SKIPPED);
     }
-    write_snapshot(disk, &directory, kept.next, &image, &kept.head, now_ms)
+    write_snapshot(disk, &directory, next, &image, &kept.head, now_ms)
         .map_err(|error| RecoveryError::Snapshot(error.to_string()))?;
-    let snapshot = SnapshotFileName::new(kept.next, SnapshotFileState::Complete).to_string();
+    let snapshot = SnapshotFileName::new(next, SnapshotFileState::Complete).to_string();
     for entry in disk.read_directory(&directory).map_err(RecoveryError::io(&directory))? {
         if !is_replaced(&entry.name) && entry.name != snapshot && entry.name != QUORUM_STATE {
             let path = directory.join(&entry.name);

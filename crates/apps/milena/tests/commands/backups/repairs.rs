@@ -40,6 +40,21 @@ fn the_sweep_copies_lost_segments_again() {
 }
 
 #[test]
+fn an_intact_archive_does_not_hide_a_lost_tier() {
+    let site = Site::new();
+    let node = site.start("old", &[super::ARCHIVE_ALL]);
+    node.done(&words(TIERED));
+    put(&node, "t", 0..3);
+    node.done(&words(BACKUP));
+    wait_until("the segment is copied", &|| site.objects("t-").len() == 3);
+    wait_until("the verification misses the segment", &|| {
+        site.objects("t-").iter().for_each(|it| _ = fs::remove_file(it));
+        let told = node.ask(&words("backup --verify"));
+        told.code == Some(1) && (told.err + &told.out).contains("the tier of t-0")
+    });
+}
+
+#[test]
 fn a_backup_has_lost_segments_copied_again() {
     for settings in [&[][..], &[super::ARCHIVE_ALL]] {
         let site = Site::new();

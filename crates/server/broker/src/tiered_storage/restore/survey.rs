@@ -51,6 +51,10 @@ impl Restore<'_> {
         for gap in log.gaps.iter().take(RANGES_MAX) {
             self.accept_loss(lack(&name, gap.start.0..gap.end.0))?;
         }
+        if !log.archived_before.is_empty() {
+            let first = log.history.offsets.start;
+            self.note(format!("{name} is restored from the tier, which begins at offset {first}; --until TIME gives the earlier records from the archive"));
+        }
         let producers = match log.history.segments.last() {
             Some(last) => decode_producer_snapshot(&retried(|| self.index(last, Index::Producers)).await?)
                 .ok_or_else(damaged)?,

@@ -1,6 +1,7 @@
 //! Looks at this cluster's own backup. A *check* is a dry run of its restore. `milena backup --verify` also reads every object, and looks
 //! for each record that a catalog of the period has called saved.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use backup::{Coverage, Source, partition_in};
@@ -10,7 +11,8 @@ use protocol::private_messages::tail_index::TailPiece;
 use record::Batches;
 use remote_storage::{Cause, ListedParcel, ParcelKind, StoreError, StoredSegment};
 use storage::OffsetQuery;
-use types::{PartitionIndex, TopicIdPartition};
+use tiering::RemoteSegment;
+use types::{ColdCollect, ColdSort, Offset, PartitionIndex, TopicIdPartition};
 
 use super::found::Found;
 use super::plan::PlannedTopic;
@@ -27,6 +29,7 @@ impl Restore<'_> {
         let source = if self.named_source().is_some() { self.find_source().await? } else { None };
         let source = source.ok_or("the store has no catalog of this cluster; milena backup writes one")?;
         self.describe_source(Some(&source))?;
+        let copied = self.segments_in_ledger(&source.catalog).await;
         let (mut found, empty) = (self.find_objects(Some(&source)).await?, MetadataImage::default());
         found.retain(|id, it| backup::topic_in(&source.catalog, &it.name, *id).is_some());
         let segments = stored_segments(&found);
@@ -35,6 +38,7 @@ impl Restore<'_> {
         let topics: Vec<_> = all(plans, AT_ONCE).await?.into_iter().flatten().collect();
         self.fill(&topics, Some(source.catalog.clone())).await?;
         self.check_bounds(&source.catalog, &topics).await;
+        self.check_tiers(&source.catalog, &copied, &segments).await;
         drop(topics);
         if self.action == Action::Verify {
             self.verify(&source, &segments).await?;
@@ -49,6 +53,55 @@ impl Restore<'_> {
         };
         self.tier.backups.note(problem, report.losses.first().map_or(Ok(()), |loss| Err(loss.into())));
         Ok(())
+    }
+
+    /// The finished segments of each archived partition. The survey takes these partitions from the archive, which hides a lost tier.
+    async fn segments_in_ledger(&self, catalog: &Catalog) -> Vec<Arc<RemoteSegment>> {
+        // A partition of the ledger that cannot be read is reported by the tier.
+        _ = self.tier.ledger.all_current().await;
+        let mut copied = Vec::new();
+        for topic in &catalog.topics {
+            for (index, known) in (0..).zip(&topic.partitions).filter(|(_, it)| !it.chain.is_empty()) {
+                let id = TopicIdPartition { topic_id: topic.topic_id, partition: PartitionIndex(index) };
+                let Ok(shard) = self.tier.ledger.shard(id) else { continue };
+                copied.extend(
+                    shard
+                        .state()
+                        .ledger
+                        .tier(&id)
+                        .finished_after(Offset(known.start_offset))
+                        .map(|it| it.segment.clone()),
+                );
+            }
+        }
+        copied
+    }
+
+    /// Finds the segments that the ledger had `before` the listing and still has, and that are not `stored`.
+    async fn check_tiers(&self, catalog: &Catalog, before: &[Arc<RemoteSegment>], stored: &[StoredSegment]) {
+        let stored: BTreeSet<_> = stored.iter().map(|it| it.id.id).cold_collect();
+        let missed: &BTreeSet<_> =
+            &before.iter().map(|it| it.id.id).filter(|id| !stored.contains(id)).cold_collect();
+        if missed.is_empty() {
+            return;
+        }
+        for segments in
+            self.segments_in_ledger(catalog).await.chunk_by(|a, b| a.id.partition == b.id.partition)
+        {
+            let offsets = |is_missed| {
+                segments
+                    .iter()
+                    .filter(move |it| missed.contains(&it.id.id) == is_missed)
+                    .map(|it| it.start.0..it.end.0)
+            };
+            let mut present: Vec<_> = offsets(false).collect();
+            present.cold_sort_by_key(|it| it.start);
+            let name = format!("the tier of {}-{}", segments[0].id.topic, segments[0].id.partition.partition);
+            offsets(true)
+                .flat_map(|it| backup::uncovered(it, &present))
+                .take(RANGES_MAX)
+                .for_each(|gap| self.note_loss(lack(&name, gap)));
+        }
     }
 
     /// Finds the first segments that are missing. Only the partition's leader can tell that from retention.
