@@ -53,8 +53,8 @@ pub use selection::{Content, Selection, Treatment};
 pub use source::{Source, choose_source, is_wanted};
 pub use stretch::Stretch;
 pub use succession::{
-    Progress, complete, hold_back, keep_tiers, lags_behind, limit_by_next, partition_in, topic_in,
-    unled_partition, with_ends,
+    Progress, complete, hold_back, keep_forgotten, lags_behind, limit_by_next, partition_in,
+    revoke_deletions, topic_in, unled_partition, with_ends,
 };
 pub use survey::{Goal, Survey};
 pub use topic::{RestoredSettings, audit_topic, id_of_copy, is_same_or_copy, restore_of, settings_of};

@@ -39,17 +39,27 @@ pub struct Evidence<'a> {
     pub has_stamp: bool,
     /// The end of each partition of its ledger; `None` for one that cannot be read, and by which nobody can act.
     pub ledger_ends: &'a [Option<Offset>],
-    /// The last offset of its metadata log that the marker's writer can have known.
+    /// The last offset of its metadata log.
     pub metadata_offset: Offset,
+    /// The offset and the incarnation id of each broker's registration.
+    pub registrations: &'a [(Offset, Uuid)],
 }
 
 impl Standing {
     /// The standing of a cluster that is not adopted.
     pub fn of(marker: &Marker, evidence: Evidence<'_>) -> Self {
         let mut ends = evidence.ledger_ends.iter().zip(&marker.ledger_ends);
+        // A log that has lost its end soon reaches the marker's offset again, but with processes that the marker's writer has not seen.
+        let is_unseen = |(offset, id): &(Offset, Uuid)| {
+            offset.0 <= marker.metadata_offset && !marker.incarnations.contains(id)
+        };
+        let is_rewritten = !marker.incarnations.is_empty() && evidence.registrations.iter().any(is_unseen);
         if !evidence.has_stamp || ends.any(|(own, marked)| own.is_some_and(|own| own.0 < *marked)) {
             Self::Replaced(Replacement::Overtaken)
-        } else if marker.has_lost_metadata || evidence.metadata_offset.0 < marker.metadata_offset {
+        } else if marker.has_lost_metadata
+            || is_rewritten
+            || evidence.metadata_offset.0 < marker.metadata_offset
+        {
             Self::Forgetful
         } else {
             Self::Owner
@@ -102,8 +112,21 @@ mod tests {
             (true, Some(7), 89, Standing::Forgetful),
         ] {
             let ledger_ends = &[Some(Offset(5)), second_end.map(Offset)];
-            let evidence = Evidence { has_stamp, ledger_ends, metadata_offset: Offset(metadata_offset) };
+            let evidence = Evidence {
+                has_stamp,
+                ledger_ends,
+                metadata_offset: Offset(metadata_offset),
+                registrations: &[],
+            };
             assert_eq!(Standing::of(&marker, evidence), standing, "{evidence:?}");
+        }
+        let [seen, new] = [1, 2].map(|number| Uuid::from_halves(1, number));
+        let marker = Marker { incarnations: vec![seen], ..marker };
+        for (offset, standing) in [(90, Standing::Forgetful), (91, Standing::Owner)] {
+            let registrations = &[(Offset(3), seen), (Offset(offset), new)];
+            let evidence =
+                Evidence { has_stamp: true, ledger_ends: &[], metadata_offset: Offset(500), registrations };
+            assert_eq!(Standing::of(&marker, evidence), standing);
         }
     }
 }

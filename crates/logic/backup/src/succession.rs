@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use config::StorageMode;
+use metadata::MetadataImage;
 use protocol::private_messages::catalog::{Catalog, CatalogPartition, CatalogTopic, DeletedTopic};
 use types::{ColdCollect, Uuid};
 
@@ -125,14 +126,33 @@ pub fn hold_back(cut: &mut Catalog, previous: &Catalog) {
     }
 }
 
-/// For a cluster that has lost metadata: a topic that was tiered keeps its settings, or a restore would ignore its segments.
-pub fn keep_tiers(catalog: &mut Catalog, previous: &Catalog) {
+/// For a cluster that has lost metadata. A missing topic is not called deleted, and one that was tiered keeps its settings, or a restore
+/// would ignore its segments.
+pub fn keep_forgotten(catalog: &mut Catalog, previous: &Catalog) {
     let is_local = |topic: &CatalogTopic| StorageMode::of(&settings_of(topic)) == StorageMode::Local;
-    for topic in catalog.topics.iter_mut().filter(|it| is_local(it)) {
-        if let Some(earlier) = topic_in(previous, &topic.name, topic.topic_id).filter(|it| !is_local(it)) {
-            topic.settings.clone_from(&earlier.settings);
+    for earlier in &previous.topics {
+        match catalog.topics.binary_search_by(|it| it.name.cmp(&earlier.name)) {
+            Err(index) => catalog.topics.insert(index, earlier.clone()),
+            Ok(index) => {
+                let topic = &mut catalog.topics[index];
+                if topic.topic_id == earlier.topic_id && is_local(topic) && !is_local(earlier) {
+                    topic.settings.clone_from(&earlier.settings);
+                }
+            }
         }
     }
+}
+
+/// Older disks can bring a deleted topic back. Its earlier deletion is then no ground, even if it is deleted again.
+pub fn revoke_deletions(horizon: &mut Catalog, newest: &Catalog, image: &MetadataImage) {
+    horizon.deleted.retain(|deleted| {
+        image.topics.by_id(deleted.topic_id).is_none()
+            && topic_in(newest, &deleted.name, deleted.topic_id).is_none()
+            && !newest
+                .deleted
+                .iter()
+                .any(|it| it.topic_id == deleted.topic_id && it.last_catalog_ms >= horizon.written_ms)
+    });
 }
 
 /// Completes a catalog with its cut, with what the leaders have saved, and with what only the previous catalog knows. `period_ms` is

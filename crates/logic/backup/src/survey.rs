@@ -11,7 +11,7 @@ use types::Offset;
 
 use crate::chain::{chain_of, choose_chain, contradicts};
 use crate::extent::source_offsets;
-use crate::history::{AtGap, History, newest_segment};
+use crate::history::{AtGap, History, epoch_before, newest_segment};
 use crate::route::Route;
 
 /// What is wanted of a partition.
@@ -55,14 +55,18 @@ impl Survey {
     pub fn of(
         known: &CatalogPartition,
         mut segments: Vec<Arc<RemoteSegment>>,
-        epochs: LeaderEpochs,
+        mut epochs: LeaderEpochs,
         pieces: &[&TailPiece],
         goal: &Goal,
     ) -> Self {
         let goal = &goal.with_saved(known, pieces);
         let (indexes, pieces) = goal.usable(known, pieces);
-        let newest = newest_segment(&segments);
         let earlier: Vec<_> = pieces.iter().copied().filter(|it| it.saved_ms <= goal.until_ms).collect();
+        if newest_segment(&segments).is_some_and(|newest| earlier.iter().any(|it| supersedes(it, newest))) {
+            segments.clear();
+            epochs = LeaderEpochs::default();
+        }
+        let newest = newest_segment(&segments);
         let is_tier_earlier = newest.is_some_and(|it| it.started_ms <= goal.until_ms);
         let tier_start = epochs.first_entry().map(|(_, start)| start).filter(|_| is_tier_earlier);
         let mut source_offsets = source_offsets(known, &earlier, tier_start, newest.map(|it| it.end));
@@ -113,6 +117,11 @@ impl Survey {
     pub fn damaged_below(&self, end: Offset) -> impl Iterator<Item = Range<i64>> {
         self.damaged.iter().map(move |it| it.start..it.end.min(end.0)).filter(|it| !it.is_empty())
     }
+}
+
+/// Whether a piece of the archive is of a later log than a segment, and that log has lost the segment's last record.
+fn supersedes(piece: &TailPiece, segment: &RemoteSegment) -> bool {
+    piece.chain_id > 0 && epoch_before(piece, segment.end.0) > Some(segment.last_epoch().0)
 }
 
 impl Goal {

@@ -76,6 +76,12 @@ impl Lineage<'_> {
         };
         std::iter::successors(Some(segment.start.max(log_start)), next).any(|end| end >= segment.end)
     }
+
+    /// Whether the log has lost the last record of a segment, and has one of a later leader at its offset.
+    pub fn has_left(&self, segment: &RemoteSegment) -> bool {
+        self.common_end(segment) < segment.end
+            && self.epochs.epoch_at(segment.end.plus(-1)) > Some(segment.last_epoch())
+    }
 }
 
 impl Span {

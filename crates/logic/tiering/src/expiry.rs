@@ -84,7 +84,11 @@ impl Lineage<'_> {
             SegmentState::CopyStarted => self.covers(segment.start.max(log_start)..segment.end),
             // A finished copy stays even if another copy has the same records: an earlier leader may have seen that other copy unfinished,
             // and may be deleting that copy now. No leader deletes a cleaned copy in that way.
-            SegmentState::CopyFinished => self.is_outranked(segment, log_start),
+            SegmentState::CopyFinished => {
+                // No cleaning has read the records that the log has lost, so only their age is a ground.
+                self.is_outranked(segment, log_start)
+                    && (!self.has_left(segment) || is_old(segment, retention, now_ms))
+            }
         }
     }
 }

@@ -67,7 +67,7 @@ counts! {
     tombstones_removed ledger_heads_deleted
     partitions_restored records_restored backups_complete backups_incomplete directories_lost take_overs
     strangers_refused restores_in_place deletions_undone topics_erased topics_expired forgetful_starts
-    batches_on_older_disks store_faults_ended unsaved_stops
+    batches_on_older_disks store_faults_ended unsaved_stops topics_returned
 }
 
 /// A run that broke a promise.

@@ -63,6 +63,20 @@ impl Partition {
         self.is_held.store(true, Ordering::Release);
     }
 
+    /// Holds the log now if this broker leads. Otherwise holds it when the broker is elected, unless it has got a new record by then.
+    pub(crate) fn doubt(&self) {
+        let leadership = self.leadership();
+        self.doubted_below.store(leadership.leader_epoch().0, Ordering::Relaxed);
+        if leadership.leads() {
+            self.hold();
+        }
+    }
+
+    pub(super) fn is_doubted(&self) -> bool {
+        let epoch = self.doubted_below.load(Ordering::Relaxed);
+        epoch > 0 && self.log.latest_epoch() < Some(LeaderEpoch(epoch))
+    }
+
     pub(crate) fn is_held(&self) -> bool {
         self.is_held.load(Ordering::Acquire)
     }
@@ -74,6 +88,7 @@ impl Partition {
     }
 
     pub(crate) fn release(&self) -> ReplicationProgress {
+        self.doubted_below.store(0, Ordering::Relaxed);
         self.is_held.store(false, Ordering::Release);
         ReplicationProgress::of(self.hurry_high_watermark())
     }

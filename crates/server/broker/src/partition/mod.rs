@@ -28,7 +28,7 @@ mod turnstile;
 mod written;
 
 use std::hint::spin_loop;
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI32, AtomicI64, AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock, RwLockReadGuard, RwLockWriteGuard, Weak};
 
 use ::replication::Leadership;
@@ -84,6 +84,8 @@ pub struct Partition {
     is_diskless: AtomicBool,
     /// The log is not served until it has been compared with the bucket.
     is_held: AtomicBool,
+    /// See [`Self::doubt`]; 0 if the log is not doubted.
+    doubted_below: AtomicI32,
     buffered: AtomicU32,
     batch_left_buffer: tokio::sync::Notify,
     refusals: Refusals,
@@ -114,6 +116,7 @@ impl Partition {
             name,
             is_diskless: AtomicBool::new(log.config().storage_mode == StorageMode::Diskless),
             is_held: AtomicBool::new(false),
+            doubted_below: 0.into(),
             buffered: AtomicU32::new(0),
             batch_left_buffer: tokio::sync::Notify::new(),
             log,
@@ -201,6 +204,10 @@ impl Partition {
             if let Err(error) = self.log.flush_up_to(end) {
                 tracing::error!(code = "disk-error", partition = %self.name, %error, "what was recovered cannot be flushed");
             }
+        }
+        if is_to_lead && self.is_doubted() {
+            self.hold();
+            self.context.bucket.held.notify_one();
         }
         let mut leadership = self.leadership_mut();
         let has_led = leadership.leads();

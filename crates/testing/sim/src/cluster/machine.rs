@@ -222,9 +222,13 @@ async fn live(cluster: Rc<Cluster>, id: Place, is_over: IsOver, mut stop: onesho
     clients.shutdown(Duration::from_secs(1)).await;
     let stopped = node.stop().await;
     let has_store_failed = cluster.counts.borrow().store_faults > earlier_faults;
+    // The archive cannot copy a deleted topic that older disks have brought back without its segments.
+    let may_lack_segments = cluster.counts.borrow().topics_returned > 0;
     match stopped {
         Ok(()) => {}
-        Err(NodeError::Unsaved { .. }) if has_store_failed => cluster.counts.borrow_mut().unsaved_stops += 1,
+        Err(NodeError::Unsaved { .. }) if has_store_failed || may_lack_segments => {
+            cluster.counts.borrow_mut().unsaved_stops += 1
+        }
         Err(error) => cluster.fail(Violation::new("nodes_stop", format!("node {id}: {error}"))),
     }
     controllers.shutdown(Duration::ZERO).await;

@@ -142,10 +142,10 @@ impl TieredStorage {
         self.add_log_offsets(&image, &mut catalog.topics).await?;
         let ms = self.after_last_catalog_ms();
         (catalog.cluster_id, catalog.written_ms) = (self.partitions.metadata().cluster_id().to_owned(), ms);
-        backup::complete(&mut catalog, &previous, cut, &led, self.period_ms());
         if standing == Standing::Forgetful {
-            backup::keep_tiers(&mut catalog, &previous);
+            backup::keep_forgotten(&mut catalog, &previous);
         }
+        backup::complete(&mut catalog, &previous, cut, &led, self.period_ms());
         if let Occasion::Erasure(id) = occasion {
             catalog.erased = id;
             let erased = catalog.topics.iter_mut().filter(|it| it.topic_id == id);

@@ -50,11 +50,12 @@ impl TieredStorage {
 
     async fn expire_all(&self, source: Uuid) -> Result<(), Failed> {
         let catalogs = self.list_catalogs(source).await?;
-        let horizon = self.last_intact(&catalogs[..self.catalogs_before_period(&catalogs)]).await?;
+        let mut horizon = self.last_intact(&catalogs[..self.catalogs_before_period(&catalogs)]).await?;
         let listed = self.segments.list_parcels(ParcelKind::Pack, Some(source)).await?;
         let (topics, mut outcome) = (by_topic(&listed), Ok(()));
         // After the listing, so that the metadata know the topics of all packs.
         let (image, newest) = (self.current_image().await?, self.last_intact(&catalogs).await?);
+        backup::revoke_deletions(&mut horizon, &newest, &image);
         let is_unknown = |it: &PackName<'_>| {
             image.topics.by_id(it.topic_id).is_none()
                 && topic_in(&newest, it.topic, it.topic_id).is_none()

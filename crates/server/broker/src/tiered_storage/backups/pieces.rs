@@ -157,7 +157,9 @@ impl TieredStorage {
         }
         let began = Instant::now();
         while began.elapsed() < DOWNLOAD_WAIT {
-            match self.ledger.leaders.read(partition.id(), from).await? {
+            let read = self.ledger.leaders.read(partition.id(), from).await;
+            let name = partition.name();
+            match read.map_err(|error| format!("offset {from} cannot be read from remote storage ({error}); milena why partition {name} says why"))? {
                 content if content.is_empty() => sleep(DOWNLOAD_PAUSE).await,
                 content => return Ok(content),
             }

@@ -46,17 +46,21 @@ impl TieredStorage {
         loop {
             let source = self.source_id().filter(|_| self.is_keeper(&self.partitions.metadata().image()));
             let catalog_ms = self.backups.state.lock().catalog_ms;
+            let mut pause = self.config().sweep_interval.saturating_mul(SWEEPS_OF_SCRUB);
             match source {
                 // The same catalog would have the same chains renewed again.
                 Some(_) if catalog_ms == scrubbed_ms => {}
                 Some(source) => {
                     let outcome = self.scrub(source).await;
                     scrubbed_ms = self.backups.state.lock().catalog_ms.filter(|_| outcome.is_ok());
+                    if outcome.is_err() {
+                        pause = self.config().sweep_interval / 5;
+                    }
                     self.backups.note(UNCHECKED, outcome);
                 }
                 None => [LOST, UNCHECKED].into_iter().for_each(|it| self.backups.note(it, Ok(()))),
             }
-            sleep(self.config().sweep_interval.saturating_mul(SWEEPS_OF_SCRUB).max(PAUSE)).await;
+            sleep(pause.max(PAUSE)).await;
         }
     }
 

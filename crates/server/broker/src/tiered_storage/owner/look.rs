@@ -88,7 +88,7 @@ impl TieredStorage {
                 Some(_),
                 Some((_, known @ (Standing::Forgetful | Standing::Replaced(Replacement::Overtaken)))),
             ) if marker == memory.marker => known,
-            (None, Some(marker), looked) => self.judge(marker, looked.is_none()).await.map_err(|reason| {
+            (None, Some(marker), _) => self.judge(marker).await.map_err(|reason| {
                 Cause::Other
                     .because(format!("it is not known whether this cluster owns its objects: {reason}"))
             })?,
@@ -129,7 +129,7 @@ impl TieredStorage {
         Ok(Standing::Owner)
     }
 
-    async fn judge(&self, marker: &Marker, is_first: bool) -> Result<Standing, String> {
+    async fn judge(&self, marker: &Marker) -> Result<Standing, String> {
         let shards = self.ledger.shards().map_err(|error| error.to_string())?;
         let has_stamp = || shards[0].state().stamps.contains(&marker.id);
         if !has_stamp() {
@@ -146,15 +146,23 @@ impl TieredStorage {
         if applied().0 < marker.metadata_offset && !metadata.catch_up(&self.controller).await {
             return Err("no controller answers".to_owned());
         }
-        let metadata_offset =
-            if is_first && self.is_only_broker() { self.registration().plus(-1) } else { applied() };
+        let registrations: Vec<_> =
+            metadata.image().cluster.brokers().map(|it| (Offset(it.epoch.0), it.incarnation_id)).collect();
         // A retention of the ledger, or the restatement of an earlier release, can have removed all stamps.
         let has_stamp = has_stamp() || {
             let state = shards[0].state();
             state.stamps.is_empty()
                 && marker.ledger_ends.first().is_some_and(|end| *end <= state.skipped_to.0)
         };
-        Ok(Standing::of(marker, Evidence { has_stamp, ledger_ends: &ledger_ends, metadata_offset }))
+        Ok(Standing::of(
+            marker,
+            Evidence {
+                has_stamp,
+                ledger_ends: &ledger_ends,
+                metadata_offset: applied(),
+                registrations: &registrations,
+            },
+        ))
     }
 
     /// The offset at which the metadata log has this process.

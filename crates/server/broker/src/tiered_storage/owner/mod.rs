@@ -28,6 +28,8 @@ use super::TieredStorage;
 
 /// How long a broker relies on its last look at the markers.
 const LEASE: Duration = Duration::from_secs(5);
+/// For so long after a take-over, a starting broker compares all saved logs with the store.
+const DOUBT_MS: i64 = 7 * 24 * 3_600_000;
 /// The stamp by which a replaced cluster remembers that. No owner marker has it.
 const REPLACED: Uuid = Uuid::from_halves(0, 2);
 pub(super) const FORGETFUL: &str = "the metadata have lost their latest changes, so a missing topic may never have been deleted; check the topics and their retention, and run: milena backup --take-over";
@@ -118,12 +120,12 @@ impl TieredStorage {
         }
     }
 
-    /// Like [`Self::check_owner`] for objects with new names, which harm nobody: a store that takes objects but gives none must not fill
-    /// the disks.
+    /// Like [`Self::check_owner`] for objects with new names. Any earlier look is enough: a store that takes objects but gives none must not
+    /// fill the disks. Without one, a restore could take a stranger's segment for the newest.
     #[io::boxed]
     pub(super) async fn check_not_replaced(&self) -> Result<(), StoreError> {
-        _ = self.check_owner().await;
-        self.ownership.known().map_or(Ok(()), |standing| allowed(standing).map(drop))
+        let checked = self.check_owner().await;
+        self.ownership.known().map_or(checked, allowed).map(drop)
     }
 
     /// `None` without a ledger, and for the format that cannot be restored.
@@ -147,13 +149,9 @@ impl TieredStorage {
 
     /// Acts on the result of a look.
     fn publish(&self, standing: Standing) {
-        let earlier = self
-            .ownership
-            .standing
-            .send_replace(Some(Some(standing)))
-            .flatten()
-            .and_then(Standing::replacement);
-        match (earlier, standing.replacement()) {
+        let earlier = self.ownership.standing.send_replace(Some(Some(standing))).flatten();
+        let since_take_over_ms = self.ports.clock.now_ms().saturating_sub(self.ownership.chains_from_ms());
+        match (earlier.and_then(Standing::replacement), standing.replacement()) {
             (None, Some(reason)) => {
                 tracing::error!(code = "remote-storage", %reason, "this cluster does not own its objects: it changes none, and takes no records for them")
             }
@@ -164,8 +162,10 @@ impl TieredStorage {
                     self.archive_anew();
                 }
                 self.backups.forget_problems();
-                self.hold_led_partitions();
+                self.doubt_logs();
             }
+            // The cluster may have ended before its logs had gone on from the store.
+            (None, None) if earlier.is_none() && since_take_over_ms < DOUBT_MS => self.doubt_logs(),
             _ => {}
         }
         let replaced = standing.replacement().map(|it| (it, self.selection()));

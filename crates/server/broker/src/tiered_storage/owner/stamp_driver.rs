@@ -154,6 +154,7 @@ impl TieredStorage {
         let marked = |index: usize| {
             memory.marker.as_ref().and_then(|it| it.ledger_ends.get(index).copied()).unwrap_or(0)
         };
+        let image = metadata.image();
         let marker = Marker {
             id,
             ledger_ends: shards
@@ -161,7 +162,8 @@ impl TieredStorage {
                 .enumerate()
                 .map(|(index, it)| it.state().next.0.max(marked(index)))
                 .collect(),
-            metadata_offset: metadata.image().provenance.offset.0,
+            metadata_offset: image.provenance.offset.0,
+            incarnations: image.cluster.brokers().map(|it| it.incarnation_id).collect(),
             is_stopped,
             has_lost_metadata: standing == Standing::Forgetful,
             chains_from_ms: self.ownership.chains_from_ms(),

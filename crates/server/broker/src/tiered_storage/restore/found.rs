@@ -138,7 +138,7 @@ impl Restore<'_> {
                 let is_newer = PackName::of(pack).is_some_and(|it| it.saved_ms > catalog_ms)
                     && self.until_ms().is_none();
                 match opened {
-                    Err(error) if error.cause == Cause::NotFound => return Err(self.pack_is_gone()),
+                    Err(error) if error.cause == Cause::NotFound => return Err(self.object_is_gone()),
                     Err(error) if error.cause == Cause::Damaged && is_newer => {
                         self.accept_loss(error.to_string())?
                     }

@@ -74,7 +74,7 @@ struct Restore<'a> {
     action: Action,
     request: &'a RestoreRequest,
     report: &'a Mutex<RestoreResponse>,
-    /// Whether a pack has gone since the store was listed.
+    /// Whether an object has gone since the store was listed.
     is_outdated: AtomicBool,
 }
 
@@ -91,10 +91,10 @@ impl Restore<'_> {
         matches!(self.action, Action::Check | Action::Verify)
     }
 
-    /// A source that runs merges packs. After this failure, the job begins again with a new listing.
-    fn pack_is_gone(&self) -> Failed {
+    /// A source that runs merges packs and replaces segments. After this failure, the job begins again with a new listing.
+    fn object_is_gone(&self) -> Failed {
         self.is_outdated.store(true, Ordering::Relaxed);
-        "a pack has gone since the store was listed".into()
+        "an object has gone since the store was listed".into()
     }
 
     /// The time to which the restore goes back.

@@ -42,8 +42,9 @@ impl Restore<'_> {
         segments.retain(|it: &Arc<RemoteSegment>| goal.admits(it, known));
         let damaged = || format!("{name}: an index of its newest segment is damaged");
         let epochs = match newest_segment(&segments) {
-            Some(newest) => copied::leader_epochs(&retried(|| self.index(newest, Index::Epochs)).await?)
-                .ok_or_else(damaged)?,
+            Some(newest) => {
+                copied::leader_epochs(&self.needed_index(newest, Index::Epochs).await?).ok_or_else(damaged)?
+            }
             None => Default::default(),
         };
         let pieces: Vec<_> = pieces.iter().map(|it| &it.piece).collect();
@@ -56,7 +57,7 @@ impl Restore<'_> {
             self.note(format!("{name} is restored from the tier, which begins at offset {first}; --until TIME gives the earlier records from the archive"));
         }
         let producers = match log.history.segments.last() {
-            Some(last) => decode_producer_snapshot(&retried(|| self.index(last, Index::Producers)).await?)
+            Some(last) => decode_producer_snapshot(&self.needed_index(last, Index::Producers).await?)
                 .ok_or_else(damaged)?,
             None => Vec::new(),
         };
@@ -84,6 +85,13 @@ impl Restore<'_> {
             Err(error) if error.cause == Cause::Damaged => self.accept_loss(error.to_string()).map(|()| None),
             described => Ok(Some(Arc::new(described?))),
         }
+    }
+
+    async fn needed_index(&self, segment: &Arc<RemoteSegment>, index: Index) -> Result<Bytes, Failed> {
+        retried(|| self.index(segment, index)).await.map_err(|error| match error.cause {
+            Cause::NotFound => format!("{}: {error}", self.object_is_gone().0).into(),
+            _ => error.into(),
+        })
     }
 
     /// Downloads twice, because manifests and epochs have no checksum.

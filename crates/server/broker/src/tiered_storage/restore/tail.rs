@@ -71,7 +71,7 @@ impl Restore<'_> {
             ));
             let runs = match content {
                 Err(error) if error.cause == Cause::NotFound && piece.chain_id > 0 => {
-                    return Err(self.pack_is_gone());
+                    return Err(self.object_is_gone());
                 }
                 Err(error) if is_lost(&error) => return Ok(Some(error)),
                 content => Self::runs(content?, log.end()..Offset(piece.end_offset))?,

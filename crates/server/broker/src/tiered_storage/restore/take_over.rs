@@ -141,7 +141,7 @@ impl Restore<'_> {
             let listed = state.ledger.tier(&id).finished_after(Offset(0)).map(|it| &it.segment);
             if let Some(end) = listed.filter(|it| !stored.contains(&it.id.id)).map(|it| it.end).max() {
                 let name = format!("{}-{partition}", topic.name);
-                self.note(format!("{name} has segments that the former owner has deleted or compacted; if milena backup then misses them, milena partition delete-records {name}={end} gives them up"));
+                self.note(format!("{name} has segments that the former owner has deleted or compacted; if milena backup then misses them, milena partition delete-records {name}={end} gives them up (with delete in cleanup.policy)"));
             }
         }
         Ok(())

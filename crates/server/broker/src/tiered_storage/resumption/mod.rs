@@ -56,12 +56,8 @@ impl TieredStorage {
     }
 
     /// After a take-over, any log may be older than the store.
-    pub(super) fn hold_led_partitions(&self) {
-        self.partitions
-            .all()
-            .iter()
-            .filter(|it| it.led_epoch().is_some() && self.may_be_saved(it))
-            .for_each(|it| it.hold());
+    pub(super) fn doubt_logs(&self) {
+        self.partitions.all().iter().filter(|it| self.may_be_saved(it)).for_each(|it| it.doubt());
         self.partitions.context().bucket.held.notify_one();
     }
 

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use protocol::private_messages::catalog::CatalogPartition;
 use remote_storage::ParcelPart;
 use storage::{Log, TierStart};
+use tiering::Lineage;
 use tokio::sync::Semaphore;
 use types::{LeaderEpoch, Offset};
 
@@ -110,6 +111,19 @@ impl TieredStorage {
     async fn resume_after_tier(&self, partition: &Arc<Partition>, epoch: LeaderEpoch) -> Result<(), Failed> {
         let (shard, log) = (self.ledger.current(partition.id()).await?, partition.log());
         let (end, latest) = (log.log_end_offset(), log.latest_epoch());
+        let left = {
+            let epochs = &log.leader_epochs();
+            let state = shard.state();
+            let lineage = Lineage { tier: state.ledger.tier(&partition.id()), epochs, log_end: end };
+            lineage
+                .tier
+                .finished_after(log.log_start_offset())
+                .filter(|it| lineage.has_left(&it.segment))
+                .count()
+        };
+        if left > 0 {
+            tracing::warn!(code = "remote-storage", partition = %partition.name(), segments = left, "the log has gone on without records that the tier has; `milena restore --until` brings them back");
+        }
         let later: Vec<_> = shard
             .state()
             .ledger

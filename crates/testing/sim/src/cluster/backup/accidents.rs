@@ -98,11 +98,20 @@ impl Operator {
                 for _ in 0..=self.entropy.below(4) {
                     cluster.counts.borrow_mut().batches_on_older_disks += u64::from(self.write(id).await);
                 }
-                self.promises.displace(id, ended_ms);
             }
         })
         .await;
-        if self.is_stranger().await {
+        let is_stranger = self.is_stranger().await;
+        // The marker of a transaction also begins another history.
+        let present = Vec::from_iter(cluster.machines.iter().map(|it| it.disk()));
+        for (name, id) in calls::partitions(&self.client) {
+            let [fork, end] =
+                [&self.older_disks, &present].map(|disks| nodes::log_end(disks, &format!("{name}-{}", id.1)));
+            if end > fork {
+                self.promises.displace(id, fork, ended_ms);
+            }
+        }
+        if is_stranger {
             self.take_over().await;
         }
         self.note_returned_topics();
@@ -138,13 +147,13 @@ impl Operator {
     }
 
     /// Starts the nodes, and tells whether they ask for a take-over.
-    pub(super) async fn starts_as_stranger(&mut self) -> bool {
+    async fn starts_as_stranger(&mut self) -> bool {
         self.cluster().bucket.take_journal();
         self.start().await;
         self.is_stranger().await
     }
 
-    async fn is_stranger(&mut self) -> bool {
+    pub(super) async fn is_stranger(&mut self) -> bool {
         sleep(DOUBT).await;
         status(&mut self.client).await.faults.iter().any(|fault| fault.contains("--take-over"))
     }

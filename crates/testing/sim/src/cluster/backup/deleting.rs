@@ -89,6 +89,7 @@ impl Operator {
         self.returned.extend(
             self.deleted.extract_if(.., |id, name| calls::find_topic(&self.client, name) == Some(*id)),
         );
+        self.cluster().counts.borrow_mut().topics_returned = self.returned.len() as u64;
     }
 
     /// The key of any pack of a topic.

@@ -6,12 +6,14 @@ use std::path::{Path, PathBuf};
 use io::Disk;
 use io::disk::SimulatedDisk;
 use metadata::{ConfigResource, ConfigResourceType};
+use protocol::messages::elect_leaders_request::ElectLeadersRequest;
 use protocol::messages::incremental_alter_configs_request::{
     AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest,
 };
 use quorum::METADATA_LOG_DIRECTORY;
 use quorum::recovery::{Recovery, StoppedNode};
 use storage::log_dirs::DataDirectory;
+use tokio::time::sleep;
 
 use super::calls::{self, LOWEST};
 use super::plan::{PERIOD_MS, TOPICS, topic_settings};
@@ -42,7 +44,13 @@ impl Operator {
             }
             replace_metadata(&cluster, machine, has_copies.then(|| older.clone()));
         }
-        if self.starts_as_stranger().await {
+        cluster.bucket.take_journal();
+        self.start().await;
+        sleep(strangers::DOUBT).await;
+        // By older metadata, the last leader of a partition may be a broker whose disk has been replaced since.
+        let unclean = ElectLeadersRequest { election_type: 1, topic_partitions: None, ..Default::default() };
+        insist(&cluster, RECOVERED, async || Ok(self.client.call(LOWEST, &unclean).await?)).await;
+        if self.is_stranger().await {
             self.take_over().await;
         }
         let problems = strangers::status(&mut self.client).await.problems;

@@ -6,6 +6,7 @@ use std::rc::Rc;
 
 use io::Disk;
 use io::disk::{OpenMode, SimulatedDisk};
+use record::Batches;
 
 use crate::cluster::client::Client;
 use crate::cluster::diskless::plan::any;
@@ -98,4 +99,22 @@ pub(super) fn copy_directory(from: &Disk, to: &Disk, directory: &Path) -> std::i
         }
     }
     directory.ancestors().try_for_each(|it| to.sync_directory(it))
+}
+
+/// The end of the longest replica of a partition.
+pub(super) fn log_end(disks: &[SimulatedDisk], partition: &str) -> i64 {
+    let directory = Path::new(DIRECTORIES[0]).join(partition);
+    let end_on = |disk: &SimulatedDisk| {
+        let disk = Disk::Simulated(disk.clone());
+        let last = disk
+            .read_directory(&directory)
+            .ok()?
+            .into_iter()
+            .map(|it| it.name)
+            .filter(|it| it.ends_with(".log"))
+            .max()?;
+        let batches = Batches::new(disk.read(&directory.join(&last)).ok()?.into()).map_while(Result::ok);
+        batches.last().map(|it| it.last_offset().0 + 1).or_else(|| last.strip_suffix(".log")?.parse().ok())
+    };
+    disks.iter().filter_map(end_on).max().unwrap_or(0)
 }

@@ -67,8 +67,12 @@ impl Promises {
     }
 
     /// A partition has taken records at offsets that may have others in the bucket. `--until` has to give those.
-    pub(super) fn displace(&mut self, id: PartitionId, at_ms: i64) {
-        for promise in self.saved.iter_mut().filter(|it| it.id == id && it.deleted_ms.is_none()) {
+    pub(super) fn displace(&mut self, id: PartitionId, from: i64, at_ms: i64) {
+        for promise in self
+            .saved
+            .iter_mut()
+            .filter(|it| it.id == id && it.record.offset >= from && it.deleted_ms.is_none())
+        {
             promise.deleted_ms = Some(at_ms);
             promise.is_displaced = true;
         }
