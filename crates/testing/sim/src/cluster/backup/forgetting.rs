@@ -58,6 +58,11 @@ impl Operator {
         for _ in 0..any(&self.entropy, &[0, 2]) {
             self.pass(PERIOD_MS).await;
         }
+        // After a power cut, the recovery also finds the directories of a copy that was just deleted.
+        let image = whole::image(&cluster).unwrap_or_default();
+        for copy in image.topics.iter().filter(|it| it.name.starts_with("copy-")) {
+            calls::delete_topic(&mut self.client, &copy.name).await;
+        }
         self.set_lost_settings().await;
         self.note_returned_topics();
         self.give_up_later_topics().await;
