@@ -266,6 +266,7 @@ impl NodeError {
         "ready-file",
         "node-failed",
         "unclean-stop",
+        "unsaved-at-stop",
         "ended-at-once",
     ];
 
