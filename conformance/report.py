@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Writes the generated tables of the documents, each between two marks.
 
-    report.py [SUITE...]
+    report.py [--measured | SUITE...]
 
-README.md gets its headline figures from the tables of docs/benchmarks.md. docs/conformance.md gets the results in
-target/conformance/milena.json and oracle.json, which run.py writes: those of the named suites, or all. Every other cell of the
-page stays as it is.
+README.md, CONTRIBUTING.md, docs/benchmarks.md and docs/reliability.md get their tables from measured.toml. docs/conformance.md
+gets the results in target/conformance/milena.json and oracle.json, which run.py writes: those of the named suites, or all. Every
+other cell of that page stays as it is.
 
 Words that were added to the end of a cell, such as "60 minutes of faults", stay until its result changes. A quick run without
 failures replaces such a long run with faults only if its suite is named.
@@ -14,30 +14,21 @@ failures replaces such a long run with faults only if its suite is named.
 import argparse
 import dataclasses
 import json
-import pathlib
+import re
 from collections.abc import Iterable, Iterator
 
 import run
 import scenarios
 import suites
-from harness import results
+from harness import measured, results
 from harness.nodes import kafka
 
-PAGE = kafka.HERE.parent / "docs/conformance.md"
-README = kafka.HERE.parent / "README.md"
-BENCHMARKS = kafka.HERE.parent / "docs/benchmarks.md"
-# Rows of docs/benchmarks.md, by their first cell.
-HEADLINES = [
-    "CPU time per GB produced",
-    "CPU time per GB consumed",
-    "start with an empty directory on disk",
-    "restart with 1,000 partitions after kill -9",
-    "memory when idle",
-    "CPU time for 1,000,000 offset commits",
-    "share of one core for heartbeats of 10,000 groups",
-    "memory with 10,000 groups",
-    "size of the program",
-]
+ROOT = kafka.HERE.parent
+PAGE = ROOT / "docs/conformance.md"
+BENCHMARKS = ROOT / "docs/benchmarks.md"
+MEASURED = kafka.HERE / "measured.toml"
+MEASURED_PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", BENCHMARKS, ROOT / "docs/reliability.md"]
+MARK = re.compile(r"(?m)^<!-- (\S+): written by conformance/report\.py -->$")
 SIGNS = {results.PASSED: "✓", results.FAILED: "**✗**", results.CANNOT: "–", None: "·"}
 TARGETS = ("milena", "oracle")
 NOT_RUN = "not run"
@@ -60,35 +51,36 @@ class ClientRow:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("suites", nargs="*", metavar="SUITE", help="the suites whose results are taken over (default: all)")
-    named = [name.replace("-", "_") for name in parser.parse_args().suites]
+    parser.add_argument("--measured", action="store_true", help="write only the tables of measured.toml")
+    arguments = parser.parse_args()
+    named = [name.replace("-", "_") for name in arguments.suites]
     if unknown := [name for name in named if name not in run.SUITES]:
         parser.error(f"no such suite: {', '.join(unknown)}")
-    write(README, "figures", [*figures(BENCHMARKS.read_text()), ""])
-    write(PAGE, "results", updated(PAGE.read_text(), {target: load(target) for target in TARGETS}, named))
+    tables = measured.tables(MEASURED.read_text())
+    for page in MEASURED_PAGES:
+        page.write_text(with_tables(page.read_text(), tables))
+    if not arguments.measured:
+        text = PAGE.read_text()
+        PAGE.write_text(replaced(text, "results", updated(text, {target: load(target) for target in TARGETS}, named)))
 
 
-def figures(page):
-    """The headline figures: the name, Milena's and Kafka's figure of these rows of the page."""
-    rows = {}
-    for line in page.splitlines():
-        if line.startswith("| "):
-            name, *cells = (cell.strip() for cell in line.strip("|").split("|"))
-            rows[name] = cells
-    yield "| measured | Milena | Kafka |"
-    yield "|---|---:|---:|"
-    for name in HEADLINES:
-        if name not in rows:
-            raise SystemExit(f"{BENCHMARKS} has no row {name!r}")
-        yield f"| {' | '.join([name, *rows[name][:2]])} |"
+def with_tables(page: str, tables: dict[str, list[str]]) -> str:
+    """The page with the table that each of its marks names. Raises ValueError for an unknown name."""
+    for name in MARK.findall(page):
+        if name not in tables:
+            raise ValueError(f"{MEASURED.name} has no table {name}")
+        page = replaced(page, name, [*tables[name], ""])
+    return page
 
 
-def write(page: pathlib.Path, name: str, lines: Iterable[str]) -> None:
-    """Puts lines between the marks of that name."""
-    begin, end = f"<!-- {name}: written by conformance/report.py -->", f"<!-- end of {name} -->"
-    before, _, rest = page.read_text().partition(begin)
+def replaced(page: str, name: str, lines: Iterable[str]) -> str:
+    """The page with these lines between the marks of that name. Raises ValueError if a mark is missing."""
+    begin = f"<!-- {name}: written by conformance/report.py -->"
+    end = f"<!-- end of {name} -->"
+    before, _, rest = page.partition(begin)
     if end not in rest:
-        raise SystemExit(f"{page} lacks {begin} or {end}")
-    page.write_text("\n".join([before + begin, "", *lines, end]) + rest.partition(end)[2])
+        raise ValueError(f"the page lacks {begin} or {end}")
+    return "\n".join([before + begin, "", *lines, end]) + rest.partition(end)[2]
 
 
 def load(target: str) -> dict:
