@@ -5,7 +5,7 @@ use connect_model::settings::{Plugin, reference};
 use connect_model::transforms::{PREDICATES, TRANSFORMS};
 
 const MARK: &str =
-    "<!-- The rest is written by `MILENA_WRITE_DOCS=1 cargo test reference_page` in connect/. -->\n";
+    "<!-- The rest is written by `MILENA_WRITE_DOCS=1 cargo test -p connect-model reference_page`. -->\n";
 
 fn section<T>(title: &str, plugins: &[Plugin<T>]) -> String {
     let mut text = format!("\n## {title}\n");

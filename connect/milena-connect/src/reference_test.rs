@@ -1,15 +1,16 @@
-//! The part of docs/connect.md below its mark is made of the key definitions. `MILENA_WRITE_DOCS=1` writes it.
+//! Below their marks, docs/connect-keys.md and docs/connect-worker.md are made of the definitions of keys and metrics.
+//! `MILENA_WRITE_DOCS=1` writes them.
 
 use connect_model::settings::{Key, Plugin, reference};
 use connect_worker::{COMMON_KEYS, JAVA_KEYS, METRICS, SINK_KEYS, SOURCE_KEYS, WORKER_KEYS};
 use connector::Class;
 
 const MARK: &str =
-    "<!-- The rest is written by `MILENA_WRITE_DOCS=1 cargo test reference` in connect/. -->\n";
+    "<!-- The rest is written by `MILENA_WRITE_DOCS=1 cargo test -p milena-connect reference`. -->\n";
 
 fn section<T>(plugin: &Plugin<T>, keys: &[Key]) -> String {
     let Plugin { class, summary, .. } = plugin;
-    format!("\n### {}\n\n`{class}`. {summary}\n\n{}", class.rsplit('.').next().unwrap(), reference(keys))
+    format!("\n### `{class}`\n\n{summary}\n\n{}", reference(keys))
 }
 
 /// Keys that an earlier class has, too, are only named if they are many.
@@ -30,13 +31,11 @@ fn connector(class: &Class, earlier: &[&Class]) -> String {
     format!("{}\nIt also has these keys of `{other}`: `{names}`.\n", section(&class.plugin, &own))
 }
 
-fn generated() -> String {
-    let (mut catalog, converters) = (crate::catalog(), registry_converters::CONVERTERS);
+fn connector_keys() -> String {
+    let mut catalog = crate::catalog();
     // Not every build has this class, so its crate writes its keys into its own page.
     catalog.classes.retain(|class| class.plugin.class != crate::ICEBERG);
-    let mut text =
-        "\n## Connectors\n\nThe sink for Iceberg has [its keys on its page](connect-iceberg.md#keys).\n"
-            .to_owned();
+    let mut text = "\n## Common keys\n".to_owned();
     for (title, keys) in [
         ("All connectors", COMMON_KEYS),
         ("All sources", SOURCE_KEYS),
@@ -46,18 +45,23 @@ fn generated() -> String {
         text += &format!("\n### {title}\n\n{}", reference(keys));
     }
     text.extend(catalog.wrappers.iter().map(|wrapper| section(wrapper, wrapper.keys)));
+    text += "\n## Classes\n";
     text.extend(
         catalog.classes.iter().enumerate().map(|(at, class)| connector(class, &catalog.classes[..at])),
     );
 
+    let converters = registry_converters::CONVERTERS;
     let is_shared =
         |key: &Key| converters.iter().all(|plugin| plugin.keys.iter().any(|own| own.name == key.name));
     let split = |keys: &[Key]| keys.iter().copied().partition::<Vec<_>, _>(is_shared);
     text +=
         &format!("\n## Settings of the registry's converters\n\n{}", reference(&split(converters[0].keys).0));
     text.extend(converters.iter().map(|plugin| section(plugin, &split(plugin.keys).1)));
+    text
+}
 
-    text += &format!("\n## Settings of the worker\n\n{}", reference(WORKER_KEYS));
+fn worker_keys_and_metrics() -> String {
+    let mut text = format!("\n## Settings of the worker\n\n{}", reference(WORKER_KEYS));
     text += &format!(
         "\nWithout effect, and named in a warning: `{}`.\n",
         JAVA_KEYS.join("`, `").replace(".`", ".*`")
@@ -69,13 +73,22 @@ fn generated() -> String {
     text
 }
 
-#[test]
-fn the_page_has_every_key_and_metric() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/connect.md");
-    let page = std::fs::read_to_string(path).unwrap();
-    let expected = [page.split(MARK).next().unwrap(), MARK, &generated()].concat();
+fn check(name: &str, generated: &str) {
+    let path = format!("{}/../../docs/{name}", env!("CARGO_MANIFEST_DIR"));
+    let page = std::fs::read_to_string(&path).unwrap();
+    let expected = [page.split(MARK).next().unwrap(), MARK, generated].concat();
     if std::env::var_os("MILENA_WRITE_DOCS").is_some() {
         return std::fs::write(path, expected).unwrap();
     }
-    assert!(page == expected, "the page is outdated: {MARK}");
+    assert!(page == expected, "docs/{name} is outdated: {MARK}");
+}
+
+#[test]
+fn the_page_of_connectors_has_every_key() {
+    check("connect-keys.md", &connector_keys());
+}
+
+#[test]
+fn the_page_of_the_worker_has_every_key_and_metric() {
+    check("connect-worker.md", &worker_keys_and_metrics());
 }

@@ -150,11 +150,11 @@ pub(crate) const KEYS: &[Key] = &[
 
 #[cfg(test)]
 mod tests {
-    const MARK: &str = "<!-- The rest is written by `MILENA_WRITE_DOCS=1 cargo test -p iceberg-connector` in connect/. -->\n\n";
+    const MARK: &str = "<!-- The rest is written by `MILENA_WRITE_DOCS=1 cargo test -p iceberg-connector --features sink`. -->\n\n";
 
     #[test]
     fn the_page_has_every_key() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/connect-iceberg.md");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/connect-keys-iceberg.md");
         let (page, keys) =
             (std::fs::read_to_string(path).unwrap(), connect_model::settings::reference(super::KEYS));
         let expected = [page.split(MARK).next().unwrap(), MARK, &keys].concat();
