@@ -4,6 +4,7 @@ use std::io::Write;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use md5::Md5;
 use sha2::{Digest, Sha256};
 
 /// `content` as gzip, without name and time.
@@ -15,7 +16,16 @@ pub fn gzip(content: &[u8]) -> Vec<u8> {
 
 /// The SHA-256 of `content`, in hexadecimal.
 pub fn sha256(content: &[u8]) -> String {
-    Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
+    hexadecimal(&Sha256::digest(content))
+}
+
+/// The MD5 of `content`, in hexadecimal. Debian's tools find damaged files with it; it protects nothing.
+pub fn md5(content: &[u8]) -> String {
+    hexadecimal(&Md5::digest(content))
+}
+
+fn hexadecimal(digest: &[u8]) -> String {
+    digest.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// What `sha256sum --check` reads: a line for each of `files`, which are names with contents.

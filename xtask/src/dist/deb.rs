@@ -4,9 +4,8 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use super::archive::gzip;
+use super::archive::{gzip, md5};
 use super::calendar::rfc5322;
-use super::md5::md5;
 use super::tar::{Entry, archive, tree};
 use super::{Release, kafka_commands};
 

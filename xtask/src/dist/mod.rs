@@ -30,7 +30,6 @@ mod calendar;
 mod deb;
 mod kafka_commands;
 mod kafka_image;
-mod md5;
 mod oci;
 mod portable;
 mod share;

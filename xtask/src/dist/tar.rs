@@ -1,14 +1,10 @@
 //! Archives in tar's format (POSIX ustar): the same entries give the same bytes.
 
-/// Longer names would need an extension.
-const NAME_MAX: usize = 100;
-const BLOCK: usize = 512;
-/// Archives end at a multiple of this, as in GNU tar.
-const RECORD: usize = 20 * BLOCK;
+use tar::{Builder, EntryType, Header};
 
 /// An entry of an archive.
 pub struct Entry<'a> {
-    /// Its path; that of a directory ends in a slash.
+    /// Its path, of at most 100 bytes; that of a directory ends in a slash.
     pub path: &'a str,
     /// Its permissions.
     pub mode: u32,
@@ -39,14 +35,11 @@ impl<'a> Entry<'a> {
 
 /// The archive of `entries`, all with the same time.
 pub fn archive<'a>(entries: impl IntoIterator<Item = Entry<'a>>, epoch: u64) -> Vec<u8> {
-    let mut archive = Vec::new();
+    let mut archive = Builder::new(Vec::new());
     for entry in entries {
-        archive.extend_from_slice(&header(&entry, epoch));
-        archive.extend_from_slice(entry.content);
-        archive.resize(archive.len().next_multiple_of(BLOCK), 0);
+        archive.append(&header(&entry, epoch), entry.content).expect("memory takes all");
     }
-    archive.resize((archive.len() + 2 * BLOCK).next_multiple_of(RECORD), 0);
-    archive
+    archive.into_inner().expect("memory takes all")
 }
 
 /// The archive of `files` (path, mode, content) and their parent directories, each once.
@@ -65,34 +58,28 @@ pub fn tree(files: &[(impl AsRef<str>, u32, &[u8])], epoch: u64) -> Vec<u8> {
     archive(entries, epoch)
 }
 
-fn header(entry: &Entry<'_>, epoch: u64) -> [u8; BLOCK] {
-    assert!(entry.path.len() <= NAME_MAX, "{}: our paths are short", entry.path);
-    let mut header = [0; BLOCK];
-    let mut put = |at: usize, text: &[u8]| header[at..at + text.len()].copy_from_slice(text);
-    put(0, entry.path.as_bytes());
-    put(100, format!("{:07o}", entry.mode).as_bytes());
-    put(108, format!("{:07o}", entry.owner).as_bytes());
-    put(116, format!("{:07o}", entry.owner).as_bytes());
-    put(124, format!("{:011o}", entry.content.len()).as_bytes());
-    put(136, format!("{epoch:011o}").as_bytes());
-    // The checksum is computed with spaces in its own field.
-    put(148, b"        ");
-    put(
-        156,
-        match entry {
-            Entry { path, .. } if path.ends_with('/') => b"5",
-            Entry { target: "", .. } => b"0",
-            _ => b"2",
-        },
-    );
-    put(157, entry.target.as_bytes());
-    put(257, b"ustar\x0000");
+fn header(entry: &Entry<'_>, epoch: u64) -> Header {
+    let mut header = Header::new_ustar();
+    // `set_path` would remove the `./` with which the paths in Debian's packages start.
+    let name = &mut header.as_old_mut().name;
+    assert!(entry.path.len() <= name.len(), "{}: our paths are short", entry.path);
+    name[..entry.path.len()].copy_from_slice(entry.path.as_bytes());
+    header.set_entry_type(match entry {
+        Entry { path, .. } if path.ends_with('/') => EntryType::Directory,
+        Entry { target: "", .. } => EntryType::Regular,
+        _ => EntryType::Symlink,
+    });
+    header.set_link_name_literal(entry.target).expect("our paths are short");
+    header.set_mode(entry.mode);
+    header.set_uid(entry.owner.into());
+    header.set_gid(entry.owner.into());
+    header.set_size(entry.content.len() as u64);
+    header.set_mtime(epoch);
     if entry.owner == 0 {
-        put(265, b"root");
-        put(297, b"root");
+        header.set_username("root").expect("the name is short");
+        header.set_groupname("root").expect("the name is short");
     }
-    let sum: u32 = header.iter().map(|byte| u32::from(*byte)).sum();
-    header[148..155].copy_from_slice(format!("{sum:06o}\0").as_bytes());
+    header.set_cksum();
     header
 }
 
@@ -110,7 +97,6 @@ mod tests {
             Entry::link("./a/c", "b"),
         ];
         let archive = archive(entries, 86_400);
-        assert_eq!(archive.len() % RECORD, 0);
         let mut tar = Command::new("tar")
             .args(["--list", "--verbose", "--numeric-owner", "--utc", "--full-time"])
             .stdin(Stdio::piped())

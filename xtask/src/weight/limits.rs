@@ -24,7 +24,7 @@ impl Limits {
     /// Reads the limits of this repository.
     ///
     /// # Errors
-    /// When the file cannot be read, or has a line that is not `NAME = NUMBER`, a heading or a comment.
+    /// When the file cannot be read, lacks a section, or has a limit that is no whole number.
     pub fn read() -> anyhow::Result<Self> {
         let text = std::fs::read_to_string(root().join("weight.toml"));
         Self::parse(&text.context("weight.toml")?).context("weight.toml")
@@ -44,23 +44,13 @@ impl Limits {
     }
 
     fn parse(text: &str) -> anyhow::Result<Self> {
-        let mut sections: BTreeMap<&str, BTreeMap<String, u64>> = BTreeMap::new();
-        let mut section = "";
-        for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
-            if line.starts_with('[') {
-                section = line;
-                continue;
-            }
-            let (name, number) = line.split_once(" = ").with_context(|| format!("no limit in `{line}`"))?;
-            let number = number.replace('_', "").parse().with_context(|| format!("no number in `{line}`"))?;
-            sections.entry(section).or_default().insert(name.trim_matches('"').to_owned(), number);
-        }
-        let mut take = |name| sections.remove(name).with_context(|| format!("no section {name}"));
+        let mut sections: BTreeMap<String, BTreeMap<String, u64>> = toml::from_str(text)?;
+        let mut take = |name: &str| sections.remove(name).with_context(|| format!("no section [{name}]"));
         Ok(Self {
-            program_bytes: take("[program]")?.remove("bytes").context("no bytes in [program]")?,
-            worker_bytes: take("[worker]")?.remove("bytes").context("no bytes in [worker]")?,
-            crate_kilobytes: take("[crates]")?,
-            copies: take("[copies]")?,
+            program_bytes: take("program")?.remove("bytes").context("no bytes in [program]")?,
+            worker_bytes: take("worker")?.remove("bytes").context("no bytes in [worker]")?,
+            crate_kilobytes: take("crates")?,
+            copies: take("copies")?,
         })
     }
 }
