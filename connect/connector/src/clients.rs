@@ -156,7 +156,7 @@ impl From<ClientError> for Fault {
             }
             _ => Some("correct the topic or the settings that the cause names, then restart"),
         };
-        Self { cause: error.to_string(), remedy: remedy.map(str::to_owned) }
+        Self::new(error.to_string(), remedy.map(str::to_owned))
     }
 }
 

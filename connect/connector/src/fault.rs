@@ -15,17 +15,24 @@ pub struct Fault {
     pub cause: String,
     /// What a person has to do; `None` if the fault can pass by itself.
     pub remedy: Option<String>,
+    /// The server's code for the error, such as an SQLSTATE. Connectors decide by the code, never by the words of the cause.
+    pub code: Option<Box<str>>,
 }
 
 impl Fault {
+    /// A fault without a code, which is temporary unless it has a remedy.
+    pub fn new(cause: String, remedy: Option<String>) -> Self {
+        Self { cause, remedy, code: None }
+    }
+
     /// A fault that needs a person. The state becomes FAILED.
     pub fn lasting(cause: impl Display, remedy: impl Display) -> Self {
-        Self { cause: cause.to_string(), remedy: Some(remedy.to_string()) }
+        Self::new(cause.to_string(), Some(remedy.to_string()))
     }
 
     /// A fault that can pass, such as a server that is down. The worker tries again without end, and shows the cause meanwhile.
     pub fn temporary(cause: impl Display) -> Self {
-        Self { cause: cause.to_string(), remedy: None }
+        Self::new(cause.to_string(), None)
     }
 
     /// The fault for a task of the runtime that has panicked.
@@ -36,6 +43,16 @@ impl Fault {
     /// Whether the worker tries again.
     pub fn is_temporary(&self) -> bool {
         self.remedy.is_none()
+    }
+
+    /// Adds the server's code for the error.
+    pub fn with_code(self, code: &str) -> Self {
+        Self { code: Some(code.into()), ..self }
+    }
+
+    /// Whether the server has sent this code.
+    pub fn has_code(&self, code: &str) -> bool {
+        self.code.as_deref() == Some(code)
     }
 
     /// Puts the subject before the cause.

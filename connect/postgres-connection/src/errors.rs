@@ -13,16 +13,6 @@ pub fn malformed() -> Fault {
     Fault::lasting("the answer does not follow PostgreSQL's protocol", "check the host and the port")
 }
 
-/// Whether the server has sent this SQLSTATE.
-pub fn has_code(fault: &Fault, code: &str) -> bool {
-    code_of(fault) == Some(code)
-}
-
-/// The SQLSTATE of a fault that the server has sent.
-pub fn code_of(fault: &Fault) -> Option<&str> {
-    fault.cause.rsplit_once("(SQLSTATE ")?.1.strip_suffix(')')
-}
-
 /// A number in an answer.
 pub fn number<T: FromStr>(text: &str) -> Result<T, Fault> {
     text.parse().map_err(|_| malformed())
@@ -37,20 +27,22 @@ pub(crate) fn of_socket(error: std::io::Error) -> Fault {
     }
 }
 
-/// The fault for an `ErrorResponse`. Its detail can show a row, and is left out.
+/// The fault for an `ErrorResponse`, with the SQLSTATE as its code. The detail can show a row, and is left out.
 pub(crate) fn of_server(body: &[u8]) -> Fault {
     let text = String::from_utf8_lossy(body);
     let field = |letter| text.split('\0').find_map(|field| field.strip_prefix::<char>(letter));
     let code = field('C').unwrap_or_default();
     let cause = format!("{:.500} (SQLSTATE {code:.5})", field('M').unwrap_or_default());
     let remedy = match code {
-        _ if TEMPORARY.iter().any(|start| code.starts_with(start)) => return Fault::temporary(cause),
+        _ if TEMPORARY.iter().any(|start| code.starts_with(start)) => {
+            return Fault::temporary(cause).with_code(code);
+        }
         "28000" | "28P01" => "correct the user, the password, sslmode or the server's pg_hba.conf",
         "3D000" => "correct the name of the database",
         "42501" => "grant this right to the user, and restart the task",
         _ => field('H').unwrap_or("correct the database or the settings, and restart the task"),
     };
-    Fault::lasting(cause, remedy)
+    Fault::lasting(cause, remedy).with_code(code)
 }
 
 #[cfg(test)]
@@ -59,7 +51,20 @@ mod tests {
 
     #[test]
     fn the_code_decides_and_the_detail_is_hidden() {
-        assert_eq!(of_server(b"C57P01\0Mbye\0Da row\0\0"), Fault::temporary("bye (SQLSTATE 57P01)"));
-        assert_eq!(of_server(b"C55000\0Mno\0Htry\0\0"), Fault::lasting("no (SQLSTATE 55000)", "try"));
+        assert_eq!(
+            of_server(b"C57P01\0Mbye\0Da row\0\0"),
+            Fault::temporary("bye (SQLSTATE 57P01)").with_code("57P01")
+        );
+        assert_eq!(
+            of_server(b"C55000\0Mno\0Htry\0\0"),
+            Fault::lasting("no (SQLSTATE 55000)", "try").with_code("55000")
+        );
+    }
+
+    #[test]
+    fn the_code_does_not_depend_on_the_cause() {
+        let reworded = Fault { cause: "other words".into(), ..of_server(b"C42704\0Mno\0\0") };
+        assert!(reworded.about("the slot").has_code("42704"));
+        assert!(!Fault::temporary("no (SQLSTATE 42704)").has_code("42704"));
     }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use connector::Fault;
-pub use errors::{code_of, has_code, malformed, number};
+pub use errors::{malformed, number};
 pub use login::{Login, Purpose, Server};
 use net::client::Stream;
 pub use postgres_protocol::escape::{escape_identifier as identifier, escape_literal as literal};

@@ -106,12 +106,14 @@ impl Handle {
     /// A temporary fault leaves the state RUNNING, and shows as its trace.
     pub(crate) fn set_fault(&self, fault: &Fault) {
         let hidden = |text: &str| self.settings.lock().0.hide_in(text);
-        let fault = Fault { cause: hidden(&fault.cause), remedy: fault.remedy.as_deref().map(hidden) };
+        let fault = Fault::new(hidden(&fault.cause), fault.remedy.as_deref().map(hidden));
         let state = if fault.is_temporary() { State::Running } else { State::Failed };
         match (self.set_report(state, Some(fault.to_string().into())), fault) {
             (false, _) => {}
-            (true, Fault { cause, remedy: None }) => tracing::warn!(job = %self.job, cause, "trying again"),
-            (true, Fault { cause, remedy: Some(help) }) => {
+            (true, Fault { cause, remedy: None, .. }) => {
+                tracing::warn!(job = %self.job, cause, "trying again")
+            }
+            (true, Fault { cause, remedy: Some(help), .. }) => {
                 tracing::error!(code = "connector-failed", job = %self.job, cause, help, "failed")
             }
         }

@@ -82,7 +82,7 @@ async fn open(
     let (mut pause, mut reported) = (Duration::from_millis(20), None);
     loop {
         let cause = match Box::pin(Worker::open(settings.clone(), catalog.clone())).await {
-            Err(Fault { cause, remedy: None }) => cause,
+            Err(Fault { cause, remedy: None, .. }) => cause,
             opened => return opened.map(|(worker, readers)| (Arc::new(worker), readers)),
         };
         // A topic that was just created needs a moment, which is not worth a warning.

@@ -44,9 +44,8 @@ impl Connection {
                 Err(fault) => faults.push(fault),
             }
         }
-        let both = |first: Fault, next: Fault| Fault {
-            cause: format!("{}; {}", first.cause, next.cause),
-            remedy: next.remedy.and(first.remedy),
+        let both = |first: Fault, next: Fault| {
+            Fault::new(format!("{}; {}", first.cause, next.cause), next.remedy.and(first.remedy))
         };
         Err(faults.into_iter().reduce(both).expect("a server has an address"))
     }

@@ -34,7 +34,7 @@ pub(crate) async fn recognise(
                 let cause = format!("the look-up of a stored event answers {kind:.100}");
                 let remedy =
                     (kind == "security_exception").then(|| "let the user read the data stream".into());
-                outcomes[*at] = Outcome::Failed(Fault { cause, remedy });
+                outcomes[*at] = Outcome::Failed(Fault::new(cause, remedy));
             } else if stored.get("_source") == Some(&line(&actions[*at], 1)) {
                 outcomes[*at] = Outcome::Written;
             }

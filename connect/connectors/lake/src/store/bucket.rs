@@ -185,6 +185,6 @@ impl Bucket {
                 Some("check the address and the rules of the bucket, then restart the task")
             }
         };
-        Fault { cause: format!("{}: {error}", self.address), remedy: remedy.map(str::to_owned) }
+        Fault::new(format!("{}: {error}", self.address), remedy.map(str::to_owned))
     }
 }

@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use connector::{Commit, Fault};
-use postgres_connection::{Connection, Frame, Purpose, has_code, identifier, malformed};
+use postgres_connection::{Connection, Frame, Purpose, identifier, malformed};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, sleep_until};
 
 use super::decoding::Decoder;
@@ -169,7 +169,7 @@ impl Stream<'_, '_> {
 
 /// The only undefined object that a stream can report is its publication.
 fn explained(fault: Fault) -> Fault {
-    if has_code(&fault, "42704") { no_publication() } else { fault }
+    if fault.has_code("42704") { no_publication() } else { fault }
 }
 
 fn no_publication() -> Fault {

@@ -5,9 +5,7 @@ use std::time::Duration;
 use connect_model::Type;
 use connect_model::settings::{Config, Problems};
 use connector::{Directories, Fault};
-use postgres_connection::{
-    Connection, Login, Purpose, Reader, Server, TlsOptions, code_of, has_code, literal, malformed,
-};
+use postgres_connection::{Connection, Login, Purpose, Reader, Server, TlsOptions, literal, malformed};
 
 use super::answers::{CellType, Error, Row, Shape};
 use crate::url::{Url, problem};
@@ -71,11 +69,11 @@ impl Link {
         self.start(statements).await?;
         match self.next_of(b'Z').await {
             // Types such as ltree and hstore report bad values as errors of syntax, or as internal errors.
-            Err(Error::Fault(fault)) if has_code(&fault, "42601") => {
+            Err(Error::Fault(fault)) if fault.has_code("42601") => {
                 self.0.next_of(b'Z').await?;
                 Err(Error::of_state("42601", ""))
             }
-            Err(Error::Fault(fault)) if has_code(&fault, "XX000") => {
+            Err(Error::Fault(fault)) if fault.has_code("XX000") => {
                 Err(Fault::lasting("an internal error (SQLSTATE XX000)", "read the log of the server").into())
             }
             answer => answer.map(drop),
@@ -113,7 +111,7 @@ impl Link {
 }
 
 fn judge(fault: Fault) -> Error {
-    let code = code_of(&fault).unwrap_or_default();
+    let code = fault.code.as_deref().unwrap_or_default();
     let begins = |starts: &[&str]| starts.iter().any(|start| code.starts_with(start));
     match code {
         // A former primary takes no writes.
