@@ -71,6 +71,7 @@ pub(crate) async fn run(
         let served = tokio::task::block_in_place(|| console.serve(&config, &node, services.registry()));
         served.inspect_err(|failure| tracing::warn!(%failure, "there is no console")).ok()
     });
+    let (link, console) = console.unzip();
     let announcement = Announcement {
         cluster_id: node.cluster_id().to_owned(),
         is_cluster_new: node.is_cluster_new(),
@@ -78,7 +79,7 @@ pub(crate) async fn run(
         callers,
         bootstrap: bootstrap.clone(),
         monitoring: node.monitoring_address().map(str::to_owned),
-        console,
+        console: link,
         services: service_urls,
         log_dirs: config.log_dirs.clone(),
         time_to_ready: started_at.elapsed(),
@@ -123,7 +124,8 @@ pub(crate) async fn run(
     }
     tracing::info!("stopping; another signal, a second from now or later, ends the node at once");
     names.abort();
-    // The services need the node for their last requests.
+    // The console and the services need the node for their last requests.
+    drop(console);
     let stop = async {
         services.stop().await;
         node.stop(GRACE).await

@@ -1,16 +1,16 @@
 //! Turns a request into its response: checks the host and the origin, finds the session, and calls the page.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use client::Secret;
 use connection::audited::Audited;
+use io::{Blocking, BoxFuture};
 use percent_encoding::percent_decode_str;
 use terminal::failure::{Failure, FailureClass};
 use tokio::time::Instant;
 use types::{ColdCollect, ErrorCode};
-use web::site::header::{self, HeaderName};
-use web::site::{Method, Pages, Request, Response, StatusCode, client_address};
+use web_api::header::{self, HeaderName};
+use web_api::{Method, Refusal, Request, Response, Service, StatusCode};
 
 use crate::access::Session;
 use crate::html::{Frame, Page, assets};
@@ -21,52 +21,89 @@ use crate::routes::{self, Show};
 use crate::visit::Visit;
 use crate::{Console, catch_up, openapi};
 
-impl Pages for Console {
-    fn answer_at_once(&self, request: &Request) -> Option<Response> {
-        // A health probe may send any host name, so these paths skip the host check. The response reveals nothing about a cluster.
-        if matches!(self.address.inner(request.uri().path()), "/livez" | "/readyz") {
-            return Some(response::whole(StatusCode::OK, TEXT, "ok\n"));
-        }
-        if ![Method::GET, Method::HEAD, Method::POST].contains(request.method()) {
-            return Some(wrong_method(self.address.inner(request.uri().path())));
-        }
-        // An event needs the client's address, so with a trail the refusal is left to `answer`.
-        let (status, reason) = admit(self, request).err().filter(|_| !self.trail.is_on())?;
-        Some(response::whole(status, TEXT, reason))
+/// Pages that are made at one time, each on a thread; further requests wait.
+pub(crate) const ANSWERS_MAX: usize = 16;
+
+impl Service for Console {
+    fn answer(self: Arc<Self>, mut request: Request) -> BoxFuture<'static, Response> {
+        Box::pin(async move {
+            if let Some(response) = self.answer_at_once(&request) {
+                return response;
+            }
+            let body = match request.whole_body().await {
+                Ok(body) => body,
+                Err(refusal) => return self.refuse(refusal),
+            };
+            let turn = self.answers.clone().acquire_owned().await;
+            let work = move || {
+                // The turn lasts until the work is done, also if the client has gone.
+                let _turn = turn;
+                self.answer_and_audit(&request, &body)
+            };
+            Blocking::Threads.run(work).await
+        })
     }
 
-    fn answer(self: Arc<Self>, request: &Request, peer: IpAddr) -> Response {
-        let peer = client_address(request, peer, &self.trusted_proxies);
-        let mut audited = Audited::new(&self.trail, "console", Some(peer));
-        let response = if let Err((status, reason)) = admit(&self, request) {
-            audited.route(request.method().as_str(), "*");
-            audited.rule(&"a foreign Host or Origin");
-            response::whole(status, TEXT, reason)
+    fn refuse(&self, refusal: Refusal) -> Response {
+        // In the console, 429 means too many failed logins.
+        let status = if matches!(refusal, Refusal::Busy(_)) {
+            StatusCode::SERVICE_UNAVAILABLE
         } else {
-            answer(&self, request, peer, &mut audited)
+            refusal.status()
         };
-        audited.end(response.status().as_u16());
-        response
+        response::whole(status, TEXT, format!("{status}\n"))
     }
 }
 
-fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr, audited: &mut Audited) -> Response {
-    let path = console.address.inner(request.uri().path());
-    let cookies = request.headers().get_all(header::COOKIE).into_iter();
+impl Console {
+    /// The response to a request that needs neither its body nor a thread.
+    fn answer_at_once(&self, request: &Request) -> Option<Response> {
+        // A health probe may send any host name, so these paths skip the host check. The response reveals nothing about a cluster.
+        if matches!(self.address.inner(request.path()), "/livez" | "/readyz") {
+            return Some(response::whole(StatusCode::OK, TEXT, "ok\n"));
+        }
+        if ![Method::GET, Method::HEAD, Method::POST].contains(&request.method) {
+            return Some(wrong_method(self.address.inner(request.path())));
+        }
+        let (status, reason) = admit(self, request).err()?;
+        let mut audited = self.audited(request);
+        audited.route(request.method.as_str(), "*");
+        audited.rule(&"a foreign Host or Origin");
+        audited.end(status.as_u16());
+        Some(response::whole(status, TEXT, reason))
+    }
+
+    fn answer_and_audit(self: &Arc<Self>, request: &Request, body: &[u8]) -> Response {
+        let mut audited = self.audited(request);
+        let response = answer(self, request, body, &mut audited);
+        audited.end(response.status.as_u16());
+        response
+    }
+
+    fn audited(&self, request: &Request) -> Audited {
+        Audited::new(&self.trail, "console", Some(request.client))
+    }
+}
+
+fn answer(console: &Arc<Console>, request: &Request, body: &[u8], audited: &mut Audited) -> Response {
+    let path = console.address.inner(request.path());
+    let cookies = request.headers.get_all(header::COOKIE).into_iter();
     let ids: Vec<&str> = cookies.flat_map(|it| console.address.sessions_in(it.as_bytes())).collect();
     let session = ids.iter().find_map(|id| console.sessions.find(id, Instant::now()));
     let session = session.or_else(|| bearer(console, request, audited)).unwrap_or_default();
-    let query = Query::parse(request.uri().query().unwrap_or_default().as_bytes());
+    let query = Query::parse(request.uri.query().unwrap_or_default().as_bytes());
     let (path, is_json) = match path.strip_prefix("/api") {
         Some(inner) if inner.is_empty() || inner.starts_with('/') => (inner, true),
         _ => (path, false),
     };
     let frame = Frame { console, session: &session, visit: None, is_json };
-    let form = (request.method() == Method::POST).then(|| Query::parse(request.body()));
+    let form = (request.method == Method::POST).then(|| Query::parse(body));
     match (path, form) {
-        ("" | "/", None) if query.has("token") => login::log_in(&frame, &ids, &query, peer, audited),
+        ("" | "/", None) if query.has("token") => {
+            login::log_in(&frame, &ids, &query, request.client, audited)
+        }
         ("" | "/", None) => clusters::show(&frame),
-        ("/login", Some(form)) => login::log_in(&frame, &ids, &form, peer, audited),
+        ("/login", Some(form)) => login::log_in(&frame, &ids, &form, request.client, audited),
         ("/logout", Some(_)) => login::log_out(console, &ids),
         ("/openapi.json", None) => openapi::describe(console),
         (path, form) => assets::find(path)
@@ -79,7 +116,7 @@ fn answer(console: &Arc<Console>, request: &Request, peer: IpAddr, audited: &mut
 fn admit(console: &Console, request: &Request) -> Result<(), (StatusCode, &'static str)> {
     let host = headers(request, header::HOST).next().unwrap_or_default();
     let origin = headers(request, header::ORIGIN).next().unwrap_or_default();
-    match *request.method() {
+    match request.method {
         _ if !console.address.is_own_host(host) => Err((
             StatusCode::MISDIRECTED_REQUEST,
             "The console does not answer to this host name. Set milena.console.url, or --url, to its address.\n",
@@ -107,7 +144,7 @@ fn wrong_method(path: &str) -> Response {
 }
 
 fn headers(request: &Request, name: HeaderName) -> impl Iterator<Item = &str> {
-    request.headers().get_all(name).into_iter().filter_map(|value| value.to_str().ok())
+    request.headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok())
 }
 
 /// Creates a session that lasts for this request only, if the `Authorization` header carries the console's token as a bearer token.

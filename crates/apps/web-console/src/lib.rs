@@ -37,6 +37,7 @@ mod routes;
 mod visit;
 mod watch;
 
+use std::mem::ManuallyDrop;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 
@@ -46,9 +47,10 @@ use commands::caller::LastMoves;
 use config::ConsoleUrl;
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
+use tokio::sync::Semaphore;
 use web::access::Throttle;
-use web::site::Site;
-pub use web::site::TrustedProxy;
+pub use web_api::TrustedProxy;
+use web_api::{ServerThread, Serving};
 
 use crate::access::{ConsoleAddress, Sessions};
 use crate::cluster::Cluster;
@@ -79,19 +81,20 @@ struct Console {
     token: Secret,
     sessions: Sessions,
     throttle: Throttle,
-    trusted_proxies: Vec<TrustedProxy>,
+    /// The turns of the pages that are being made.
+    answers: Arc<Semaphore>,
     is_read_only: bool,
     trail: Trail,
     last_moves: LastMoves,
     runtime: Handle,
 }
 
-/// Serves the console on `sockets` until the process ends. All sockets have the same port. Returns the URL to open in a browser. The URL
-/// includes the console's login token if at least one cluster has no user logins.
+/// Serves the console on `sockets`, which all have the same port. Returns the URL to open in a browser, and the server, which stops when it
+/// is dropped. The URL includes the console's login token if at least one cluster has no user logins.
 ///
 /// # Errors
 /// If the settings of a cluster cannot be used, or a thread cannot be started.
-pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<String, Failure> {
+pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<(String, Serving), Failure> {
     let failed = |error| Failure::runtime("threads", format!("cannot start the console: {error}"));
     let addresses = sockets.iter().map(TcpListener::local_addr).collect::<Result<Vec<SocketAddr>, _>>();
     let address = ConsoleAddress::new(addresses.map_err(failed)?, settings.host_names, settings.url);
@@ -101,23 +104,26 @@ pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<String, Fa
         true => address.link(),
         false => format!("{}?token={token}", address.link()),
     };
-    let site = Site::new(sockets).map_err(failed)?;
+    // The threads of watches and pages use this runtime until the process ends.
+    let thread = ManuallyDrop::new(ServerThread::start("milena-site").map_err(failed)?);
     let console = Arc::new(Console {
         clusters,
         address,
         token: token.into(),
         sessions: Sessions::default(),
         throttle: Throttle::default(),
-        trusted_proxies: settings.trusted_proxies,
+        answers: Arc::new(Semaphore::new(answer::ANSWERS_MAX)),
         is_read_only: settings.is_read_only,
         trail: settings.trail,
         last_moves: LastMoves::default(),
-        runtime: site.runtime().clone(),
+        runtime: thread.runtime().clone(),
     });
-    site.serve(console.clone()).map_err(failed)?;
+    let http =
+        web_api::Settings { trusted_proxies: settings.trusted_proxies, ..web_api::Settings::for_pages() };
+    let serving = thread.serve(sockets, http, console.clone()).map_err(failed)?;
     for cluster in &console.clusters {
         cluster.begin_watch(&console.runtime)?;
     }
     io::spawn_on(&console.runtime, console.sessions.expire());
-    Ok(link)
+    Ok((link, serving))
 }

@@ -1,7 +1,7 @@
 //! The description of the JSON API (OpenAPI 3.1), made from the tables of routes and changes.
 
 use serde_json::{Map, Value, json};
-use web::site::{Response, StatusCode};
+use web_api::{Response, StatusCode};
 
 use crate::changes::{BUS_CHANGES, CHANGES, CONNECTOR_CHANGES, Change, Kind, RULE_CHANGES, SCHEMA_CHANGES};
 use crate::routes::{BUS_ROUTES, CONNECTOR_ROUTES, ROUTES, Route, SCHEMA_ROUTES, Show};

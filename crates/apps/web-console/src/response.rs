@@ -4,16 +4,15 @@ use std::io;
 
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Format, Report, Value, View};
-use web::site::header::{self, HeaderName, HeaderValue};
-use web::site::{Content, Response, Sink, StatusCode};
+use web_api::header::{self, HeaderName, HeaderValue};
+use web_api::{Response, Sink, StatusCode};
 
-const HEADERS: [(HeaderName, &str); 5] = [
+const HEADERS: [(HeaderName, &str); 4] = [
     (
         header::CONTENT_SECURITY_POLICY,
         "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'",
     ),
     (header::CACHE_CONTROL, "no-store"),
-    (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     // The policy is not the stricter `no-referrer`, because browsers would then not send the console's origin when they submit a form. The
     // console refuses a POST without that origin.
     (header::REFERRER_POLICY, "same-origin"),
@@ -24,13 +23,11 @@ const HEADERS: [(HeaderName, &str); 5] = [
 pub(crate) const TEXT: &str = "text/plain; charset=utf-8";
 pub(crate) const HTML: &str = "text/html; charset=utf-8";
 
-fn new(status: StatusCode, content_type: &'static str, content: Content) -> Response {
-    let mut response = Response::new(content);
-    *response.status_mut() = status;
-    for (name, value) in HEADERS.into_iter().chain([(header::CONTENT_TYPE, content_type)]) {
-        response.headers_mut().insert(name, HeaderValue::from_static(value));
+fn complete(mut response: Response) -> Response {
+    for (name, value) in HEADERS {
+        response.headers.insert(name, HeaderValue::from_static(value));
     }
-    match status {
+    match response.status {
         StatusCode::UNAUTHORIZED => {
             with(response, header::WWW_AUTHENTICATE, "Bearer realm=\"Milena console\"")
         }
@@ -40,14 +37,14 @@ fn new(status: StatusCode, content_type: &'static str, content: Content) -> Resp
 }
 
 pub(crate) fn whole(status: StatusCode, content_type: &'static str, body: impl Into<Vec<u8>>) -> Response {
-    new(status, content_type, Content::Whole(body.into().into()))
+    complete(Response::new(status, content_type, body.into()))
 }
 
 pub(crate) fn stream(
     content_type: &'static str,
     write: impl FnOnce(&Sink) -> io::Result<()> + Send + 'static,
 ) -> Response {
-    new(StatusCode::OK, content_type, Content::Stream(Box::new(write)))
+    complete(Response::blocking_stream(content_type, Box::new(write)))
 }
 
 pub(crate) fn json(status: StatusCode, value: Value) -> Response {
@@ -65,7 +62,7 @@ pub(crate) fn redirect(href: &str) -> Response {
 /// Adds a header, unless the value is not allowed in a header.
 pub(crate) fn with(mut response: Response, name: HeaderName, value: &str) -> Response {
     if let Ok(value) = HeaderValue::from_str(value) {
-        response.headers_mut().insert(name, value);
+        response.headers.insert(name, value);
     }
     response
 }
@@ -92,5 +89,5 @@ pub(crate) fn status_of(failure: &Failure) -> StatusCode {
 
 /// Sends a server-sent event. `data` is encoded as a JSON string, so that a line feed in `data` cannot begin another event.
 pub(crate) fn event(sink: &Sink, name: &str, data: &str) -> io::Result<()> {
-    sink.send(format!("event: {name}\ndata: {}\n\n", serde_json::Value::from(data)))
+    sink.blocking_send(format!("event: {name}\ndata: {}\n\n", serde_json::Value::from(data)))
 }

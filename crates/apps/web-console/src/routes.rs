@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use percent_encoding::percent_decode_str;
 use terminal::failure::Failure;
-use web::site::Response;
+use web_api::Response;
 
 use crate::html::Page;
 use crate::pages::{

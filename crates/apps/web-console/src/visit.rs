@@ -7,7 +7,7 @@ use client::AutoCreate;
 use client::admin::{Admin, TopicDescription};
 use registry_client::RegistryClient;
 use terminal::failure::Failure;
-use web::site::{Response, Sink};
+use web_api::{Response, Sink};
 
 use crate::Console;
 use crate::access::Session;

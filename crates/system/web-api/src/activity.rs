@@ -12,10 +12,12 @@ pub(crate) struct Activity {
     pub(crate) idle_since: Option<Instant>,
     /// Since when the application waits for more of a body.
     pub(crate) awaits_body_since: Option<Instant>,
+    /// Since when all of the response exists, so that only its reader can delay it.
+    pub(crate) answered_since: Option<Instant>,
     /// Whether the body of the request is not read to its end.
     pub(crate) has_unread_body: bool,
-    /// Whether the response is a stream in HTTP/1.0, which has no last chunk.
-    pub(crate) ends_with_connection: bool,
+    /// Whether the response is a stream that resets its connection unless it is completed.
+    pub(crate) resets_unless_complete: bool,
     /// Whether the writer of a stream has failed.
     pub(crate) is_broken: bool,
 }
@@ -25,8 +27,9 @@ impl Activity {
         Arc::new(Mutex::new(Self {
             idle_since: Some(Instant::now()),
             awaits_body_since: None,
+            answered_since: None,
             has_unread_body: false,
-            ends_with_connection: false,
+            resets_unless_complete: false,
             is_broken: false,
         }))
     }

@@ -12,8 +12,8 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::activity::SharedActivity;
 use crate::budget::{FREE_BYTES, Share};
+use crate::limits::Limits;
 use crate::refusal::Refusal;
-use crate::settings::Limits;
 
 /// The body of a request. The futures of its methods can be dropped without losing bytes. After an error, every call returns that error.
 pub struct Body {

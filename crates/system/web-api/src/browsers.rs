@@ -8,13 +8,14 @@ use web::access::OwnHosts;
 
 use crate::refusal::Refusal;
 use crate::response::Response;
-use crate::settings::Settings;
+use crate::settings::{Purpose, Settings};
 
 const ANY: &str = "*";
 const FETCH_MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
 
 /// What a server accepts from browsers.
 pub(crate) struct Browsers {
+    purpose: Purpose,
     /// `None`: any host is accepted.
     hosts: Option<OwnHosts>,
     origins: Vec<String>,
@@ -24,6 +25,7 @@ impl Browsers {
     pub(crate) fn new(settings: &Settings, sockets: &[SocketAddr]) -> Self {
         let checks_hosts = !settings.has_logins && !settings.host_names.iter().any(|name| name == ANY);
         Self {
+            purpose: settings.purpose,
             hosts: checks_hosts.then(|| OwnHosts::new(sockets, &settings.host_names)),
             origins: settings.origins.clone(),
         }
@@ -31,6 +33,9 @@ impl Browsers {
 
     /// Checks a request. For that of a web page, returns the value of `Access-Control-Allow-Origin`.
     pub(crate) fn admit(&self, headers: &HeaderMap) -> Result<Option<HeaderValue>, Refusal> {
+        if self.purpose == Purpose::Pages {
+            return Ok(None);
+        }
         // Browsers always send a host; the probes of some load balancers do not.
         if let (Some(hosts), Some(host)) = (&self.hosts, headers.get(header::HOST))
             && !host.to_str().is_ok_and(|host| hosts.contains(host))

@@ -16,16 +16,14 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::exchange::Peer;
+use crate::settings::Purpose;
 use crate::socket::Socket;
-
-/// The memory for the head of a request. `Last-Event-ID` may have an offset for each of thousands of partitions.
-const HEAD_BYTES_MAX: usize = 64 * 1024;
 
 /// How long the rest of a refused request is read and discarded.
 const DRAIN_TIME: Duration = Duration::from_secs(5);
 
 pub(crate) async fn serve(peer: Peer, stream: TcpStream) {
-    let mut socket = Socket::new(stream, peer.activity.clone(), peer.shared.settings.limits.transfer_time);
+    let mut socket = Socket::new(stream, peer.activity.clone(), &peer.shared.settings.limits);
     let served = serve_requests(&peer, &mut socket).await;
     if let Err(error) = &served {
         tracing::debug!(peer = %peer.address, %error, "an HTTP connection ended early");
@@ -56,7 +54,8 @@ async fn serve_requests(peer: &Peer, socket: &mut Socket) -> io::Result<()> {
         http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(settings.limits.idle_time)
-            .max_buf_size(HEAD_BYTES_MAX)
+            .max_buf_size(settings.limits.head_bytes_max)
+            .keep_alive(settings.purpose == Purpose::Api)
             .serve_connection(TokioIo::new(stream), service)
     );
     tokio::select! {

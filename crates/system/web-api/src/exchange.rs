@@ -10,7 +10,8 @@ use hyper::Version;
 use hyper::body::{Body as _, Incoming};
 use io::BoxFuture;
 use tokio::sync::watch;
-use web::site::client_address;
+use tokio::time::Instant;
+use web::access::client_address;
 
 use crate::activity::SharedActivity;
 use crate::body::Body;
@@ -20,7 +21,7 @@ use crate::outgoing::Outgoing;
 use crate::refusal::Refusal;
 use crate::request::{Request, is_of_event_source};
 use crate::response::{Content, Response};
-use crate::settings::Settings;
+use crate::settings::{Purpose, Settings};
 
 /// An application.
 pub trait Service: Send + Sync {
@@ -58,7 +59,7 @@ impl Shared {
         Self {
             browsers: Browsers::new(&settings, sockets),
             received: Budget::new(settings.limits.in_flight_bytes_max),
-            unsent: Budget::new(settings.limits.in_flight_bytes_max),
+            unsent: Budget::new(settings.limits.unsent_bytes_max),
             streams: Budget::new(settings.limits.streams_max),
             settings,
             is_stopping,
@@ -78,10 +79,14 @@ pub(crate) struct Peer {
 
 impl Peer {
     pub(crate) async fn exchange(&self, request: hyper::Request<Incoming>) -> hyper::Response<Outgoing> {
-        let (shared, version) = (&*self.shared, request.version());
+        let shared = &*self.shared;
+        // In HTTP/1.0, which proxies often speak, only a reset shows that a part of a stream is missing.
+        let resets = request.version() == Version::HTTP_10 || shared.settings.purpose == Purpose::Pages;
         {
             let mut activity = self.activity.lock();
-            (activity.idle_since, activity.awaits_body_since) = (None, None);
+            activity.idle_since = None;
+            activity.awaits_body_since = None;
+            activity.answered_since = None;
             activity.has_unread_body = !request.body().is_end_stream();
         }
         let is_of_event_source = is_of_event_source(request.method(), request.headers());
@@ -96,8 +101,9 @@ impl Peer {
             Err(refusal) => (None, shared.service.refuse(refusal)),
         };
         shared.browsers.complete(&mut response.headers, origin);
-        if matches!(response.content, Content::Stream(_)) {
-            self.activity.lock().ends_with_connection = version == Version::HTTP_10;
+        match response.content {
+            Content::Whole(_) => self.activity.lock().answered_since = Some(Instant::now()),
+            Content::Stream(_) => self.activity.lock().resets_unless_complete = resets,
         }
         if turn.is_none() && (self.is_excess || self.activity.lock().has_unread_body) {
             // After an unread body, hyper may close the connection. The client must not send its next request there.
@@ -123,7 +129,9 @@ impl Peer {
         if self.shared.unsent.is_exceeded() {
             return Err(Refusal::Busy("bytes in flight"));
         }
-        if let Some(response) = preflight(request.method(), request.headers()) {
+        if self.shared.settings.purpose == Purpose::Api
+            && let Some(response) = preflight(request.method(), request.headers())
+        {
             return Ok(response);
         }
         let mut answer = caught(|| self.shared.service.clone().answer(self.request(request)))?;

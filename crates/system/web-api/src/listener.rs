@@ -42,29 +42,47 @@ pub async fn serve(
     service: Arc<dyn Service>,
     stop: BoxFuture<'static, ()>,
 ) -> std::io::Result<()> {
-    let (mut addresses, mut listeners) = (Vec::new(), Vec::new());
-    for socket in sockets {
-        socket.set_nonblocking(true)?;
-        addresses.push(socket.local_addr()?);
-        listeners.push(TcpListener::from_std(socket)?);
-    }
-    let (stopping, is_stopping) = watch::channel(false);
-    let shared = Arc::new(Shared::new(settings, &addresses, service, is_stopping));
-    let mut connections = Connections::default();
-    tokio::select! {
-        biased;
-        () = stop => {}
-        never = renew(shared.settings.tls.as_ref()) => match never {},
-        never = connections.accept(listeners, &shared) => match never {},
-    }
-    stopping.send_replace(true);
-    let mut tasks = connections.tasks;
-    let ended = async { while tasks.join_next().await.is_some() {} };
-    if timeout(shared.settings.limits.stop_time, ended).await.is_err() {
-        tracing::warn!(connections = tasks.len(), "HTTP requests were cut off by the stop");
-    }
-    tasks.shutdown().await;
+    Sockets::adopt(sockets)?.serve(settings, service, stop).await;
     Ok(())
+}
+
+/// Sockets that belong to a runtime.
+pub(crate) struct Sockets {
+    addresses: Vec<SocketAddr>,
+    listeners: Vec<TcpListener>,
+}
+
+impl Sockets {
+    /// Registers the sockets with the current runtime.
+    pub(crate) fn adopt(sockets: Vec<std::net::TcpListener>) -> std::io::Result<Self> {
+        let mut adopted = Self { addresses: Vec::new(), listeners: Vec::new() };
+        for socket in sockets {
+            socket.set_nonblocking(true)?;
+            adopted.addresses.push(socket.local_addr()?);
+            adopted.listeners.push(TcpListener::from_std(socket)?);
+        }
+        Ok(adopted)
+    }
+
+    /// See [`serve`].
+    pub(crate) async fn serve(self, settings: Settings, service: Arc<dyn Service>, stop: BoxFuture<'_, ()>) {
+        let (stopping, is_stopping) = watch::channel(false);
+        let shared = Arc::new(Shared::new(settings, &self.addresses, service, is_stopping));
+        let mut connections = Connections::default();
+        tokio::select! {
+            biased;
+            () = stop => {}
+            never = renew(shared.settings.tls.as_ref()) => match never {},
+            never = connections.accept(self.listeners, &shared) => match never {},
+        }
+        stopping.send_replace(true);
+        let mut tasks = connections.tasks;
+        let ended = async { while tasks.join_next().await.is_some() {} };
+        if timeout(shared.settings.limits.stop_time, ended).await.is_err() {
+            tracing::warn!(connections = tasks.len(), "HTTP requests were cut off by the stop");
+        }
+        tasks.shutdown().await;
+    }
 }
 
 #[derive(Default)]

@@ -10,11 +10,10 @@ use hyper::body::{Body, Frame, SizeHint};
 use io::Task;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
-use web::site::Sending;
 
 use crate::activity::SharedActivity;
 use crate::budget::{Budget, FREE_BYTES, Share};
-use crate::response::{Content, Sink, Writer};
+use crate::response::{Broken, Content, Next, Sink, Writer};
 
 pub(crate) struct Outgoing {
     sending: Sending,
@@ -22,9 +21,18 @@ pub(crate) struct Outgoing {
     unstarted: Option<(Writer, Sink)>,
     writer: Option<Task<()>>,
     /// The share of the server's streams.
-    _turn: Option<Share>,
+    _turn: Option<Arc<Share>>,
     unsent: Arc<Budget>,
     activity: SharedActivity,
+}
+
+enum Sending {
+    /// The parts that are not sent yet.
+    Whole(std::vec::IntoIter<Bytes>),
+    /// If the channel closes before the end, the writer has panicked.
+    Stream(mpsc::Receiver<Next>),
+    /// Nothing more is sent, even if a blocking writer continues.
+    Broken,
 }
 
 /// Bytes that count as unsent until hyper has written them.
@@ -47,11 +55,13 @@ impl Outgoing {
         is_stopping: &watch::Receiver<bool>,
         activity: SharedActivity,
     ) -> Self {
+        let turn = turn.map(Arc::new);
         let (sending, unstarted) = match content {
-            Content::Whole(body) => (Sending::Whole(Some(body)), None),
+            Content::Whole(parts) => (Sending::Whole(parts.into_iter()), None),
             Content::Stream(writer) => {
                 let (parts, received) = mpsc::channel(1);
-                (Sending::Stream(received), Some((writer, Sink { parts, is_stopping: is_stopping.clone() })))
+                let sink = Sink { parts, is_stopping: is_stopping.clone(), _turn: turn.clone() };
+                (Sending::Stream(received), Some((writer, sink)))
             }
         };
         Self { sending, unstarted, writer: None, _turn: turn, unsent, activity }
@@ -67,10 +77,9 @@ impl Outgoing {
 
 async fn write(writer: Writer, sink: Sink) {
     let parts = sink.parts.clone();
-    if writer(sink).await.is_ok() {
-        // An error means that the client has gone.
-        let _ = parts.send(None).await;
-    }
+    let end = writer(sink).await.map(|()| None);
+    // An error means that the client has gone.
+    let _ = parts.send(end).await;
 }
 
 impl Body for Outgoing {
@@ -84,21 +93,28 @@ impl Body for Outgoing {
         if let Some((writer, sink)) = self.unstarted.take() {
             self.writer = Some(io::spawn(write(writer, sink)));
         }
-        match ready!(Pin::new(&mut self.sending).poll_frame(context)) {
-            None => Poll::Ready(None),
-            Some(Ok(frame)) => Poll::Ready(Some(Ok(frame.map_data(|bytes| self.counted(bytes))))),
+        let next = match &mut self.sending {
+            Sending::Whole(parts) => Ok(parts.next()),
+            Sending::Stream(parts) => ready!(parts.poll_recv(context)).unwrap_or(Err(Broken)),
+            Sending::Broken => return Poll::Pending,
+        };
+        let Ok(part) = next else {
             // After an error of a body, hyper would discard the parts that it has not written yet. The socket fails at its next flush instead.
-            Some(Err(_)) => {
-                if !std::mem::replace(&mut self.activity.lock().is_broken, true) {
-                    context.waker().wake_by_ref();
-                }
-                Poll::Pending
-            }
-        }
+            self.sending = Sending::Broken;
+            self.activity.lock().is_broken = true;
+            context.waker().wake_by_ref();
+            return Poll::Pending;
+        };
+        Poll::Ready(part.map(|part| Ok(Frame::data(self.counted(part)))))
     }
 
     fn size_hint(&self) -> SizeHint {
-        self.sending.size_hint()
+        match &self.sending {
+            Sending::Whole(parts) => {
+                SizeHint::with_exact(parts.as_slice().iter().map(|part| part.len() as u64).sum())
+            }
+            Sending::Stream(_) | Sending::Broken => SizeHint::default(),
+        }
     }
 }
 
@@ -107,6 +123,9 @@ impl Drop for Outgoing {
         if let Some(writer) = &self.writer {
             writer.abort();
         }
-        self.activity.lock().idle_since = Some(Instant::now());
+        let now = Instant::now();
+        let mut activity = self.activity.lock();
+        activity.idle_since = Some(now);
+        activity.answered_since.get_or_insert(now);
     }
 }

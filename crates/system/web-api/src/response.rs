@@ -1,10 +1,14 @@
 //! The answer of a handler: whole, or written while it is sent.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::{HeaderMap, StatusCode};
-use io::BoxFuture;
+use io::{Blocking, BoxFuture};
 use tokio::sync::{mpsc, watch};
+
+use crate::budget::Share;
 
 /// The answer to a request.
 pub struct Response {
@@ -16,34 +20,46 @@ pub struct Response {
 }
 
 pub(crate) enum Content {
-    Whole(Bytes),
+    Whole(Vec<Bytes>),
     Stream(Writer),
 }
 
 pub(crate) type Writer = Box<dyn FnOnce(Sink) -> BoxFuture<'static, Result<(), Broken>> + Send>;
 
-/// A stream cannot be completed. The client gets all parts that were sent, and then an error of its connection.
+type BlockingWriter = Box<dyn FnOnce(&Sink) -> std::io::Result<()> + Send>;
+
+/// A stream cannot be completed. The client gets all parts that were sent, unless a reset overtakes them, and then an error of its
+/// connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the stream is broken")]
 pub struct Broken;
 
+/// What follows in a stream: a part, `None` at the end of a complete stream, or the break.
+pub(crate) type Next = Result<Option<Bytes>, Broken>;
+
 /// Where a stream is written.
 #[derive(Clone)]
 pub struct Sink {
-    /// `None` is the end of a complete stream.
-    pub(crate) parts: mpsc::Sender<Option<Bytes>>,
+    pub(crate) parts: mpsc::Sender<Next>,
     pub(crate) is_stopping: watch::Receiver<bool>,
+    /// A blocking writer outlives its connection, and counts as a stream until it returns.
+    pub(crate) _turn: Option<Arc<Share>>,
 }
 
 impl Response {
     /// A response with its whole body.
     pub fn new(status: StatusCode, content_type: &'static str, body: impl Into<Bytes>) -> Self {
-        Self::of(status, content_type, Content::Whole(body.into()))
+        Self::in_parts(status, content_type, vec![body.into()])
+    }
+
+    /// A response with its whole body in parts. Each part is freed as soon as it is sent.
+    pub fn in_parts(status: StatusCode, content_type: &'static str, parts: Vec<Bytes>) -> Self {
+        Self::of(status, content_type, Content::Whole(parts))
     }
 
     /// A response without a body.
     pub fn empty(status: StatusCode) -> Self {
-        Self { status, headers: HeaderMap::new(), content: Content::Whole(Bytes::new()) }
+        Self { status, headers: HeaderMap::new(), content: Content::Whole(Vec::new()) }
     }
 
     /// A response with the status 200, whose body a task writes. The stream is complete only if the writer returns `Ok`. The writer is
@@ -53,6 +69,24 @@ impl Response {
         F: Future<Output = Result<(), Broken>> + Send + 'static,
     {
         Self::of_writer(content_type, Box::new(|sink| Box::pin(writer(sink))))
+    }
+
+    /// A [stream](Self::stream) whose writer has a thread, and calls [`Sink::blocking_send`]. When the server stops, the stream breaks at
+    /// once.
+    pub fn blocking_stream(content_type: &'static str, writer: BlockingWriter) -> Self {
+        Self::stream(content_type, |sink| async move {
+            let of_thread = sink.clone();
+            let written = Blocking::Threads.run(move || writer(&of_thread));
+            let written = tokio::select! {
+                biased;
+                () = sink.stopping() => return Err(Broken),
+                written = written => written,
+            };
+            written.map_err(|error| {
+                tracing::debug!(%error, "an HTTP stream ended early");
+                Broken
+            })
+        })
     }
 
     pub(crate) fn of_writer(content_type: &'static str, writer: Writer) -> Self {
@@ -83,7 +117,23 @@ impl Sink {
     /// # Errors
     /// If the client has gone.
     pub async fn send(&self, part: impl Into<Bytes>) -> Result<(), Broken> {
-        self.parts.send(Some(part.into())).await.map_err(|_| Broken)
+        self.parts.send(Ok(Some(part.into()))).await.map_err(|_| Broken)
+    }
+
+    /// Sends a part, and blocks if the client is behind.
+    ///
+    /// # Errors
+    /// `BrokenPipe`, if the client has gone.
+    ///
+    /// # Panics
+    /// In an asynchronous task.
+    pub fn blocking_send(&self, part: impl Into<Bytes>) -> std::io::Result<()> {
+        self.parts.blocking_send(Ok(Some(part.into()))).map_err(|_| std::io::ErrorKind::BrokenPipe.into())
+    }
+
+    /// Whether the client has gone.
+    pub fn is_closed(&self) -> bool {
+        self.parts.is_closed()
     }
 
     /// Waits until the server begins to stop. The writer then has [`Limits::stop_time`](crate::Limits::stop_time) left.

@@ -1,14 +1,18 @@
-//! The settings and limits of a server, and their keys in a file. Keys without the prefix `milena.` are those of Confluent's servers.
+//! The settings of a server, and their keys in a file. Keys without the prefix `milena.` are those of Confluent's servers.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
 
 use net::tls::{ServerTls, TlsSettings};
-use web::site::TrustedProxy;
+use web::access::TrustedProxy;
+
+use crate::limits::Limits;
 
 /// The settings of a server.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
+    /// What is served.
+    pub purpose: Purpose,
     /// `None`: without TLS. The server reads the files of the certificates again when they change.
     pub tls: Option<ServerTls>,
     /// Whether the application requires credentials. If it does not, requests for unknown hosts are refused.
@@ -25,39 +29,15 @@ pub struct Settings {
     pub limits: Limits,
 }
 
-/// The limits of a server.
-#[derive(Clone, Copy, Debug)]
-pub struct Limits {
-    /// The size of a whole body, or of a line of a streamed one. Default: 8 MiB.
-    pub body_bytes_max: usize,
-    /// The size of all bodies of requests in memory, and again of all unsent responses. The first 16 KiB of each do not count.
-    /// Default: 128 MiB.
-    pub in_flight_bytes_max: usize,
-    /// Connections at one time. Another one takes the place of the one that has been silent for longest. Default: 5,000.
-    pub connections_max: usize,
-    /// Streamed responses at one time. Default: 4,000.
-    pub streams_max: usize,
-    /// How long the server waits for the head of a request, or for the next part of a streamed body. Default: 75 seconds, which is longer
-    /// than the minute for which proxies commonly keep a connection.
-    pub idle_time: Duration,
-    /// How long a client may take for the handshake of TLS, to send a whole body, or to read more of a response. Default: 30 seconds.
-    pub transfer_time: Duration,
-    /// How long running requests may take when the server stops. Default: 5 seconds.
-    pub stop_time: Duration,
-}
-
-impl Default for Limits {
-    fn default() -> Self {
-        Self {
-            body_bytes_max: 8 << 20,
-            in_flight_bytes_max: 128 << 20,
-            connections_max: 5000,
-            streams_max: 4000,
-            idle_time: Duration::from_secs(75),
-            transfer_time: Duration::from_secs(30),
-            stop_time: Duration::from_secs(5),
-        }
-    }
+/// What a server serves.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Purpose {
+    /// An API for programs. Connections are kept alive, and the server checks `Host` and `Origin`.
+    #[default]
+    Api,
+    /// Pages for browsers and probes. A connection serves one request, and a broken stream resets it. The server has no CORS, and leaves
+    /// the checks of `Host` and `Origin` to the application.
+    Pages,
 }
 
 /// Applies the value of a key. The error describes the expected form.
@@ -72,13 +52,27 @@ const KEYS: [(&str, Apply); 11] = [
     ("milena.cleartext.logins", |it, text| boolean(text).map(|allows| it.allows_cleartext_logins = allows)),
     ("milena.connections.max", |it, text| count(text).map(|max| it.limits.connections_max = max)),
     ("milena.host.names", |it, text| append(&mut it.host_names, text, |name| Ok(name.to_owned()))),
-    ("milena.in.flight.bytes.max", |it, text| count(text).map(|max| it.limits.in_flight_bytes_max = max)),
+    ("milena.in.flight.bytes.max", limit_both_directions),
     ("milena.streams.max", |it, text| count(text).map(|max| it.limits.streams_max = max)),
     ("milena.trusted.proxies", |it, text| append(&mut it.trusted_proxies, text, TrustedProxy::parse)),
     ("shutdown.graceful.ms", |it, text| millis(text).map(|time| it.limits.stop_time = time)),
 ];
 
 impl Settings {
+    /// [`Purpose::Pages`], with tighter limits, because pages have few readers and share their process with a node.
+    pub fn for_pages() -> Self {
+        let limits = Limits {
+            in_flight_bytes_max: 16 << 20,
+            connections_max: 128,
+            streams_max: 16,
+            idle_time: Duration::from_secs(10),
+            response_time: Duration::from_secs(30),
+            stop_time: Duration::from_secs(1),
+            ..Limits::default()
+        };
+        Self { purpose: Purpose::Pages, limits, ..Self::default() }
+    }
+
     /// Applies the keys of a file, whose values `get` returns. Lists are extended. `has_logins` must already be set.
     ///
     /// # Errors
@@ -126,6 +120,13 @@ pub fn read_tls(get: &dyn Fn(&str) -> Option<String>) -> Result<ServerTls, Strin
     settings
         .and_then(|settings| ServerTls::new(settings, io::Clock::System))
         .map_err(|error| error.to_string())
+}
+
+fn limit_both_directions(settings: &mut Settings, text: &str) -> Result<(), &'static str> {
+    let max = count(text)?;
+    settings.limits.in_flight_bytes_max = max;
+    settings.limits.unsent_bytes_max = max;
+    Ok(())
 }
 
 /// A file that asks for logins must not give an open server.
@@ -189,6 +190,12 @@ mod tests {
         assert_eq!(takes("", ""), [true, false, false]);
         assert_eq!(takes("milena.trusted.proxies", "::1, 192.0.2.1"), [true, true, false]);
         assert_eq!(takes("milena.cleartext.logins", "TRUE"), [true, true, true]);
+    }
+
+    #[test]
+    fn one_key_limits_the_bytes_of_requests_and_of_responses() {
+        let limits = read("milena.in.flight.bytes.max", "7").unwrap().limits;
+        assert_eq!((limits.in_flight_bytes_max, limits.unsent_bytes_max), (7, 7));
     }
 
     #[test]

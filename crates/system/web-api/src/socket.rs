@@ -1,4 +1,4 @@
-//! A TCP connection that fails if its client stops reading, or its stream is broken.
+//! A TCP connection that fails if its client reads too slowly, or its stream is broken.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -7,14 +7,16 @@ use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::time::{Sleep, sleep};
+use tokio::time::{Instant, Sleep, sleep_until};
 
 use crate::activity::SharedActivity;
+use crate::limits::Limits;
 
 pub(crate) struct Socket {
     stream: TcpStream,
     activity: SharedActivity,
-    write_time: Duration,
+    transfer_time: Duration,
+    response_time: Duration,
     /// Runs while the system accepts no more bytes.
     stall: Option<Pin<Box<Sleep>>>,
     /// Whether every end of the connection is a reset, even the end of the process.
@@ -22,16 +24,32 @@ pub(crate) struct Socket {
 }
 
 impl Socket {
-    /// A write may wait for `write_time`.
-    pub(crate) fn new(stream: TcpStream, activity: SharedActivity, write_time: Duration) -> Self {
+    pub(crate) fn new(stream: TcpStream, activity: SharedActivity, limits: &Limits) -> Self {
         // Without this, a short part of a stream would wait for the next one.
         let _ = stream.set_nodelay(true);
-        Self { stream, activity, write_time, stall: None, resets: false }
+        Self {
+            stream,
+            activity,
+            transfer_time: limits.transfer_time,
+            response_time: limits.response_time,
+            stall: None,
+            resets: false,
+        }
     }
 
     /// The connection, for an orderly end; `None` after it was reset instead.
     pub(crate) fn unless_reset(self) -> Option<TcpStream> {
         (!self.resets).then_some(self.stream)
+    }
+
+    /// Ready when a write has waited too long for the client.
+    fn poll_stall(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        let stall = self.stall.get_or_insert_with(|| {
+            let for_more = Instant::now() + self.transfer_time;
+            let for_all = self.activity.lock().answered_since.map(|since| since + self.response_time);
+            Box::pin(sleep_until(for_all.unwrap_or(for_more).min(for_more)))
+        });
+        stall.as_mut().poll(context)
     }
 
     fn reset_at_end(&mut self) -> io::Result<()> {
@@ -61,20 +79,13 @@ impl AsyncWrite for Socket {
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let this = &mut *self;
-        // In HTTP/1.0, which proxies often speak, only a reset shows that a part of a stream is missing.
-        if !this.resets && this.activity.lock().ends_with_connection {
+        if !this.resets && this.activity.lock().resets_unless_complete {
             this.reset_at_end()?;
         }
         let written = Pin::new(&mut this.stream).poll_write_vectored(context, slices);
         if written.is_ready() {
             this.stall = None;
-        } else if this
-            .stall
-            .get_or_insert_with(|| Box::pin(sleep(this.write_time)))
-            .as_mut()
-            .poll(context)
-            .is_ready()
-        {
+        } else if this.poll_stall(context).is_ready() {
             // The reset also frees the buffers of the system.
             this.reset_at_end()?;
             return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));

@@ -1,7 +1,5 @@
-//! HTTP: the [`server`] with the pages of a node, the [`site`] for the console, and the [`client`] for the services that a node
-//! asks. The console and the servers for programs share the rules of [`access`].
+//! HTTP: the [`client`] for the services that a node asks, and the rules of [`access`] that the console and the APIs share. The server is
+//! the crate `web-api`.
 
 pub mod access;
 pub mod client;
-pub mod server;
-pub mod site;

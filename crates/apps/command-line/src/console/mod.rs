@@ -93,7 +93,8 @@ pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
         is_read_only: arguments.read_only,
         trail: own.trail(),
     };
-    alone::announce(&web_console::serve(sockets, settings)?)?;
+    let (link, _serving) = web_console::serve(sockets, settings)?;
+    alone::announce(&link)?;
     connection::block_on(&runtime, async {
         tokio::select! {
             biased;

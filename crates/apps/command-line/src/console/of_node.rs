@@ -42,13 +42,13 @@ impl NodeConsole {
         Ok(Some(Self { sockets, way_in, trusted_proxies }))
     }
 
-    /// Serves it until the process ends, and returns its link.
+    /// Serves the console, and returns its link and its server.
     pub(crate) fn serve(
         self,
         config: &NodeConfig,
         node: &ServedNode,
         registry: Option<RegistrySettings>,
-    ) -> Result<String, Failure> {
+    ) -> Result<(String, web_api::Serving), Failure> {
         let (address, protocol) = (self.way_in.address(node), config.protocol(&self.way_in.listener));
         let mut client = self.way_in.client;
         client.push(("bootstrap.servers".to_owned(), address.clone()));

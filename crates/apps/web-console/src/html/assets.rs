@@ -3,7 +3,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::LazyLock;
 
-use web::site::{Response, StatusCode, header};
+use web_api::{Response, StatusCode, header};
 
 use crate::response;
 

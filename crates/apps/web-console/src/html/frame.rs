@@ -3,7 +3,7 @@
 use maud::{DOCTYPE, Markup, html};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::Value;
-use web::site::{Response, StatusCode};
+use web_api::{Response, StatusCode};
 
 use super::{Page, Place, assets};
 use crate::Console;

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, View};
-use web::site::StatusCode;
+use web_api::StatusCode;
 
 use super::{Named, Table, parts};
 use crate::command::CommandResult;

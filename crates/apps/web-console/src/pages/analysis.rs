@@ -5,7 +5,7 @@ use maud::html;
 use terminal::failure::Failure;
 use terminal::output::{Column, column};
 use tokio::time::Instant;
-use web::site::Response;
+use web_api::Response;
 
 use super::records::{BOUND, PAGE_TIME, events};
 use super::topic;

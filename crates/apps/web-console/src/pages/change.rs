@@ -8,7 +8,7 @@ use connection::audited::Audited;
 use maud::html;
 use terminal::failure::Failure;
 use terminal::output::Value;
-use web::site::Response;
+use web_api::Response;
 
 use super::{audit, connector_form, list, record, rule_form, schema, settings, text, topic};
 use crate::changes::schemas::REGISTER;

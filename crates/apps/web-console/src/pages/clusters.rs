@@ -2,7 +2,7 @@
 
 use maud::html;
 use terminal::output::{Column, Value, column};
-use web::site::Response;
+use web_api::Response;
 
 use super::overview;
 use crate::html::{Frame, Page, parts};

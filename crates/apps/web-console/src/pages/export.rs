@@ -9,7 +9,7 @@ use record_formats::record_json::{self, JsonRecord};
 use terminal::failure::Failure;
 use terminal::output::words;
 use types::base64;
-use web::site::{Response, Sink};
+use web_api::{Response, Sink};
 
 use crate::html::parts::inert;
 use crate::records::{ChosenFields, Event, Next, Reader, SearchRequest};
@@ -141,14 +141,14 @@ fn export(
                 return Err(Failure::unparsed(reason));
             }
             if chunk.len() >= CHUNK_BYTES || matches!(happened, Event::Tick) {
-                sink.send(std::mem::take(&mut chunk)).map_err(failed)?;
+                sink.blocking_send(std::mem::take(&mut chunk)).map_err(failed)?;
             }
             Ok(Next::Read)
         })?;
         if visit.describe_anew(topic)?.id != id {
             return Err(Failure::not_found("topic", "the topic was deleted and created again"));
         }
-        sink.send(chunk).map_err(failed)
+        sink.blocking_send(chunk).map_err(failed)
     };
     let response = visit.stream(content_type, move |visit, sink| {
         send(visit, sink).map_err(|failure| {

@@ -10,7 +10,7 @@ use terminal::failure::Failure;
 use tokio::time::Instant;
 use types::ColdCollect;
 
-use web::site::{Response, StatusCode, header};
+use web_api::{Response, StatusCode, header};
 
 use crate::Console;
 use crate::access::{Session, login_needed, refused};

@@ -10,7 +10,7 @@ use registry_client::{Part, SchemaId, id_text};
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, column};
 use types::ColdCollect;
-use web::site::Response;
+use web_api::Response;
 
 use crate::html::{Page, Place, record};
 use crate::query::Query;
@@ -124,7 +124,10 @@ pub(crate) fn value(visit: &Visit) -> Result<Response, Failure> {
     }
     let name = format!("{}-{}-{}.bin", visit.topic()?, found.partition, found.offset);
     let bytes = found.value.map(|value| value.bytes).unwrap_or_default();
-    Ok(response::download(visit.stream("application/octet-stream", |_, sink| sink.send(bytes))?, &name))
+    Ok(response::download(
+        visit.stream("application/octet-stream", |_, sink| sink.blocking_send(bytes))?,
+        &name,
+    ))
 }
 
 /// Reads the record that the URL names, without decoding. Keeps at most `max` bytes of the value.

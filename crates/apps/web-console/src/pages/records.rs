@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use terminal::failure::Failure;
 use terminal::output::{Value, words};
-use web::site::{Response, Sink};
+use web_api::{Response, Sink};
 
 use super::{search_form, topic};
 use crate::html::parts::{self, grouped};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use terminal::failure::Failure;
 use tokio::time::Instant;
 use types::Uuid;
-use web::site::{Response, Sink};
+use web_api::{Response, Sink};
 
 use super::records::{events, unjudged};
 use crate::html::parts::grouped;

@@ -83,7 +83,7 @@ impl CollectorDriver {
 
     /// Returns what the collector says about values that it refuses.
     async fn send(&self) -> Result<Option<String>, String> {
-        let page = Arc::clone(&self.sources).page().await.body;
+        let page = Arc::clone(&self.sources).page().await;
         let times = Times { started_ns: self.started_ns, now_ns: nanoseconds(&self.clock) };
         let cluster_id = self.cluster_id.clone();
         // Prometheus makes this the label `instance`, and drops the other attributes. Nodes of two clusters can have the same id.

@@ -1,11 +1,9 @@
 //! Whether a node lives, and whether clients can use it.
 
-use std::pin::Pin;
 use std::time::Duration;
 
 use tokio::runtime::Handle;
 use types::Mutex;
-use web::server::{Answer, Status};
 
 use crate::assembly::Progress;
 
@@ -51,10 +49,10 @@ impl Health {
         *self.stage.lock()
     }
 
-    /// The page `/readyz`. `is_fenced`: the controller gives this broker no leaderships.
-    pub(super) fn answer(&self, is_fenced: bool) -> Answer {
+    /// Whether clients can use the node, or why not. `is_fenced`: the controller gives this broker no leaderships.
+    pub(super) fn readiness(&self, is_fenced: bool) -> Result<(), String> {
         let reason = match self.stage() {
-            Stage::Serving if !is_fenced => return Answer::text(Status::Ok, "ready\n"),
+            Stage::Serving if !is_fenced => return Ok(()),
             Stage::Serving => {
                 "the controller has fenced this broker, because it has received no heartbeats from it"
                     .to_owned()
@@ -63,29 +61,15 @@ impl Health {
             Stage::OpeningLogs { opened, total } => format!("opening logs: {opened} of {total} are open"),
             Stage::Stopping => "the node is stopping".to_owned(),
         };
-        Answer::text(Status::Unavailable, format!("not ready: {reason}\n"))
+        Err(format!("not ready: {reason}"))
     }
 }
 
-/// The page `/livez`: asks the threads that serve clients for a sign of life. A node that checks its logs lives.
-pub(super) fn liveness(
-    threads: Handle,
-) -> impl Fn() -> Pin<Box<dyn Future<Output = Answer> + Send>> + Send + Sync {
-    move || {
-        let answered = tokio::time::timeout(RESPONSE_TIME_MAX, threads.spawn(async {}));
-        Box::pin(async move {
-            match answered.await {
-                Ok(_) => Answer::text(Status::Ok, "alive\n"),
-                Err(_) => Answer::text(
-                    Status::Unavailable,
-                    format!(
-                        "the threads that serve clients have been stuck for {} s\n",
-                        RESPONSE_TIME_MAX.as_secs()
-                    ),
-                ),
-            }
-        })
-    }
+/// Asks the threads that serve clients for a sign of life. A node that checks its logs lives.
+pub(super) async fn liveness(threads: &Handle) -> Result<(), String> {
+    let answered = tokio::time::timeout(RESPONSE_TIME_MAX, io::spawn_on(threads, async {})).await;
+    let seconds = RESPONSE_TIME_MAX.as_secs();
+    answered.map(drop).map_err(|_| format!("the threads that serve clients have been stuck for {seconds} s"))
 }
 
 /// Shows the progress of a start on `/readyz`, and passes it on.
@@ -110,16 +94,12 @@ mod tests {
         let health = Health::default();
         let told = |stage, is_fenced| {
             health.enter(stage);
-            let answer = health.answer(is_fenced);
-            (answer.status, String::from_utf8(answer.body.concat()).expect("text"))
+            health.readiness(is_fenced)
         };
-        assert_eq!(told(Stage::Serving, false), (Status::Ok, "ready\n".to_owned()));
-        let (status, reason) = told(Stage::OpeningLogs { opened: 3, total: 10 }, false);
-        assert_eq!(
-            (status, reason.as_str()),
-            (Status::Unavailable, "not ready: opening logs: 3 of 10 are open\n")
-        );
-        assert!(told(Stage::Serving, true).1.contains("fenced"));
-        assert_eq!(told(Stage::Stopping, false).0, Status::Unavailable);
+        assert_eq!(told(Stage::Serving, false), Ok(()));
+        let reason = told(Stage::OpeningLogs { opened: 3, total: 10 }, false).unwrap_err();
+        assert_eq!(reason, "not ready: opening logs: 3 of 10 are open");
+        assert!(told(Stage::Serving, true).unwrap_err().contains("fenced"));
+        assert!(told(Stage::Stopping, false).is_err());
     }
 }

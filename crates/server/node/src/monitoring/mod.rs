@@ -1,4 +1,5 @@
-//! The pages of a node, by HTTP: `/metrics`, `/livez` and `/readyz`.
+//! The pages of a node, by HTTP: `/metrics`, `/livez` and `/readyz`. Their server has a thread of its own: a page that takes long delays
+//! no client of Kafka's protocol, and the pages are served while the other threads are busy.
 //!
 //! | file | what |
 //! |---|---|
@@ -6,6 +7,7 @@
 //! | `cluster`, `process` | numbers of the controller, the metadata quorum and the process |
 //! | `collector_driver` | sends the numbers to a collector of OpenTelemetry |
 //! | `health` | whether the node lives, and whether clients can use it |
+//! | `pages` | the pages by their paths, and the limits of their server |
 //! | `sources` | where the numbers of `/metrics` come from |
 
 mod address;
@@ -14,6 +16,7 @@ mod collector_driver;
 #[cfg(test)]
 mod collector_test;
 mod health;
+mod pages;
 #[cfg(test)]
 mod pages_test;
 mod process;
@@ -23,8 +26,9 @@ use std::sync::Arc;
 
 use config::NodeConfig;
 use net::server::Listener;
-use web::server::{Routes, Server};
+use web_api::{ServerThread, Serving};
 
+use self::pages::Pages;
 use crate::NodeError;
 
 pub(crate) use address::HTTP;
@@ -42,7 +46,9 @@ pub(crate) struct Monitoring {
 struct Served {
     /// host:port.
     address: String,
-    _server: Server,
+    /// Dropped before its thread, so that running requests are answered.
+    _serving: Serving,
+    _thread: ServerThread,
 }
 
 impl Monitoring {
@@ -57,8 +63,10 @@ impl Monitoring {
         let client_port = clients.map_or(0, |listener| listener.local_address().port());
         if let Some((address, bound)) = address::bind(&config.monitoring.http_listener, client_port).await? {
             let sockets = bound.into_iter().map(Listener::into_socket).collect::<Result<Vec<_>, _>>()?;
-            let server = Server::start(sockets, monitoring.routes())?;
-            monitoring.served = Some(Served { address, _server: server });
+            let pages = Pages::new(monitoring.health.clone(), monitoring.sources.clone());
+            let thread = ServerThread::start("milena-http")?;
+            let serving = thread.serve(sockets, pages::settings(), Arc::new(pages))?;
+            monitoring.served = Some(Served { address, _serving: serving, _thread: thread });
         }
         Ok(monitoring)
     }
@@ -66,19 +74,5 @@ impl Monitoring {
     /// host:port of the pages; `None` if they are not served.
     pub(crate) fn address(&self) -> Option<&str> {
         self.served.as_ref().map(|served| served.address.as_str())
-    }
-
-    /// Every page. A new one needs a line here.
-    fn routes(&self) -> Routes {
-        let (ready, sources) = (self.health.clone(), self.sources.clone());
-        let live = health::liveness(tokio::runtime::Handle::current());
-        let fencing = self.sources.clone();
-        Routes::default()
-            .with("/livez", "whether the node has to be restarted", live)
-            .with("/readyz", "whether clients can use the node", move || {
-                let answer = ready.answer(fencing.is_fenced());
-                async { answer }
-            })
-            .with("/metrics", "numbers for Prometheus", move || sources.clone().page())
     }
 }

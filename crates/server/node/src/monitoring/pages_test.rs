@@ -46,8 +46,12 @@ pub(super) async fn start(settings: &[(&str, &str)]) -> ServedNode {
 
 /// The status line and the body of a page.
 pub(super) async fn page(node: &ServedNode, path: &str) -> (String, String) {
+    ask(node, "GET", path).await
+}
+
+async fn ask(node: &ServedNode, method: &str, path: &str) -> (String, String) {
     let address = node.monitoring_address().expect("the pages are served").to_owned();
-    let request = format!("GET {path} HTTP/1.1\r\nHost: {address}\r\n\r\n");
+    let request = format!("{method} {path} HTTP/1.1\r\nHost: any.example\r\n\r\n");
     let asked = Blocking::Threads.run(move || {
         let mut stream = TcpStream::connect(address).expect("it listens");
         stream.write_all(request.as_bytes()).expect("taken");
@@ -69,6 +73,20 @@ async fn a_node_tells_that_it_lives_and_is_ready_and_what_it_measures() {
     assert_eq!(status, "HTTP/1.1 200 OK");
     let connections = "kafka_server_socket_server_metrics_connection_count{listener=\"PLAINTEXT\"} 0\n";
     assert!(metrics.contains(connections), "{metrics}");
+    node.stop(std::time::Duration::ZERO).await.expect("it stops cleanly");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pages_are_listed_and_can_only_be_read() {
+    let node = start(&[]).await;
+    let (_, list) = page(&node, "/?a=b").await;
+    assert_eq!(list.lines().count(), 3);
+    for path in list.lines().filter_map(|line| line.split(' ').next()) {
+        assert_eq!(ask(&node, "HEAD", path).await, ("HTTP/1.1 200 OK".to_owned(), String::new()));
+        assert_eq!(ask(&node, "POST", path).await.0, "HTTP/1.1 405 Method Not Allowed");
+    }
+    let (status, missing) = page(&node, "/nothing").await;
+    assert!(status.contains("404") && missing.ends_with(&list), "{status}: {missing}");
     node.stop(std::time::Duration::ZERO).await.expect("it stops cleanly");
 }
 

@@ -15,16 +15,12 @@ use net::server::Server;
 use quorum::QuorumActivity;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
-use web::server::{Answer, Status};
 
 use super::cluster;
 use super::process::{self, ServingThreads};
 
-/// The type of Prometheus' text format.
-const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
-
 /// Pages in memory at one time, until their readers have taken them: with many partitions, one has several megabytes.
-const PAGES_MAX: usize = 4;
+pub(super) const PAGES_MAX: usize = 4;
 
 /// How long the controller may take for a number that only it has.
 const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(1);
@@ -69,8 +65,8 @@ impl Sources {
         }
     }
 
-    /// The page `/metrics`, written now.
-    pub(super) async fn page(self: Arc<Self>) -> Answer {
+    /// The parts of the page `/metrics`, written now.
+    pub(super) async fn page(self: Arc<Self>) -> Vec<Bytes> {
         let turn = self.turns.clone().acquire_owned().await.expect("the semaphore is never closed");
         let turn = Arc::new(turn);
         let positions = match self.broker.get() {
@@ -93,8 +89,7 @@ impl Sources {
         };
         let parts = Blocking::Threads.run(write).await;
         let part = |text| Bytes::from_owner(Part { text, _turn: turn.clone() });
-        let body = parts.into_iter().map(part).collect();
-        Answer { status: Status::Ok, content_type: CONTENT_TYPE, body }
+        parts.into_iter().map(part).collect()
     }
 
     /// The numbers of the process and its listeners, which cost the same with any number of partitions.

@@ -4,13 +4,15 @@ use std::future::pending;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use io::{BoxFuture, Task};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
+use tokio::runtime::Handle;
 use tokio::sync::Notify;
 
 use crate::{
-    Broken, Event, Limits, Method, Refusal, Request, Response, Routes, Service, Settings, StatusCode,
+    Broken, Event, Limits, Method, Refusal, Request, Response, Routes, Service, Settings, Sink, StatusCode,
 };
 
 const TEXT: &str = "text/plain";
@@ -26,20 +28,28 @@ enum Route {
     Lines,
     Stream,
     Events,
+    Blocking,
+    Parts,
 }
 
 pub(super) struct App {
     routes: Routes<Route>,
-    /// A request for `/wait` has read its body.
+    /// A request for `/wait` has read its body, or `/blocking/flood` has lost its client.
     pub(super) waiting: Notify,
-    /// A request for `/wait` may be answered.
+    /// A request for `/wait` may be answered, or `/blocking/flood` may take its next step.
     pub(super) released: Notify,
-    /// The writer of a stream was dropped.
+    /// The writer of a stream, or the last of `/parts`, was dropped.
     pub(super) dropped: Notify,
     pub(super) stop: Notify,
 }
 
 struct Writing(Arc<App>);
+
+impl AsRef<[u8]> for Writing {
+    fn as_ref(&self) -> &[u8] {
+        &[b'b'; 4096]
+    }
+}
 
 impl Drop for Writing {
     fn drop(&mut self) {
@@ -58,6 +68,51 @@ impl Service for App {
 }
 
 impl App {
+    pub(super) fn new() -> Arc<Self> {
+        let routes = Routes::new([
+            (Method::GET, "/greet/{name}", Route::Greet),
+            (Method::GET, "/user", Route::User),
+            (Method::POST, "/length", Route::Length),
+            (Method::PUT, "/length", Route::Length),
+            (Method::POST, "/wait", Route::Wait),
+            (Method::GET, "/panic", Route::Panic),
+            (Method::POST, "/lines", Route::Lines),
+            (Method::GET, "/stream/{end}", Route::Stream),
+            (Method::GET, "/events", Route::Events),
+            (Method::GET, "/blocking/{end}", Route::Blocking),
+            (Method::GET, "/parts/{count}", Route::Parts),
+        ]);
+        Arc::new(Self {
+            routes,
+            waiting: Notify::new(),
+            released: Notify::new(),
+            dropped: Notify::new(),
+            stop: Notify::new(),
+        })
+    }
+
+    fn write_blocking(&self, end: &str, sink: &Sink) -> std::io::Result<()> {
+        let wait = || Handle::current().block_on(self.released.notified());
+        sink.blocking_send("part")?;
+        match end {
+            "complete" => Ok(()),
+            "broken" => Err(std::io::ErrorKind::Other.into()),
+            "endless" => loop {
+                sink.blocking_send("more")?;
+            },
+            "flood" => {
+                wait();
+                while !sink.is_closed() {
+                    let _ = sink.blocking_send("more");
+                }
+                self.waiting.notify_one();
+                wait();
+                Ok(())
+            }
+            _ => panic!("on purpose"),
+        }
+    }
+
     async fn route(self: &Arc<Self>, mut request: Request) -> Result<Response, Refusal> {
         let (route, path) = self.routes.find(&request.method, request.path())?;
         let text = |text: String| Response::new(StatusCode::OK, TEXT, text);
@@ -100,6 +155,18 @@ impl App {
                     }
                 })
             }
+            Route::Blocking => {
+                let app = self.clone();
+                Response::blocking_stream(
+                    TEXT,
+                    Box::new(move |sink| app.write_blocking(path.text("end"), sink)),
+                )
+            }
+            Route::Parts => {
+                let mut parts = vec![Bytes::from_static(&[b'a'; 4096]); path.parsed("count")?.unwrap()];
+                *parts.last_mut().unwrap() = Bytes::from_owner(Writing(self.clone()));
+                Response::in_parts(StatusCode::OK, TEXT, parts)
+            }
             Route::Events => Response::events(|sink| async move {
                 let mut part = Vec::new();
                 Event { data: "first", ..Event::default() }.write_to(&mut part);
@@ -118,19 +185,7 @@ pub(super) struct Server {
 
 impl Server {
     pub(super) fn start(settings: Settings) -> Self {
-        let routes = Routes::new([
-            (Method::GET, "/greet/{name}", Route::Greet),
-            (Method::GET, "/user", Route::User),
-            (Method::POST, "/length", Route::Length),
-            (Method::PUT, "/length", Route::Length),
-            (Method::POST, "/wait", Route::Wait),
-            (Method::GET, "/panic", Route::Panic),
-            (Method::POST, "/lines", Route::Lines),
-            (Method::GET, "/stream/{end}", Route::Stream),
-            (Method::GET, "/events", Route::Events),
-        ]);
-        let [waiting, released, dropped, stop] = [(); 4].map(|()| Notify::new());
-        let app = Arc::new(App { routes, waiting, released, dropped, stop });
+        let app = App::new();
         let socket = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let (address, stopped) = (socket.local_addr().unwrap(), app.clone());
         let stop = Box::pin(async move { stopped.stop.notified().await });
@@ -143,9 +198,7 @@ impl Server {
 
     /// Connects, and sends this text.
     pub(super) async fn open(&self, text: &str) -> Wire {
-        let mut wire = Wire(TcpStream::connect(self.address).await.unwrap());
-        wire.send(text).await;
-        wire
+        Wire::open(self.address, text).await
     }
 
     /// The whole response to a request on a connection of its own.
@@ -168,6 +221,12 @@ pub(super) fn check(response: &str, status: u16, parts: &[&str]) {
 pub(super) struct Wire(pub(super) TcpStream);
 
 impl Wire {
+    pub(super) async fn open(address: SocketAddr, text: &str) -> Self {
+        let mut wire = Self(TcpStream::connect(address).await.unwrap());
+        wire.send(text).await;
+        wire
+    }
+
     pub(super) async fn send(&mut self, text: &str) {
         self.0.write_all(text.as_bytes()).await.unwrap();
     }

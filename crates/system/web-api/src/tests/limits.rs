@@ -34,7 +34,7 @@ async fn only_bytes_that_have_arrived_are_in_flight() {
 
 #[tokio::test]
 async fn requests_are_refused_while_too_much_is_unsent() {
-    let server = Server::limited(Limits { in_flight_bytes_max: 100_000, ..Limits::default() });
+    let server = Server::limited(Limits { unsent_bytes_max: 100_000, ..Limits::default() });
     let slow = server.open(&head("GET /stream/flood", &[])).await;
     while !server.ask("GET /greet/a", &[]).await.contains("bytes in flight") {}
     drop(slow);
@@ -70,6 +70,24 @@ async fn a_stream_that_ends_makes_room_for_another() {
     drop(first);
     server.app.dropped.notified().await;
     check(&server.ask("GET /stream/complete", &[]).await, 200, &[]);
+}
+
+#[tokio::test]
+async fn a_head_has_a_limit() {
+    let server = Server::limited(Limits { head_bytes_max: 8192, ..Limits::default() });
+    for (bytes, status) in [(8000, 200), (40_000, 431)] {
+        check(&server.ask("GET /greet/a", &[&format!("a: {}", "b".repeat(bytes))]).await, status, &[]);
+    }
+}
+
+#[tokio::test]
+async fn a_whole_response_is_freed_if_it_is_not_read_in_time() {
+    let transfer_time = Duration::from_secs(3600);
+    let server =
+        Server::limited(Limits { transfer_time, response_time: Duration::ZERO, ..Limits::default() });
+    let mut slow = server.open(&head("GET /parts/50000", &[])).await;
+    server.app.dropped.notified().await;
+    assert!(slow.rest().await.is_err());
 }
 
 #[tokio::test]

@@ -3,5 +3,6 @@
 mod clients;
 mod fixture;
 mod limits;
+mod pages;
 mod requests;
 mod streams;

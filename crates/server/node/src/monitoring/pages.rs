@@ -1,0 +1,128 @@
+//! The pages by their paths, and the limits of their server.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use io::BoxFuture;
+use tokio::runtime::Handle;
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+use web_api::{Method, Refusal, Request, Response, Service, Settings, StatusCode};
+
+use super::health::{self, Health};
+use super::sources::Sources;
+
+/// The page `/`. A new page needs a line here.
+const LIST: &str = "\
+/livez       whether the node has to be restarted
+/metrics     numbers for Prometheus
+/readyz      whether clients can use the node
+";
+
+const TEXT: &str = "text/plain; charset=utf-8";
+
+/// The type of Prometheus' text format.
+const METRICS: &str = "text/plain; version=0.0.4; charset=utf-8";
+
+/// How long a request for `/metrics` waits for its page.
+const SCRAPE_TIME_MAX: Duration = Duration::from_secs(30);
+
+/// The settings of the server. Requests for these pages are short, and come from programs.
+pub(super) fn settings() -> Settings {
+    let mut settings = Settings::for_pages();
+    settings.limits.head_bytes_max = 16 << 10;
+    settings.limits.idle_time = Duration::from_secs(5);
+    settings
+}
+
+/// What the server of a node answers.
+pub(super) struct Pages {
+    health: Arc<Health>,
+    sources: Arc<Sources>,
+    /// The threads that serve clients.
+    threads: Handle,
+    /// Waiting scrapes may take half of the connections, so that a stuck disk or a slow reader keeps no probe out.
+    scrapes: Semaphore,
+}
+
+impl Pages {
+    /// Must be called in the runtime that serves clients.
+    pub(super) fn new(health: Arc<Health>, sources: Arc<Sources>) -> Self {
+        let scrapes = Semaphore::new(settings().limits.connections_max / 2);
+        Self { health, sources, threads: Handle::current(), scrapes }
+    }
+
+    async fn page(&self, path: &str) -> Response {
+        let page = match path {
+            "/" => Ok(text(StatusCode::OK, LIST)),
+            "/livez" => health::liveness(&self.threads).await.map(|()| text(StatusCode::OK, "alive\n")),
+            "/metrics" => self.metrics().await,
+            "/readyz" => {
+                self.health.readiness(self.sources.is_fenced()).map(|()| text(StatusCode::OK, "ready\n"))
+            }
+            _ => Ok(text(StatusCode::NOT_FOUND, &format!("There is no such page.\n{LIST}"))),
+        };
+        page.unwrap_or_else(|reason| text(StatusCode::SERVICE_UNAVAILABLE, &format!("{reason}\n")))
+    }
+
+    async fn metrics(&self) -> Result<Response, String> {
+        let _turn = self.scrapes.try_acquire().map_err(|_| "too many requests wait for this page")?;
+        let parts = timeout(SCRAPE_TIME_MAX, self.sources.clone().page()).await;
+        let parts = parts.map_err(|_| "the page was not written in time")?;
+        Ok(Response::in_parts(StatusCode::OK, METRICS, parts))
+    }
+}
+
+impl Service for Pages {
+    fn answer(self: Arc<Self>, request: Request) -> BoxFuture<'static, Response> {
+        Box::pin(async move {
+            let response = match request.method {
+                Method::GET | Method::HEAD => self.page(request.path()).await,
+                _ => Refusal::MethodNotAllowed("GET, HEAD".to_owned())
+                    .response(TEXT, "Pages can only be read: use GET.\n"),
+            };
+            response.with_header("cache-control", "no-store")
+        })
+    }
+
+    fn refuse(&self, refusal: Refusal) -> Response {
+        refusal.response(TEXT, format!("{refusal}\n"))
+    }
+}
+
+fn text(status: StatusCode, text: &str) -> Response {
+    Response::new(status, TEXT, text.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::task::{Context, Waker};
+
+    use config::NodeConfig;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn scrapes_that_wait_for_slow_readers_are_limited_in_number_and_time() {
+        let mut properties = NodeConfig::embedded_defaults();
+        properties.set("log.dirs", "/data");
+        let (config, _) =
+            NodeConfig::from_properties(properties, "localhost").expect("the settings are valid");
+        let pages = Pages::new(Arc::default(), Arc::new(Sources::new(&config.monitoring)));
+        let mut unread = Vec::new();
+        for _ in 0..super::super::sources::PAGES_MAX {
+            unread.push(pages.metrics().await.unwrap());
+        }
+        let mut waiting: Vec<_> = (0..64).map(|_| Box::pin(pages.page("/metrics"))).collect();
+        for scrape in &mut waiting {
+            assert!(scrape.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
+        }
+        assert!(pages.metrics().await.is_err_and(|reason| reason.contains("too many")));
+        assert_eq!(pages.page("/livez").await.status, StatusCode::OK);
+        for scrape in waiting {
+            assert_eq!(scrape.await.status, StatusCode::SERVICE_UNAVAILABLE);
+        }
+        drop(unread);
+        assert_eq!(pages.page("/metrics").await.status, StatusCode::OK);
+    }
+}
