@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use connect_model::settings::{Config, names_class};
 use connect_model::topics::{ConfigRecord, KeyOrder, TargetState};
+use connection::worker_refusals;
 use serde_json::Value;
 
 use crate::definition::{CLASS, class_named};
@@ -92,7 +93,7 @@ impl NewConnector {
             (is_new, revision) = (present.is_none(), configs.revision(name));
             match &precondition {
                 Precondition::Absent if !is_new => {
-                    return Err(Error::Status(409, format!("Connector {name} already exists")));
+                    return Err(Error::Status(409, worker_refusals::name_taken(name)));
                 }
                 Precondition::Unchanged(expected) if present != Some(expected) => return Err(raced()),
                 _ => {}

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use client::admin::acls::AclOperation;
 use connect_model::topics::TargetState;
+use connection::worker_refusals;
 use io::BoxFuture;
 use serde_json::json;
 use tokio::sync::{Semaphore, watch};
@@ -178,12 +179,7 @@ impl Api {
         } else {
             timeout(REQUEST_TIME, work).await
         };
-        answered.map_err(|_| {
-            Error::Status(
-                500,
-                "Request timed out: the brokers do not answer. A change may still take effect".into(),
-            )
-        })
+        answered.map_err(|_| Error::Status(500, worker_refusals::timeout()))
     }
 
     /// Probes have no login, so they learn causes only where nobody needs one (KIP-1017).

@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use client::admin::{Admin, ClusterDescription, FencedBrokers, Outcomes, TransactionsFilter};
-use client::{AutoCreate, ClientError, NetworkClient, TopicMetadata};
+use client::{AutoCreate, ClientError, ErrorSubject, NetworkClient, TopicMetadata};
 use terminal::cluster_failure;
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
@@ -90,18 +90,17 @@ pub(crate) fn broker(node: NodeId, cluster: &ClusterDescription) -> Failure {
 
 /// The error for one item.
 async fn explain(admin: &Admin, error: &ClientError) -> Failure {
-    match error {
-        ClientError::Topic { subject, code: ErrorCode::UnknownTopicOrPartition, .. } => {
-            let name = subject.strip_prefix("topic ").unwrap_or(subject);
-            topic(admin, name).await
+    let ClientError::Topic { subject, code, .. } = error else { return cluster_failure::failure(error) };
+    match (code, ErrorSubject::of(subject)) {
+        (ErrorCode::UnknownTopicOrPartition, ErrorSubject::Topic(name)) => topic(admin, name).await,
+        (ErrorCode::UnknownTopicOrPartition, _) => topic(admin, subject).await,
+        (ErrorCode::GroupIdNotFound, ErrorSubject::Group(id) | ErrorSubject::Other(id)) => {
+            group(admin, id).await
         }
-        ClientError::Topic { subject, code: ErrorCode::GroupIdNotFound, .. } => {
-            group(admin, subject.strip_prefix("group ").unwrap_or(subject)).await
+        (ErrorCode::TransactionalIdNotFound, ErrorSubject::TransactionalId(id) | ErrorSubject::Other(id)) => {
+            transaction(admin, id).await
         }
-        ClientError::Topic { subject, code: ErrorCode::TransactionalIdNotFound, .. } => {
-            transaction(admin, subject.strip_prefix("transactional id ").unwrap_or(subject)).await
-        }
-        other => cluster_failure::failure(other),
+        _ => cluster_failure::failure(error),
     }
 }
 

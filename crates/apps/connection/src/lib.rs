@@ -9,6 +9,7 @@
 //! | [`audited`] | an HTTP request as an event of the audit trail |
 //! | `runtime`, `randomness` | the threads and the random numbers that a client needs |
 //! | [`hanging`] | the search for hanging transactions, for `milena txn` and `kafka-transactions` |
+//! | [`worker_refusals`] | the messages of Connect's workers by which commands decide |
 //!
 //! *Boundary:* this crate parses no command line, and knows no command.
 
@@ -23,6 +24,7 @@ pub mod librdkafka;
 pub mod logins;
 mod randomness;
 mod runtime;
+pub mod worker_refusals;
 
 pub use net::client::connect_tcp;
 pub use randomness::{entropy, secret};

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use client::admin::Outcomes;
-use client::{ClientError, ErrorCode};
+use client::{ClientError, ErrorCause, ErrorCode};
 use web_api::{Refusal, Response, StatusCode};
 
 use crate::json::{Json, object};
@@ -116,8 +116,7 @@ impl From<ClientError> for ApiError {
             E::RecordTooLarge { .. } => Code::TooLarge,
             E::NotAssigned { .. } | E::NotSubscribed | E::OtherSubscription => Code::IllegalState,
             E::Pattern { .. } | E::Batch { .. } => Code::BadRequest,
-            // A name above 32,767 bytes. Released programs match all variants of the error, so this case has no variant of its own.
-            E::Malformed { reason, .. } if reason.ends_with("too much for its encoding") => Code::BadRequest,
+            _ if error.known_cause() == Some(ErrorCause::FieldTooLong) => Code::BadRequest,
             E::BufferExhausted { .. } | E::DeliveryTimeout { .. } | E::CallTimeout { .. } => Code::Retriable,
             _ => match error.code().and_then(of_broker) {
                 Some(code) => code,

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use client::ClientError;
 use client::producer::TransactionError;
+use client::{ClientError, ErrorCause, ErrorSubject};
 use types::ErrorCode;
 
 /// Of each error code: its number, its class below `org.apache.kafka.common`, and its message if the broker sends none.
@@ -98,10 +98,8 @@ impl From<&ClientError> for Exception {
         let of_kafka = |class: &str| Self::new(format!("org.apache.kafka.common.{class}"), error);
         match error {
             // The client library has its own words for missing rights.
-            ClientError::Topic { subject, code, message }
-                if code.name().ends_with("AUTHORIZATION_FAILED") =>
-            {
-                let is_hidden = message.as_ref().is_some_and(|message| message.contains(" DESCRIBE "));
+            ClientError::Topic { subject, code, .. } if code.name().ends_with("AUTHORIZATION_FAILED") => {
+                let is_hidden = error.known_cause() == Some(ErrorCause::MissingOperation("DESCRIBE"));
                 Self::of_code(*code, without_coordinator(subject).filter(|_| is_hidden))
             }
             ClientError::Topic { code, message, .. } => Self::of_code(*code, message.clone()),
@@ -112,8 +110,12 @@ impl From<&ClientError> for Exception {
             ),
             _ if error.is_tls_failure() => of_kafka("errors.SslAuthenticationException"),
             _ if error.is_login_refused() => {
-                let of_broker =
-                    error.to_string().split_once("the login: ").map(|(_, reason)| reason.to_owned());
+                let of_broker = match error.known_cause() {
+                    Some(ErrorCause::LoginRefused(reason) | ErrorCause::MechanismRefused(reason)) => {
+                        Some(reason.to_owned())
+                    }
+                    _ => None,
+                };
                 Self::of_code(ErrorCode::SaslAuthenticationFailed, of_broker)
             }
             _ if error.is_about_connection() => {
@@ -126,11 +128,13 @@ impl From<&ClientError> for Exception {
 
 /// What Java's admin client says of a group or a transactional id that the user may not describe.
 fn without_coordinator(subject: &str) -> Option<String> {
-    let kinds = [("group ", "groupId", "GROUP"), ("transactional id ", "transactionalId", "TRANSACTION")];
-    kinds.into_iter().find_map(|(prefix, name, kind)| {
-        let key = format!("CoordinatorKey(idValue='{}', type={kind})", subject.strip_prefix(prefix)?);
-        Some(format!("FindCoordinator request for {name} `{key}` failed due to authorization failure"))
-    })
+    let (id, name, kind) = match ErrorSubject::of(subject) {
+        ErrorSubject::Group(id) => (id, "groupId", "GROUP"),
+        ErrorSubject::TransactionalId(id) => (id, "transactionalId", "TRANSACTION"),
+        _ => return None,
+    };
+    let key = format!("CoordinatorKey(idValue='{id}', type={kind})");
+    Some(format!("FindCoordinator request for {name} `{key}` failed due to authorization failure"))
 }
 
 /// `CreateTopics` as `CREATE_TOPICS`.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use client::ClientError;
+use client::{ClientError, ErrorCause};
 use types::ErrorCode;
 
 use crate::failure::{Failure, FailureClass};
@@ -11,9 +11,6 @@ use crate::missing_right;
 
 /// Where a node listens by default.
 pub const DEFAULT_SERVER: &str = "127.0.0.1:9092";
-
-/// The setting for clients of a listener with TLS.
-const TLS_KEY: &str = "security.protocol";
 
 /// The service of the Debian package.
 const UNIT: &str = "/usr/lib/systemd/system/milena.service";
@@ -39,8 +36,7 @@ pub fn failure(error: &ClientError) -> Failure {
             "unreachable",
             format!("{error}; {}, or name another with --bootstrap-server", start_advice(error)),
         ),
-        // The client asks this if a listener may have TLS.
-        ClientError::Disconnected { reason, .. } if reason.contains(TLS_KEY) => {
+        _ if error.known_cause() == Some(ErrorCause::ClosedWithoutTls) => {
             let text = format!("{error} Name a file with this setting: --command-config FILE");
             Failure::new(FailureClass::Unanswered, "unanswered", text)
         }

@@ -160,11 +160,16 @@ impl From<CallError> for ClientError {
         match error {
             CallError::Unreachable { address, reason } => Self::Unreachable { address, reason },
             CallError::Disconnected { address, reason } => Self::Disconnected { address, reason },
+            CallError::ClosedWithoutTls { address } => Self::closed_without_tls(address),
             CallError::Timeout { address, api, after } => Self::Timeout { address, api, after },
             CallError::TlsFailed { address, reason } => Self::tls_failed(address, &reason),
             CallError::NotAuthenticated { address, reason } => Self::login_refused(address, &reason),
+            CallError::MechanismRefused { address, mechanism, accepted } => {
+                Self::mechanism_refused(address, mechanism, &accepted)
+            }
             CallError::OtherBroker { .. } => OTHER_BROKER,
             CallError::UnsupportedApi { address, api } => Self::UnsupportedApi { address, api },
+            CallError::FieldTooLong { api, field, length } => Self::field_too_long(api, field, length),
             CallError::Malformed { api, reason } => Self::Malformed { api, reason },
         }
     }

@@ -1,7 +1,12 @@
 //! The errors of the clients.
+//!
+//! Released programs match all variants and fields of [`ClientError`], so it cannot gain any. Finer causes
+//! are therefore kept in its texts. This file writes them there, and reads them back as an [`ErrorCause`].
 
 use std::time::Duration;
 
+use net::client::NO_TICKET;
+use security::sasl::Mechanism;
 use types::{ErrorCode, Offset, TopicPartition};
 
 /// An error of a client. It can be cloned, because all records of a batch fail with the same error.
@@ -254,7 +259,60 @@ pub enum ClientError {
     Closed,
 }
 
+/// A cause that has no variant of its own in [`ClientError`].
+///
+/// Example: [`ClientError::known_cause`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ErrorCause<'a> {
+    /// The broker refuses the login, or the client has no token for it. The text is the reason, for people.
+    LoginRefused(&'a str),
+    /// The listener does not have the SASL mechanism, so no credentials were sent. The text is the reason,
+    /// for people.
+    MechanismRefused(&'a str),
+    /// The client gets no Kerberos ticket with its settings, so the broker was not asked. The text is the
+    /// reason, for people.
+    NoKerberosTicket(&'a str),
+    /// TLS fails with the present certificates and settings.
+    TlsFailed,
+    /// The broker closed a connection without TLS before its first response, as a listener with TLS does.
+    ClosedWithoutTls,
+    /// A field of the request is too long for the protocol, such as a name above 32,767 bytes.
+    FieldTooLong,
+    /// The user lacks this ACL operation, such as `DESCRIBE`.
+    MissingOperation(&'a str),
+}
+
 impl ClientError {
+    /// The cause, if the client knows more than the variant and [`Self::code`] tell. Decide by this, because
+    /// the words of a message can change in any release.
+    ///
+    /// ```
+    /// # use client as milena_client;
+    /// use milena_client::{ClientError, ErrorCause};
+    ///
+    /// fn setting_to_check(error: &ClientError) -> Option<&'static str> {
+    ///     match error.known_cause()? {
+    ///         ErrorCause::MechanismRefused(_) => Some("sasl.mechanism"),
+    ///         ErrorCause::ClosedWithoutTls => Some("security.protocol"),
+    ///         _ => None,
+    ///     }
+    /// }
+    /// ```
+    pub fn known_cause(&self) -> Option<ErrorCause<'_>> {
+        match self {
+            Self::Unreachable { reason, .. } => cause_of_unreachable(reason),
+            Self::Disconnected { reason, .. } if reason == CLOSED_WITHOUT_TLS => {
+                Some(ErrorCause::ClosedWithoutTls)
+            }
+            Self::Malformed { reason, .. } if reason.ends_with(TOO_LONG) => Some(ErrorCause::FieldTooLong),
+            Self::Topic { message: Some(message), .. } => {
+                between(message, BEFORE_OPERATION, AFTER_OPERATION).map(ErrorCause::MissingOperation)
+            }
+            _ => None,
+        }
+    }
+
     /// Whether the same request may succeed if it is sent again, to the same broker or to another one.
     pub fn is_retriable(&self) -> bool {
         match self {
@@ -281,7 +339,7 @@ impl ClientError {
                 ErrorCode::ClusterAuthorizationFailed => "cluster",
                 _ => return self,
             };
-            *message = Some(format!("this user does not have the right {operation} on the {resource}"));
+            *message = Some(format!("{BEFORE_OPERATION}{operation}{AFTER_OPERATION}{resource}"));
         }
         self
     }
@@ -334,6 +392,22 @@ impl ClientError {
         Self::Unreachable { address, reason: format!("{LOGIN_REFUSED}{reason}") }
     }
 
+    /// The listener has only the mechanisms `accepted`.
+    pub(crate) fn mechanism_refused(address: String, mechanism: Mechanism, accepted: &[String]) -> Self {
+        let accepted = accepted.join(", ");
+        Self::login_refused(address, &format!("{BEFORE_MECHANISM}{mechanism}{AFTER_MECHANISM}{accepted}"))
+    }
+
+    /// The listener may expect TLS.
+    pub(crate) fn closed_without_tls(address: String) -> Self {
+        Self::Disconnected { address, reason: CLOSED_WITHOUT_TLS.to_owned() }
+    }
+
+    /// A field of a request cannot be encoded with this `length`, in bytes or elements.
+    pub(crate) fn field_too_long(api: &'static str, field: &str, length: usize) -> Self {
+        Self::Malformed { api, reason: format!("{field} has a length of {length}, {TOO_LONG}") }
+    }
+
     /// TLS fails, and will fail until a certificate or a setting changes.
     pub(crate) fn tls_failed(address: String, reason: &str) -> Self {
         Self::Unreachable { address, reason: format!("{TLS_FAILED}{reason}") }
@@ -350,17 +424,42 @@ impl ClientError {
     }
 }
 
-/// Prefixes of the reason in [`ClientError::Unreachable`] that mark errors which retrying does not solve.
-/// They are not variants of their own, because new variants would break programs that match all variants.
+// The words that mark a cause. Writing and reading use the same constant, so each one can be reworded.
 const LOGIN_REFUSED: &str = "it refuses the login: ";
+const BEFORE_MECHANISM: &str = "it does not accept ";
+const AFTER_MECHANISM: &str = ", but ";
 const TLS_FAILED: &str = "TLS fails: ";
+const CLOSED_WITHOUT_TLS: &str =
+    "the peer closed the connection: does its listener have TLS (security.protocol=SSL or SASL_SSL)?";
+const TOO_LONG: &str = "too much for its encoding";
+const BEFORE_OPERATION: &str = "this user does not have the right ";
+const AFTER_OPERATION: &str = " on the ";
+
+fn cause_of_unreachable(reason: &str) -> Option<ErrorCause<'_>> {
+    let Some(refusal) = reason.strip_prefix(LOGIN_REFUSED) else {
+        return reason.starts_with(TLS_FAILED).then_some(ErrorCause::TlsFailed);
+    };
+    Some(match between(refusal, BEFORE_MECHANISM, AFTER_MECHANISM) {
+        // A broker words its refusal of a password freely, so the words around the name are not enough.
+        Some(name) if name.parse::<Mechanism>().is_ok() => ErrorCause::MechanismRefused(refusal),
+        _ if refusal.starts_with(NO_TICKET) => ErrorCause::NoKerberosTicket(refusal),
+        _ => ErrorCause::LoginRefused(refusal),
+    })
+}
+
+/// What follows `start` at the beginning of `text`, up to `end`.
+fn between<'a>(text: &'a str, start: &str, end: &str) -> Option<&'a str> {
+    Some(text.strip_prefix(start)?.split_once(end)?.0)
+}
 
 fn obstacle(reason: &str) -> String {
-    match reason.strip_prefix(LOGIN_REFUSED) {
-        Some(reason) if reason.starts_with(net::client::NO_TICKET) => format!("was not asked: {reason}"),
-        Some(reason) => format!("refuses the login: {reason}"),
-        None if reason.starts_with(TLS_FAILED) => format!("answers, but {reason}"),
-        None => format!("cannot be reached: {reason}"),
+    match cause_of_unreachable(reason) {
+        Some(ErrorCause::NoKerberosTicket(reason)) => format!("was not asked: {reason}"),
+        Some(ErrorCause::LoginRefused(reason) | ErrorCause::MechanismRefused(reason)) => {
+            format!("refuses the login: {reason}")
+        }
+        Some(ErrorCause::TlsFailed) => format!("answers, but {reason}"),
+        _ => format!("cannot be reached: {reason}"),
     }
 }
 

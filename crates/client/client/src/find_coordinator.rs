@@ -6,6 +6,7 @@ use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use protocol::messages::find_coordinator_response::{Coordinator, FindCoordinatorResponse};
 
 use crate::error::{ClientError, error_code};
+use crate::error_subject::ErrorSubject;
 use crate::metadata::address;
 use types::{ErrorCode, NodeId};
 
@@ -20,8 +21,8 @@ pub(crate) enum CoordinatorKey<'a> {
 impl fmt::Display for CoordinatorKey<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Group(id) => write!(f, "group {id}"),
-            Self::TransactionalId(id) => write!(f, "transactional id {id}"),
+            Self::Group(id) => ErrorSubject::Group(id).fmt(f),
+            Self::TransactionalId(id) => ErrorSubject::TransactionalId(id).fmt(f),
         }
     }
 }

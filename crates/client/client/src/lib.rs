@@ -53,6 +53,9 @@ mod connection_use;
 mod connections;
 pub mod consumer;
 mod error;
+mod error_subject;
+#[cfg(test)]
+mod error_test;
 mod find_coordinator;
 mod first_connection;
 #[doc(hidden)]
@@ -75,6 +78,8 @@ pub use io::{Clock, Entropy};
 pub use types::{ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicName, TopicPartition, Uuid};
 
 pub use config::{ClientConfig, MetadataRecovery};
-pub use error::ClientError;
+pub use error::{ClientError, ErrorCause};
+#[doc(hidden)]
+pub use error_subject::ErrorSubject;
 pub use metadata::{ClusterMetadata, PartitionMetadata, TopicMetadata};
 pub use network_client::{AutoCreate, NetworkClient};

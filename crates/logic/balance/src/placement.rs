@@ -12,6 +12,7 @@
 
 use std::collections::BTreeMap;
 
+use metadata::refusals;
 use types::{ColdSort, NodeId};
 
 /// A source of random numbers.
@@ -27,7 +28,7 @@ pub enum PlacementError {
     NoUsableBroker,
     #[error("every broker is fenced or about to stop")]
     NoActiveBroker,
-    #[error("only {brokers} brokers are registered and take new replicas")]
+    #[error("{}", refusals::too_few_brokers(*brokers))]
     TooFewBrokers { factor: i16, brokers: usize },
 }
 

@@ -15,6 +15,7 @@ mod image_loader;
 mod metadata_version;
 mod record;
 mod record_framing;
+pub mod refusals;
 mod release_levels;
 mod supported_features;
 mod user_groups;

@@ -8,6 +8,8 @@ mod diskless;
 mod group;
 mod no_members;
 mod not_reached;
+#[doc(hidden)]
+pub mod other_topology;
 mod partition;
 mod queue;
 mod streams;

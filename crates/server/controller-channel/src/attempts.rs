@@ -38,7 +38,11 @@ impl Attempts {
     ) -> ControlFlow<Result<T, ChannelError>> {
         match attempt {
             Ok(Some(Ok(response))) => return ControlFlow::Break(Ok(response)),
-            Ok(Some(Err(error @ (CallError::Malformed { .. } | CallError::UnsupportedApi { .. })))) => {
+            Ok(Some(Err(
+                error @ (CallError::Malformed { .. }
+                | CallError::FieldTooLong { .. }
+                | CallError::UnsupportedApi { .. }),
+            ))) => {
                 return ControlFlow::Break(Err(ChannelError::Call(error)));
             }
             Ok(Some(Err(error))) => self.last = Some(error),

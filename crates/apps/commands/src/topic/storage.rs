@@ -120,7 +120,9 @@ async fn begin(
         return Ok(());
     };
     // No feature helps a cluster without remote storage, or one of Apache Kafka. Their errors do not name one.
-    if error.code() == Some(ErrorCode::InvalidConfig) && error.to_string().contains("feature milena.") {
+    if let ClientError::Topic { code: ErrorCode::InvalidConfig, message: Some(message), .. } = &error
+        && metadata::refusals::means_feature_off(message)
+    {
         let (levels, mut off) = (admin.describe_features().await?, storage.features(target).to_vec());
         off.retain(|name| levels.get(*name).and_then(|it| it.finalized).unwrap_or(0) == 0);
         if !off.is_empty() {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use connection::worker_refusals::{is_temporary, means_timeout};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use record_formats::registry;
 use registry_client::{Credentials, Login, RegistryError};
@@ -99,7 +100,7 @@ impl Worker {
         loop {
             let (status, json) = self.exchange(method, path, MEDIA_TYPE, body.clone()).await?;
             let message = json.as_ref().map_or("", |json| text(json, "message"));
-            if !is_temporary(status, message) {
+            if !is_temporary(status.as_u16(), message) {
                 return Ok((status, json));
             }
             if began.elapsed() + PAUSE >= self.timeout {
@@ -164,7 +165,7 @@ impl Worker {
             // Java's web framework words the answer for an unknown route in this way.
             404 if !message.starts_with("HTTP 404") => failure(FailureClass::NotFound),
             404 | 405 | 501 => failure(FailureClass::Unsupported).with("the worker may be too old for this request"),
-            500 if message.contains("timed out") => failure(FailureClass::Unanswered),
+            500 if means_timeout(message) => failure(FailureClass::Unanswered),
             502.. => failure(FailureClass::Unanswered),
             _ => failure(FailureClass::Refused),
         }
@@ -177,17 +178,6 @@ impl Worker {
 
     pub(crate) fn failure(&self, class: FailureClass, reason: &dyn Display) -> Failure {
         Failure::new(class, "connect", format!("Connect at {}: {reason}", self.url))
-    }
-}
-
-/// Whether the worker has done nothing because its group rebalances, or because it starts.
-fn is_temporary(status: StatusCode, message: &str) -> bool {
-    match status.as_u16() {
-        409 => !message.contains("already exists"),
-        500 => message.contains("rebalance is expected"),
-        // A proxy's 503 has no message, and the request may have reached the worker.
-        503 => !message.is_empty(),
-        _ => false,
     }
 }
 

@@ -19,13 +19,17 @@ struct Cluster {
 
 impl Cluster {
     fn start() -> Self {
+        Self::with_mechanisms("PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER")
+    }
+
+    fn with_mechanisms(mechanisms: &str) -> Self {
         let password = crate::secret().unwrap();
         let users =
             format!(r#"username="root" password="{password}" user_root="{password}" user_ann="{password}""#);
         let mut node = Milena::builder()
             .set("listener.security.protocol.map", "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
             .set("inter.broker.listener.name", "PLAINTEXT")
-            .set("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER")
+            .set("sasl.enabled.mechanisms", mechanisms)
             .set("sasl.mechanism.inter.broker.protocol", "PLAIN")
             .set("connection.failed.authentication.delay.ms", 0)
             .set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
@@ -93,6 +97,15 @@ async fn a_login_has_the_rights_of_its_user_also_on_names_without_a_topic() {
         assert_eq!(may(&ann, AclOperation::Delete).await, [false; 3]);
     }
     assert_eq!(logins.log_in(Credentials::Token("a.b.".into()), HERE).await.err(), Some(LoginError::Refused));
+}
+
+#[tokio::test]
+async fn without_tls_only_a_cluster_without_scram_gets_the_password_itself() {
+    for (mechanisms, error) in [("PLAIN", None), ("PLAIN,SCRAM-SHA-512", Some(LoginError::Refused))] {
+        let cluster = Cluster::with_mechanisms(mechanisms);
+        let logins = cluster.logins("SCRAM-SHA-256", LoginLimits::default());
+        assert_eq!(logins.log_in(cluster.user("ann"), HERE).await.err(), error, "{mechanisms}");
+    }
 }
 
 #[tokio::test]

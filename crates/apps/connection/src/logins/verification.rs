@@ -1,7 +1,7 @@
 //! Asks a cluster whether it accepts a password or a token.
 
 use client::admin::{Admin, FencedBrokers};
-use client::{ClientConfig, ClientError, NetworkClient, Secret};
+use client::{ClientConfig, ClientError, ErrorCause, NetworkClient, Secret};
 use net::client::SaslLogin;
 use security::sasl::{Mechanism, ScramMechanism};
 use terminal::failure::Failure;
@@ -81,7 +81,7 @@ pub async fn verify_password(
         };
         match connect(config.clone().with_login(login)).await {
             Err(error) if error.is_login_refused() => {
-                has_scram |= !error.to_string().contains("does not accept SCRAM")
+                has_scram |= !matches!(error.known_cause(), Some(ErrorCause::MechanismRefused(_)));
             }
             connected => return Ok(Some(connected?)),
         }

@@ -10,6 +10,7 @@ use crate::admin::concurrently::concurrently;
 use crate::admin::coordinator::CoordinatorKey;
 use crate::admin::{Admin, Outcomes};
 use crate::error::{ClientError, error_code};
+use crate::error_subject::ErrorSubject;
 use crate::network_client::{AutoCreate, NetworkClient};
 
 /// `SubjectType` for a group.
@@ -34,7 +35,7 @@ impl Admin {
     /// with the code of the coordinator, such as GROUP_ID_NOT_FOUND.
     #[io::boxed]
     pub async fn why_group(&self, group_id: &str) -> Result<Report, ClientError> {
-        let subject = format!("group {group_id}");
+        let subject = ErrorSubject::Group(group_id).to_string();
         let request = WhyRequest { subject_type: GROUP, name: group_id.to_owned(), ..WhyRequest::default() };
         self.retry_timer()
             .retry(|| async {
@@ -59,7 +60,7 @@ impl Admin {
         group_id: &str,
     ) -> Result<Outcomes<NodeId, QueueReport>, ClientError> {
         let request = WhyRequest { subject_type: QUEUE, name: group_id.to_owned(), ..WhyRequest::default() };
-        let answers = self.why_everywhere(&request, &format!("group {group_id}")).await?;
+        let answers = self.why_everywhere(&request, &ErrorSubject::Group(group_id).to_string()).await?;
         Ok(answers.into_iter().map(|(node, answer)| (node, answer.map(queue_report))).cold_collect())
     }
 

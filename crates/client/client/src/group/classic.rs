@@ -17,6 +17,7 @@ use crate::consumer::assignor::MemberSubscription;
 use crate::consumer::consumer_protocol::{self, PROTOCOL_TYPE};
 use crate::consumer::{ConsumerConfig, ConsumerGroupMetadata, Offsets};
 use crate::error::ClientError;
+use crate::error_subject::ErrorSubject;
 use crate::network_client::{AutoCreate, NetworkClient};
 
 /// The coordinator of one member. The requests of a rebalance and heartbeats are sent once, and fail with its error.
@@ -183,7 +184,7 @@ impl Coordinator {
     }
 
     fn check(&self, member: &ConsumerGroupMetadata, code: i16) -> Result<(), ClientError> {
-        let result = outcome(&format!("group {}", member.group_id), code, None, "READ");
+        let result = outcome(&ErrorSubject::Group(&member.group_id).to_string(), code, None, "READ");
         self.node.lock().take_if(|_| result.as_ref().is_err_and(ClientError::is_retriable));
         result
     }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use client::ClientError;
+use client::admin::waits::other_topology;
 use client::group::streams::{GroupView, MembershipEnd, Status};
 use tokio::time::Instant;
 use types::ErrorCode;
@@ -55,14 +56,11 @@ fn ended(end: &MembershipEnd) -> Fault {
             ClientError::UnsupportedApi { .. }
             | ClientError::Topic { code: ErrorCode::UnsupportedVersion, .. },
         ) => StreamsError::NoStreamsGroups.into(),
-        // The protocol has no code for this. The words are those of Milena and of Apache Kafka.
         MembershipEnd::Failed(ClientError::Topic {
             code: ErrorCode::InvalidRequest,
             message: Some(text),
             ..
-        }) if text.contains("another topology") || text.contains("Topology updates") => {
-            StreamsError::OtherTopology.into()
-        }
+        }) if other_topology::is_meant_by(text) => StreamsError::OtherTopology.into(),
         // Apache Kafka also says this to the member that has the instance id, if it has not heard it leave.
         MembershipEnd::Failed(error) if error.code() == Some(ErrorCode::UnreleasedInstanceId) => {
             Fault::Transient(error.to_string())

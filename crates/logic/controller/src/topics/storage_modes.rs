@@ -5,7 +5,9 @@
 //! overtaken by another switch, or by a change of replicas, is refused.
 
 use config::{StorageMode, TopicConfigError, TopicOverrides};
-use metadata::{ConfigResource, ConfigResourceType, DISKLESS_FEATURE, MetadataRecord, TIERING_FEATURE};
+use metadata::{
+    ConfigResource, ConfigResourceType, DISKLESS_FEATURE, MetadataRecord, TIERING_FEATURE, refusals,
+};
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::partition_change_record::PartitionChangeRecord;
 use types::Uuid;
@@ -109,9 +111,7 @@ impl Controller {
         }
         for (key, feature) in [(DISKLESS, DISKLESS_FEATURE), (RECALL, TIERING_FEATURE)] {
             if after.contains_key(key) && is_off(feature) {
-                return Err(invalid(format!(
-                    "{key} needs the feature {feature}; `milena topic storage` says how to enable it"
-                )));
+                return Err(invalid(refusals::feature_off(key, feature)));
             }
             if after.contains_key(key) && !self.is_tiered(name, after) {
                 return Err(invalid(format!("{key} needs {TIERED}=true, and a topic that is not internal")));
@@ -236,6 +236,18 @@ mod tests {
             cluster.create(topic, 1, 1);
             assert_eq!(mode(cluster, topic), expected);
         }
+    }
+
+    #[test]
+    fn commands_recognise_each_refusal_that_a_feature_would_end() {
+        let controller = cluster().0.controller;
+        for settings in [ON, COMPACTED, [(TIERED, "true"), (RECALL, "true")]] {
+            let after = settings.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
+            let checked = controller.check_storage_mode("t", &after, &TopicOverrides::default());
+            let message = checked.expect_err("the features are off").to_string();
+            assert!(refusals::means_feature_off(&message), "{message}");
+        }
+        assert!(!refusals::means_feature_off(&TopicConfigError::TieredStorageDisabled.to_string()));
     }
 
     #[test]

@@ -104,8 +104,7 @@ impl StreamsGroup {
             (Some(own), Some(sent))
                 if sent.epoch > own.epoch || (sent.epoch == own.epoch && sent.by_id() != own.by_id()) =>
             {
-                let reason = "the group has another topology, which cannot be changed: delete the group, or use another application.id";
-                Err(Refusal::new(GroupError::InvalidRequest, reason))
+                Err(Refusal::new(GroupError::InvalidRequest, waits::other_topology::message()))
             }
             (Some(own), _) => Ok(own.clone()),
             (None, Some(sent))

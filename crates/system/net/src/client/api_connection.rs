@@ -11,7 +11,8 @@ use protocol::api::Api;
 use protocol::frame::{RequestHeader, decode_response_header, encode_request_header};
 use protocol::messages::api_versions_request::ApiVersionsRequest;
 use protocol::messages::api_versions_response::ApiVersionsResponse;
-use protocol::{AnyRequest, AnyResponse, Reader, Request, RequestType, Writer};
+use protocol::{AnyRequest, AnyResponse, EncodeError, Reader, Request, RequestType, Writer};
+use security::sasl::Mechanism;
 use tokio::time::Instant;
 use types::{ColdCollect, ErrorCode, NodeId};
 
@@ -62,6 +63,15 @@ pub enum CallError {
         /// What the system said.
         reason: String,
     },
+    /// The node closed a connection without TLS before its first answer, as a listener with TLS does.
+    #[error(
+        "the connection to {address} was lost: the peer closed the connection: does its listener have TLS \
+         (security.protocol=SSL or SASL_SSL)?"
+    )]
+    ClosedWithoutTls {
+        /// host:port.
+        address: String,
+    },
     /// The answer did not come in time; the connection is given up.
     #[error("{address} did not answer {api} within {} ms", after.as_millis())]
     Timeout {
@@ -88,6 +98,16 @@ pub enum CallError {
         /// What it says, or why there was no login.
         reason: String,
     },
+    /// The listener does not have the SASL mechanism of the login. No credentials were sent.
+    #[error("{address} refuses the login: it does not accept {mechanism}, but {}", accepted.join(", "))]
+    MechanismRefused {
+        /// host:port.
+        address: String,
+        /// The mechanism of the login.
+        mechanism: Mechanism,
+        /// The names of the listener's mechanisms.
+        accepted: Vec<String>,
+    },
     /// Another broker than the expected one listens at the address: the caller's metadata is outdated.
     #[error("the broker at {address} is not the expected one")]
     OtherBroker {
@@ -101,6 +121,16 @@ pub enum CallError {
         address: String,
         /// Kafka's name of the API.
         api: &'static str,
+    },
+    /// A field of the request is too long for the protocol, such as a name above 32,767 bytes. Nothing was sent.
+    #[error("{api}: {}", EncodeError::TooLong { field, length: *length })]
+    FieldTooLong {
+        /// Kafka's name of the API.
+        api: &'static str,
+        /// The name of the field.
+        field: &'static str,
+        /// Its length in bytes or elements.
+        length: usize,
     },
     /// Bytes that are no message, or a request that its version cannot carry.
     #[error("{api}: {reason}")]
@@ -177,11 +207,10 @@ impl ApiConnection {
                 CallError::TlsFailed { address: address.to_owned(), reason: refusal.to_string() }
             }
             // Every broker answers the first request, unless it expects TLS.
-            (CallError::Disconnected { address, reason }, Some(ConnectionError::Closed))
+            (CallError::Disconnected { address, .. }, Some(ConnectionError::Closed))
                 if !settings.connector.has_tls() =>
             {
-                let hint = "does its listener have TLS (security.protocol=SSL or SASL_SSL)?";
-                CallError::Disconnected { address, reason: format!("{reason}: {hint}") }
+                CallError::ClosedWithoutTls { address }
             }
             (error, _) => error,
         })?;
@@ -329,7 +358,10 @@ impl ApiConnection {
         let mut writer = Writer::sharing();
         let encoded = encode_request_header(&mut writer, &header)
             .and_then(|()| request.encode_body(&mut writer, version));
-        encoded.map_err(|error| CallError::Malformed { api, reason: error.to_string() })?;
+        encoded.map_err(|error| match error {
+            EncodeError::TooLong { field, length } => CallError::FieldTooLong { api, field, length },
+            error => CallError::Malformed { api, reason: error.to_string() },
+        })?;
         Ok((correlation_id, writer.into_pieces()))
     }
 

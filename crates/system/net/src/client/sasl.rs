@@ -163,8 +163,8 @@ impl BegunLogin {
         match ErrorCode::from_code(answer.error_code) {
             Some(ErrorCode::None) => {}
             Some(ErrorCode::UnsupportedSaslMechanism) => {
-                let served = answer.mechanisms.join(", ");
-                return Err(refused(format!("it does not accept {mechanism}, but {served}")));
+                let address = connection.address().to_owned();
+                return Err(CallError::MechanismRefused { address, mechanism, accepted: answer.mechanisms });
             }
             Some(ErrorCode::IllegalSaslState) => {
                 return Err(refused("its listener has no SASL".to_owned()));

@@ -9,6 +9,7 @@ use std::fmt;
 use types::NodeId;
 
 use super::ask::Target;
+use crate::error_subject::ErrorSubject;
 
 pub use alter::{ConfigChange, ConfigOperation};
 pub use describe::{ConfigEntry, ConfigSource, ConfigSynonym};
@@ -84,11 +85,14 @@ impl ConfigResource {
     }
 }
 
+/// The form for error messages.
 impl fmt::Display for ConfigResource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.name.as_str() {
-            "" => write!(f, "{}", self.resource_type.name()),
-            name => write!(f, "{} {name}", self.resource_type.name()),
+        match (self.resource_type, self.name.as_str()) {
+            (_, "") => write!(f, "{}", self.resource_type.name()),
+            (ResourceType::Topic, name) => ErrorSubject::Topic(name).fmt(f),
+            (ResourceType::Group, id) => ErrorSubject::Group(id).fmt(f),
+            (_, name) => write!(f, "{} {name}", self.resource_type.name()),
         }
     }
 }

@@ -11,6 +11,7 @@ use types::{LeaderEpoch, Offset, PartitionIndex, TopicName, TopicPartition};
 use crate::admin::{Admin, Outcomes, outcome};
 use crate::consumer::ConsumerGroupMetadata;
 use crate::error::ClientError;
+use crate::error_subject::ErrorSubject;
 
 /// The newest version with topic names. Later versions have topic ids only.
 const NEWEST_BY_NAME: i16 = 9;
@@ -106,7 +107,7 @@ impl Admin {
             for answered in topic.partitions {
                 let index = PartitionIndex(answered.partition_index);
                 let partition = TopicPartition { topic: topic.name.as_str().into(), partition: index };
-                let subject = format!("group {group}, {partition}");
+                let subject = format!("{}, {partition}", ErrorSubject::Group(group));
                 altered.insert(partition, outcome(&subject, answered.error_code, None, "READ"));
             }
         }

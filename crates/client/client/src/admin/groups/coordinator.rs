@@ -7,6 +7,7 @@ use crate::admin::coordinator::CoordinatorKey;
 use crate::admin::{Admin, outcome};
 use crate::call::Call;
 use crate::error::ClientError;
+use crate::error_subject::ErrorSubject;
 use crate::network_client::AutoCreate;
 
 impl Admin {
@@ -62,7 +63,7 @@ pub(super) fn group_outcome(
     message: Option<String>,
     right: &'static str,
 ) -> Result<(), ClientError> {
-    outcome(&format!("group {group}"), code, message, right)
+    outcome(&ErrorSubject::Group(group).to_string(), code, message, right)
 }
 
 /// The error if a response has no entry for the group.
@@ -72,5 +73,9 @@ pub(super) fn not_answered(api: &'static str, group: &str) -> ClientError {
 
 /// The error if the group does not exist.
 pub(super) fn no_such_group(group: &str) -> ClientError {
-    ClientError::Topic { subject: format!("group {group}"), code: ErrorCode::GroupIdNotFound, message: None }
+    ClientError::Topic {
+        subject: ErrorSubject::Group(group).to_string(),
+        code: ErrorCode::GroupIdNotFound,
+        message: None,
+    }
 }

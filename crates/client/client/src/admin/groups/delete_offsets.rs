@@ -10,6 +10,7 @@ use types::{PartitionIndex, TopicName, TopicPartition};
 use super::coordinator::group_outcome;
 use crate::admin::{Admin, Outcomes, outcome};
 use crate::error::ClientError;
+use crate::error_subject::ErrorSubject;
 
 impl Admin {
     /// Deletes the committed offsets of a group for these partitions.
@@ -41,7 +42,7 @@ impl Admin {
             for answered in topic.partitions {
                 let index = PartitionIndex(answered.partition_index);
                 let partition = TopicPartition { topic: topic.name.as_str().into(), partition: index };
-                let subject = format!("group {group}, {partition}");
+                let subject = format!("{}, {partition}", ErrorSubject::Group(group));
                 deleted.insert(partition, outcome(&subject, answered.error_code, None, "READ"));
             }
         }

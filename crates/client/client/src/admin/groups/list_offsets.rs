@@ -12,6 +12,7 @@ use crate::admin::ask::Target;
 use crate::admin::concurrently::{concurrently, each};
 use crate::admin::{Admin, Outcomes, outcome};
 use crate::error::ClientError;
+use crate::error_subject::ErrorSubject;
 use crate::find_coordinator::{self, CoordinatorKey};
 
 /// The most groups in one request.
@@ -159,7 +160,7 @@ fn request(groups: &[String]) -> OffsetFetchRequest {
 fn committed(group: &str, answer: OffsetFetchResponse) -> Result<CommittedOffsets, ClientError> {
     let mut committed = BTreeMap::new();
     for (topic, index, offset, epoch, metadata, code) in partitions(answer) {
-        outcome(&format!("group {group}, {topic}-{index}"), code, None, "DESCRIBE")?;
+        outcome(&format!("{}, {topic}-{index}", ErrorSubject::Group(group)), code, None, "DESCRIBE")?;
         if offset >= 0 {
             let epoch = Some(LeaderEpoch(epoch)).filter(|epoch| epoch.0 >= 0);
             committed.insert(

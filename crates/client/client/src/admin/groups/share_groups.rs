@@ -21,6 +21,7 @@ use super::describe::{GroupDescription, GroupEpochs, GroupMember, MemberTarget};
 use crate::admin::concurrently::{Answered, concurrently, each};
 use crate::admin::{Admin, Outcomes, outcome};
 use crate::error::ClientError;
+use crate::error_subject::ErrorSubject;
 
 /// How far a share group is in a partition.
 ///
@@ -118,7 +119,7 @@ impl Admin {
                     lag: (is_started && it.lag >= 0).then_some(it.lag),
                 };
                 let result = outcome(
-                    &format!("group {group}, {partition}"),
+                    &format!("{}, {partition}", ErrorSubject::Group(group)),
                     it.error_code,
                     it.error_message,
                     "DESCRIBE",
@@ -180,8 +181,12 @@ impl Admin {
         for topic in answer.responses {
             for it in topic.partitions {
                 let partition = TopicPartition::new(topic.topic_name.as_str(), it.partition_index);
-                let result =
-                    outcome(&format!("group {group}, {partition}"), it.error_code, it.error_message, "READ");
+                let result = outcome(
+                    &format!("{}, {partition}", ErrorSubject::Group(group)),
+                    it.error_code,
+                    it.error_message,
+                    "READ",
+                );
                 altered.insert(partition, result);
             }
         }
@@ -209,7 +214,7 @@ impl Admin {
         group_outcome(group, answer.error_code, answer.error_message, "DELETE")?;
         let results = answer.responses.into_iter().map(|it| {
             let result = outcome(
-                &format!("group {group}, topic {}", it.topic_name),
+                &format!("{}, topic {}", ErrorSubject::Group(group), it.topic_name),
                 it.error_code,
                 it.error_message,
                 "READ",

@@ -15,6 +15,7 @@ use super::config::{GroupView, MemberConfig, MembershipEnd, Status, TaskOffsets}
 use super::wire;
 use crate::admin::StreamsAssignment;
 use crate::error::{ClientError, error_code};
+use crate::error_subject::ErrorSubject;
 
 /// The pause after a change. A rebalance takes several heartbeats, so the pauses begin short, and double until
 /// they reach the interval of the group.
@@ -94,7 +95,7 @@ impl MembershipMachine {
         match answer {
             Ok(answer) if answer.error_code == 0 => self.accepted(answer),
             Ok(answer) => self.failed(ClientError::Topic {
-                subject: format!("group {}", self.config.group_id),
+                subject: ErrorSubject::Group(&self.config.group_id).to_string(),
                 code: error_code(answer.error_code),
                 message: answer.error_message,
             }),

@@ -13,6 +13,7 @@ use types::{ColdCollect, ErrorCode, NodeId, PartitionIndex, TopicIdPartition, To
 
 use crate::admin::{Outcomes, outcome};
 use crate::error::ClientError;
+use crate::error_subject::ErrorSubject;
 use crate::share_consumer::acknowledgements::Acknowledgements;
 use crate::share_consumer::config::ShareConsumerConfig;
 use crate::share_consumer::records::Fetched;
@@ -229,7 +230,7 @@ impl<'a> Session<'a> {
     }
 
     fn verdict(&self, code: i16, message: Option<String>) -> Result<(), ClientError> {
-        outcome(&format!("group {}", self.config.group_id), code, message, "READ")
+        outcome(&ErrorSubject::Group(&self.config.group_id).to_string(), code, message, "READ")
     }
 }
 

@@ -1,7 +1,7 @@
 //! Checks whether a share group's dead-letter topic is usable. Creates a missing topic if automatic creation is enabled.
 
 use config::{GroupConfig, TopicConfig};
-use metadata::{ConfigResource, MetadataImage};
+use metadata::{ConfigResource, MetadataImage, refusals};
 use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use types::{ErrorCode, PartitionIndex, TopicIdPartition};
 
@@ -112,7 +112,7 @@ impl ShareGroups {
 /// temporary. If too few brokers are registered, the failure is permanent, because stopped brokers already count as registered.
 fn creation_failure(name: &str, code: ErrorCode, message: &str) -> WriteFailure {
     let reason = format!("the topic {name} is not created: {code} {message}");
-    if code == ErrorCode::InvalidReplicationFactor && message.contains("are registered") {
+    if code == ErrorCode::InvalidReplicationFactor && refusals::means_too_few_brokers(message) {
         return WriteFailure::Refused(reason);
     }
     WriteFailure::of_code(code, reason)

@@ -15,6 +15,7 @@ use crate::consumer::machine::coordinator::Coordinator;
 use crate::consumer::machine::effect::CoordinatorCall;
 use crate::consumer::machine::output::Output;
 use crate::error::{ClientError, error_code};
+use crate::error_subject::ErrorSubject;
 
 /// The member epochs for joining, for leaving, and for a static member that leaves and will return (KIP-345).
 const JOIN_EPOCH: i32 = 0;
@@ -142,7 +143,7 @@ impl GroupMember {
         let answer = answer.and_then(|answer| match error_code(answer.error_code) {
             ErrorCode::None => Ok(answer),
             code => {
-                let subject = format!("group {}", self.config.group_id);
+                let subject = ErrorSubject::Group(&self.config.group_id).to_string();
                 Err(ClientError::Topic { subject, code, message: answer.error_message })
             }
         });
