@@ -4,9 +4,6 @@ use clap::Args;
 
 use crate::command;
 
-/// Only with this flag does Tokio take a seed for the order in which it wakes tasks.
-const SEEDED_TOKIO: &str = "build.rustflags=['--cfg','tokio_unstable']";
-
 /// The arguments of the simulation.
 #[derive(Args)]
 pub struct Options {
@@ -20,7 +17,6 @@ pub struct Options {
 /// # Errors
 /// When a seed fails.
 pub fn run(options: &Options) -> anyhow::Result<()> {
-    let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
-    let fixed = ["run", "--quiet", "--config", SEEDED_TOKIO, "--package", "sim", "--"].map(str::to_owned);
-    command::run(&cargo, fixed.into_iter().chain(options.arguments.iter().cloned()))
+    let fixed = ["run", "--quiet", "--package", "sim", "--"].map(str::to_owned);
+    command::run(&command::cargo_program(), fixed.into_iter().chain(options.arguments.iter().cloned()))
 }

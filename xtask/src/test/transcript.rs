@@ -15,12 +15,18 @@ impl Transcript {
         let lines = || self.0.lines();
         let names = lines().filter_map(|line| line.strip_prefix("test ")?.strip_suffix(" ... FAILED"));
         let names: Vec<&str> = names.map(|name| name.trim_end_matches(" - should panic")).collect();
-        let targets = lines().filter(|line| line.starts_with("error: ") && line.contains(" to rerun pass "));
         let failures: Vec<usize> = self.results("failed").filter(|count| *count > 0).collect();
         let has_ended = lines().any(|line| line.starts_with("error: ") && line.ends_with(" failed:"));
-        let is_explained =
-            has_ended && targets.count() == failures.len() && names.len() == failures.iter().sum::<usize>();
+        let is_explained = has_ended
+            && self.failed_programs().count() == failures.len()
+            && names.len() == failures.iter().sum::<usize>();
         is_explained.then_some(names)
+    }
+
+    /// Cargo's options for each test program that has failed, such as `-p net --lib`.
+    pub(super) fn failed_programs(&self) -> impl Iterator<Item = &str> {
+        let errors = self.0.lines().filter(|line| line.starts_with("error: "));
+        errors.filter_map(|line| Some(line.split_once(" to rerun pass ")?.1.trim_matches('`')))
     }
 
     /// The number before `word` in the result of each test program.

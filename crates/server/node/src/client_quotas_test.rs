@@ -95,15 +95,15 @@ async fn clients_wait_as_long_as_they_are_told() {
     let (busy, other) = (open(&served, "busy").await, open(&served, "other").await);
     let busy_elsewhere = open(&served, "busy").await;
     let free = LIMIT as usize * 10;
+    let since = Instant::now();
     let answer = busy.call(&produce(topic_id, free + LIMIT as usize / 4)).await.expect("answered");
     let told = Duration::from_millis(answer.throttle_time_ms.unsigned_abs().into());
     assert!((Duration::from_millis(200)..Duration::from_secs(1)).contains(&told), "{told:?}");
-    let since = Instant::now();
     let answer = other.call(&produce(topic_id, free)).await.expect("answered");
     assert_eq!(answer.throttle_time_ms, 0, "others are not limited");
     busy.call(&produce(topic_id, 1)).await.expect("answered");
-    // The time is told in whole milliseconds, and counted from before the answer was sent.
-    assert!(since.elapsed() + Duration::from_millis(100) >= told, "it has waited only {:?}", since.elapsed());
+    // A slow machine can only make the wait longer. The time is told in whole milliseconds.
+    assert!(since.elapsed() + Duration::from_millis(2) >= told, "it has waited only {:?}", since.elapsed());
 
     // A batch that is larger than the consumer may have at once is sent, and nothing more until that is paid for.
     limit(node, "consumer_byte_rate").await;

@@ -9,6 +9,7 @@
 //! | file | what |
 //! |---|---|
 //! | `run` | a run: the lives of the node, and the report |
+//! | `runtime` | Tokio with simulated time and a seed |
 //! | `plan` | the plan from a seed: settings of the node, lives, faults |
 //! | `life` | one life of the node, from its start to its end |
 //! | `simulation` | the common state of a run: ports, history, trace, the first broken promise |
@@ -22,7 +23,7 @@
 //! | `actors` | the clients: admin, producers, consumers, members of groups, transactional producers, the audits after each start |
 //! | `trace` | what happened, with its simulated time, as text and as a digest |
 
-#![allow(unexpected_cfgs, reason = "`cargo xtask sim` sets tokio_unstable")]
+#![allow(unexpected_cfgs, reason = ".cargo/config.toml sets tokio_unstable")]
 
 mod actors;
 mod cluster;
@@ -33,6 +34,7 @@ mod keyed;
 mod life;
 mod plan;
 mod run;
+mod runtime;
 mod simulation;
 mod trace;
 mod transactions;

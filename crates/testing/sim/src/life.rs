@@ -8,7 +8,6 @@ use io::Blocking;
 use net::server::{Server, ServerSettings};
 use node::assembly::Silent;
 use node::{BoundListener, Node, NodeError};
-use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -93,11 +92,7 @@ fn in_life<T>(
     clock_jump_ms: i64,
     story: impl Future<Output = T>,
 ) -> T {
-    let runtime = Builder::new_current_thread()
-        .enable_time()
-        .start_paused(true)
-        .build()
-        .expect("a runtime without input and output needs nothing of the system");
+    let runtime = crate::runtime::seeded(number as u64);
     let tasks = LocalSet::new();
     simulation.counts.borrow_mut().lives += 1;
     let ended = runtime.block_on(tasks.run_until(async {

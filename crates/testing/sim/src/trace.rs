@@ -26,16 +26,10 @@ pub(crate) struct Trace {
 
 struct State {
     digest: u64,
-    lines: Vec<Line>,
+    lines: Vec<String>,
     /// The start of the current life.
     origin: Option<Instant>,
     life: usize,
-}
-
-struct Line {
-    at_us: u128,
-    who: String,
-    text: String,
 }
 
 impl Trace {
@@ -61,15 +55,7 @@ impl Trace {
         let at = state.origin.map_or(0, |origin| origin.elapsed().as_micros());
         let text = format!("{}/{:>5}.{:03} {who}: {what}", state.life, at / 1000, at % 1000);
         state.digest = continue_digest(state.digest, text.as_bytes());
-        state.lines.push(Line { at_us: at, who: who.to_owned(), text });
-    }
-
-    /// Sorts events with the same time, so that their order does not depend on the order in which tasks wake up.
-    pub(crate) fn sort(&self) {
-        let mut state = self.state.borrow_mut();
-        state.lines.sort_by(|one, other| (one.at_us, &one.who).cmp(&(other.at_us, &other.who)));
-        let sorted = |digest, line: &Line| continue_digest(digest, line.text.as_bytes());
-        state.digest = state.lines.iter().fold(EMPTY_DIGEST, sorted);
+        state.lines.push(text);
     }
 
     /// The end of a run that broke nothing.
@@ -79,7 +65,6 @@ impl Trace {
     }
 
     pub(crate) fn take_lines(&self) -> Vec<String> {
-        let lines = std::mem::take(&mut self.state.borrow_mut().lines);
-        lines.into_iter().map(|line| line.text).collect()
+        std::mem::take(&mut self.state.borrow_mut().lines)
     }
 }

@@ -1,5 +1,4 @@
-//! Some short runs of a whole cluster, and the proof that a seed is deterministic; `cargo xtask sim --cluster --seeds
-//! 1000` runs a thousand of them, which takes minutes.
+//! Some short runs of a whole cluster. The nightly workflow runs new seeds.
 //!
 //! Bugs that were inserted into the program for a test, and the invariants that found them: a high watermark that does
 //! not wait for the followers (`offset_keeps_its_record`, in one of five seeds); a broker that stays in the in-sync
@@ -13,6 +12,8 @@ use sim::{
     Counts, Failure, Report, Scenario, run_backup, run_cluster, run_diskless, run_groups, run_growth,
     run_quorum, run_scenario, run_tiered,
 };
+
+use crate::repetition::twice;
 
 /// Seeds of the test tier: so many in each of the tests below, so that they run in parallel.
 const SEEDS_PER_TEST: u64 = 40;
@@ -51,7 +52,7 @@ fn a_cluster_with_several_controllers_keeps_every_promise() {
 
 #[test]
 fn a_cluster_that_grows_and_shrinks_keeps_every_promise() {
-    let counts = run_growth(0).unwrap_or_else(|failure| panic!("{failure}")).counts;
+    let counts = twice(0, run_growth, &["--growth"]).counts;
     assert!(counts.moves_between_brokers > 10, "{counts:?}");
 }
 
@@ -85,8 +86,8 @@ fn saved_records_outlast_the_accidents_of_operators() {
     // 24 deletes an adopted topic, 30 and 65 take over with an open transaction, 158 has a log start within a batch, and 861
     // a power cut while the store is away. 28 has two histories of a tiered topic, 34 loses a storage mode, and in 729 a
     // stranger gets records before its first look. In 12 and 157 a cleaning and a restore meet two histories, 456 ends just after a
-    // take-over, 515 has slightly older metadata, and 522 deletes a topic twice.
-    for seed in (0..12).chain([12, 24, 28, 30, 34, 65, 157, 158, 456, 515, 522, 729, 861]) {
+    // take-over, 515 has slightly older metadata, 522 deletes a topic twice, and in 968 a deleted copy returns.
+    for seed in (0..12).chain([12, 24, 28, 30, 34, 65, 157, 158, 456, 515, 522, 729, 861, 968]) {
         counts.add(&run_backup(seed).unwrap_or_else(|failure| panic!("{failure}")).counts);
     }
     assert!(counts.backups_complete > 10 && counts.records_restored > 50, "{counts:?}");
@@ -97,20 +98,9 @@ fn saved_records_outlast_the_accidents_of_operators() {
 
 #[test]
 fn share_groups_and_streams_groups_keep_every_promise() {
-    let mut counts = Counts::default();
-    (0..1)
-        .for_each(|seed| counts.add(&run_groups(seed).unwrap_or_else(|failure| panic!("{failure}")).counts));
+    let counts = twice(0, run_groups, &["--groups"]).counts;
     assert!(counts.deliveries_confirmed > 1_000 && counts.dead_letters > 20, "{counts:?}");
     assert!(counts.records_never_delivered > 100 && counts.tasks_started > 5, "{counts:?}");
-}
-
-#[test]
-fn one_seed_run_twice_gives_one_trace() {
-    for (seed, run) in [(3, run_cluster as fn(u64) -> _), (8, run_cluster), (3, run_quorum), (8, run_quorum)]
-    {
-        let twice = || run(seed).unwrap_or_else(|failure| panic!("{failure}"));
-        assert_eq!(twice(), twice(), "seed {seed}");
-    }
 }
 
 /// A follower that had to truncate its log only receives the last high watermark with the next record.

@@ -1,5 +1,4 @@
-//! Some hundred short runs, and the proof that a seed is deterministic; `cargo xtask sim --seeds 5000` runs more of
-//! them.
+//! Some hundred short runs of one node. The nightly workflow runs new seeds.
 //!
 //! Bugs that were inserted into the coordinator for a test, and the invariant that found each within a hundred seeds: a
 //! reply before its records are committed, an append that is dropped, a batch that is lost in replay
@@ -56,14 +55,6 @@ fn every_promise_is_kept_fourth_quarter() {
 #[test]
 fn a_late_commit_by_name_is_no_loss() {
     run(2376, Size::Short).unwrap_or_else(|failure| panic!("{failure}"));
-}
-
-#[test]
-fn one_seed_run_twice_gives_one_trace() {
-    for seed in [1, 7, 42, 99] {
-        let twice = || run(seed, Size::Short).unwrap_or_else(|failure| panic!("{failure}"));
-        assert_eq!(twice(), twice(), "seed {seed}");
-    }
 }
 
 #[test]

@@ -2,9 +2,7 @@
 //! cluster: three brokers, of which the first or all are controllers, or with three controllers of their own.
 //!
 //! All nodes run in one runtime whose time only advances when all tasks are idle: the determinism of a seed depends on
-//! this. Tokio wakes the tasks that wait for one value in a random order, which has a seed only with `--cfg tokio_unstable`;
-//! so events in the same millisecond are sorted in the trace. A node that dies loses its network and its disk at once, so
-//! that tasks that have not ended yet have no visible effects.
+//! this. A node that dies loses its network and its disk at once, so that tasks that have not ended yet have no visible effects.
 //!
 //! | file | what |
 //! |---|---|
@@ -79,7 +77,6 @@ use std::time::Duration;
 use clap::ValueEnum;
 use io::{Clock, Entropy};
 use remote_storage::SimulatedStore;
-use tokio::runtime::Builder;
 use tokio::sync::{Notify, watch};
 use tokio::task::LocalSet;
 use tokio::time::Instant;
@@ -304,14 +301,7 @@ fn run_story(
 ) -> Result<Report, Box<Failure>> {
     count_panics();
     let cluster = Rc::new(Cluster::new(seed, draw));
-    let mut builder = Builder::new_current_thread();
-    #[cfg(tokio_unstable)]
-    builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes()));
-    let runtime = builder
-        .enable_time()
-        .start_paused(true)
-        .build()
-        .expect("a runtime without input and output needs nothing of the system");
+    let runtime = crate::runtime::seeded(seed);
     let tasks = LocalSet::new();
     runtime.block_on(tasks.run_until(async {
         cluster.trace.begin_life(0);
@@ -329,7 +319,6 @@ fn run_story(
         cluster.fail(Violation::new("nothing_panics", "see the message above the trace".to_owned()));
     }
     cluster.trace.end_life();
-    cluster.trace.sort();
     match cluster.violation.borrow_mut().take() {
         Some(violation) => {
             Err(Box::new(Failure { seed, options, violation, trace: cluster.trace.take_lines() }))
