@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs conformance suites against a node: other people's clients and tools, and Apache Kafka on the same directories.
 
-    run.py [--target milena|oracle] [--quick | --ci] [--jobs N] [--resume] [SUITE...]
+    run.py [--target milena|oracle] [--quick] [--ci | --selection | --part K/N] [--jobs N] [--resume] [SUITE...]
 
 A suite with a case that failed runs once more, alone and after all others; the case counts as failed when it fails again. A
 `checks.Violation`, such as a lost record, counts the first time. Ends with 0 only when no case has failed.
@@ -23,164 +23,18 @@ from typing import NamedTuple
 import suites
 from harness import checks, processes, progress, results
 from harness.nodes import brokers
-
-SUITES = [
-    "dist",
-    "dist_shell",
-    "compose",
-    "production",
-    "quickstart",
-    "start",
-    "storage",
-    "wire",
-    "groups",
-    "share_groups",
-    "streams_groups",
-    "streams_groups_corners",
-    "streams_groups_operations",
-    "transactions",
-    "epochs",
-    "sessions",
-    "replicas",
-    "kcat",
-    "command_line",
-    "why",
-    "telemetry",
-    "monitoring",
-    "metrics",
-    "console",
-    "console_pages",
-    "console_tasks",
-    "console_secured",
-    "console_schemas",
-    "console_buses",
-    "console_audit",
-    "http_api",
-    "registry",
-    "registry_faults",
-    "http_mutations",
-    "schema_validation",
-    "registry_moves",
-    "registry_secured",
-    "languages",
-    "released",
-    "java_tools",
-    "admin_tools",
-    "kafka_commands",
-    "kafka_commands_secured",
-    "kcat_command",
-    "secured",
-    "quotas",
-    "tokens",
-    "delegation_tokens",
-    "delegation_tokens_cluster",
-    "user_groups",
-    "security_page",
-    "kerberos",
-    "kerberos_cluster",
-    "kerberos_kdcs",
-    "kerberos_outage",
-    "kerberos_programs",
-    "certificates",
-    "rights",
-    "settings",
-    "exchange",
-    "exchange_groups",
-    "exchange_consumer_groups",
-    "exchange_transactions",
-    "directories",
-    "object_stores",
-    "compaction",
-    "crash",
-    "full_disk",
-    "flights",
-    "client_library",
-    "clients",
-    "clients_secured",
-    "share_clients",
-    "groups_tools",
-    "transactions_tools",
-    "verifiable",
-    "groups_under_fire",
-    "transactions_under_fire",
-    "cluster_wire",
-    "cluster_quorums",
-    "cluster_voters",
-    "cluster_roles",
-    "cluster_replicas",
-    "cluster_tools",
-    "cluster_share_groups",
-    "share_groups_corners",
-    "share_groups_faults",
-    "share_groups_operations",
-    "cluster_moves",
-    "cluster_move_corners",
-    "cluster_tiered",
-    "cluster_tiered_mixed",
-    "cluster_tiered_corners",
-    "cluster_tiered_faults",
-    "diskless",
-    "diskless_faults",
-    "diskless_way_back",
-    "diskless_clients",
-    "restore",
-    "backup",
-    "backup_corners",
-    "cluster_secured",
-    "audit",
-    "cluster_switched",
-    "cluster_migrated",
-    "cluster_upgraded",
-    "kafka_releases",
-    "cluster_flights",
-    "cluster_disks",
-    "cluster_power",
-    "cluster_faults",
-    "streams",
-    "streams_rust",
-    "streams_port",
-    "streams_page",
-    "streams_nexmark",
-    "streams_operators",
-    "cluster_streams_groups",
-    "spring",
-    "connect_corners",
-    "connect_pages",
-    "connect_java",
-    "connect_commands",
-    "connect_worker",
-    "connect_faults",
-    "connect_postgres",
-    "connect_redis",
-    "connect_search",
-    "connect_sql",
-    "connect_mqtt",
-    "connect_plug_ins",
-    "connect_lake",
-    "connect_iceberg",
-    "event_patterns",
-    "bus_routing",
-    "bus_webhooks",
-    "bus_cloudevents",
-    "bus_secured",
-    "bus_corners",
-    "bus_faults",
-    "bus_commands",
-    "eventbridge",
-]
-# What CI asks: records written and read with librdkafka and with Java's client, and the console in a browser. Nothing in it
-# depends on how fast the machine is.
-CI_SUITES = ["kcat", "clients", "console"]
-CI_CLIENTS = ["java", "confluent-kafka"]
-CI_SCENARIOS = ["codecs and acks", "record fields", "the end", "seeks", "administration", "refusals", "commit and resume"]
+from suites import selections
+from suites.selections import SUITES
 
 
 class World:
     """What a suite is given: the kind of node under test, and how much input to use."""
 
-    def __init__(self, target, quick):
+    def __init__(self, target: str, quick: bool, ci: bool = False):
         self.target = target
         self.quick = quick
+        # Whether to leave out the checks that depend on chance or on the speed of the machine.
+        self.ci = ci
         self.Node = brokers.KINDS[target]
         self.Oracle = brokers.Oracle
 
@@ -252,7 +106,7 @@ def run_beside(names: list[str], world: World, jobs: int) -> dict[str, Outcome]:
 
 def start_apart(name: str, world: World, file: pathlib.Path) -> subprocess.Popen:
     """Starts the process of a suite, which writes its outcome into `file`, and its output beside it."""
-    options = ["--target", world.target, "--outcome", str(file), *(["--quick"] if world.quick else [])]
+    options = ["--target", world.target, "--outcome", str(file), *["--quick"] * world.quick, *["--ci"] * world.ci]
     with file.with_suffix(".out").open("wb") as output:
         return processes.start([sys.executable, __file__, *options, name], stdout=output, stderr=subprocess.STDOUT)
 
@@ -292,23 +146,27 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--target", choices=sorted(brokers.KINDS), default="milena")
     parser.add_argument("--quick", action="store_true", help="small inputs, for a look while working")
-    short = f"what CI runs: {', '.join(CI_SUITES)} with small inputs and the clients {' and '.join(CI_CLIENTS)}"
-    parser.add_argument("--ci", action="store_true", help=short)
+    chosen = parser.add_mutually_exclusive_group()
+    chosen.add_argument("--ci", action="store_true", help="what CI runs: cases that cannot fail by chance, with small inputs")
+    chosen.add_argument("--selection", action="store_true", help="suites from every area, with small inputs, in at most an hour")
+    chosen.add_argument("--part", type=selections.part, default=SUITES, metavar="K/N", help="the Kth of N parts of all suites")
     parser.add_argument("--jobs", type=int, default=1, metavar="N", help="suites that run at the same time (default: 1)")
     parser.add_argument("--resume", action="store_true", help="leave out the suites that have passed with the same programs")
     parser.add_argument("--outcome", type=pathlib.Path, help=argparse.SUPPRESS)
     parser.add_argument("suites", nargs="*", metavar="SUITE", help=f"of: {', '.join(SUITES)} (default: all)")
     options = parser.parse_args()
-    names = [name.replace("-", "_") for name in options.suites] or (CI_SUITES if options.ci else SUITES)
+    unnamed = selections.CI if options.ci else selections.EVERY_AREA if options.selection else options.part
+    names = [name.replace("-", "_") for name in options.suites] or unnamed
     unknown = [name for name in names if name not in SUITES]
     if unknown:
         parser.error(f"no such suite: {', '.join(unknown)}")
     if options.target == "oracle":
         names = against_kafka(names, are_named=bool(options.suites))
     if options.ci:
-        os.environ.setdefault("MILENA_CLIENTS", ",".join(CI_CLIENTS))
-        os.environ.setdefault("MILENA_SCENARIOS", ",".join(CI_SCENARIOS))
-    world = World(options.target, options.quick or options.ci)
+        os.environ.setdefault("MILENA_CLIENTS", ",".join(selections.CI_CLIENTS))
+        os.environ.setdefault("MILENA_SCENARIOS", ",".join(selections.CI_SCENARIOS))
+        results.partial.update(names)
+    world = World(options.target, options.quick or options.ci or options.selection, options.ci)
     earlier = progress.passed_before(names, world.target, world.quick) if options.resume else {}
     names = [name for name in names if name not in earlier]
     outcomes = run_beside(names, world, options.jobs) if options.jobs > 1 else {}

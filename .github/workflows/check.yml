@@ -13,4 +13,6 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: .ci/run
+      # Some suites mount file systems.
+      - run: sudo git config --system --add safe.directory "$PWD"
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run

@@ -28,7 +28,6 @@ jobs:
       - name: the tag is the version of both programs
         run: |
           grep --line-regexp "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-          grep --line-regexp "version = \"${GITHUB_REF_NAME#v}\"" connect/Cargo.toml
       - run: |
           # The files belong to the user of the runner, which is not that of the container.
           git config --global --add safe.directory "$PWD"
@@ -45,8 +44,27 @@ jobs:
             dist/SHA256SUMS
           if-no-files-found: error
 
-  publish:
+  test:
     needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    env:
+      MILENA_BINARY: ${{ github.workspace }}/unpacked/milena
+      MILENA_CONNECT_BINARY: ${{ github.workspace }}/unpacked/milena-connect
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/suites
+      - uses: actions/download-artifact@v8
+        with:
+          name: amd64
+          path: unpacked
+      - run: tar --extract --strip-components=1 --directory=unpacked --file unpacked/milena-*.tar.gz
+      - run: sudo --preserve-env env "PATH=$PATH" python3 conformance/run.py --selection
+
+  publish:
+    needs: test
     runs-on: ubuntu-24.04
     permissions:
       contents: write

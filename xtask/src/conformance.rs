@@ -37,9 +37,12 @@ pub struct Options {
     /// Input sizes of a few seconds instead of the full ones.
     #[arg(long)]
     quick: bool,
-    /// What CI runs: records written and read with librdkafka and Java's client.
+    /// What CI runs: cases that cannot fail by chance.
     #[arg(long)]
     ci: bool,
+    /// Suites from every area, with small inputs, in at most an hour.
+    #[arg(long)]
+    selection: bool,
     /// Test the released files: `cargo xtask dist` first, and its static programs in all suites (the suite dist needs
     /// it).
     #[arg(long)]
@@ -89,7 +92,12 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
     let target = options.target.name();
     let is_built = options.shipped || matches!(options.target, Target::Milena);
     let environment = if is_built { build(options.shipped)? } else { Vec::new() };
-    let flags = [("--quick", options.quick), ("--ci", options.ci), ("--resume", options.resume)];
+    let flags = [
+        ("--quick", options.quick),
+        ("--ci", options.ci),
+        ("--selection", options.selection),
+        ("--resume", options.resume),
+    ];
     let flags = flags.into_iter().filter_map(|(flag, is_set)| is_set.then_some(flag));
     let jobs = options.jobs.to_string();
     let fixed = ["conformance/run.py", "--target", target, "--jobs", &jobs].into_iter().chain(flags);

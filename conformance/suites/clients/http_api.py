@@ -38,8 +38,9 @@ def run(world) -> None:
         node_dies()
     with case("Chromium continues at the next record after its node was killed"):
         in_a_browser()
-    with case("slow readers get every record, and the server's memory stays"):
-        slow_readers()
+    if not world.ci:
+        with case("slow readers get every record, and the server's memory stays"):
+            slow_readers()
     with case("over TLS, a login writes and reads, and nobody else does"):
         over_tls()
 

@@ -4,7 +4,7 @@ import random
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from harness.checks import case, equal, titled, true
+from harness.checks import case, equal, guaranteed, titled, true
 from harness.clients import kcat, wire
 from harness.connect import workers
 from harness.connect.rest import path_of
@@ -28,7 +28,7 @@ def run(world: Any) -> None:
             with workers.running(group):
                 load = Load(node, group)
                 disturb(load, kills, pauses=world.amount(10, 2))
-                judge(load, is_exact=support == "enabled")
+                judge(load, is_exact=support == "enabled", needs_hit=not world.ci)
 
 
 def disturb(load: "Load", kills: int, pauses: int) -> None:
@@ -55,7 +55,8 @@ def disturb(load: "Load", kills: int, pauses: int) -> None:
         load.await_all_busy()
 
 
-def judge(load: "Load", is_exact: bool) -> None:
+def judge(load: "Load", is_exact: bool, needs_hit: bool) -> None:
+    """Chance decides whether a fault hits uncommitted records."""
     expected = list(range(load.written))
     with case("0 records are lost, and 0 are there twice" if is_exact else "0 records are lost"):
         for name, topic in (("file", "lines"), ("mirror", "here.numbers")):
@@ -63,10 +64,10 @@ def judge(load: "Load", is_exact: bool) -> None:
             load.rest.change(name, "stop")
             repeated = len(load.numbers(topic, "read_uncommitted")) - load.written
             print(f"       {name}: {load.written} records, and {repeated} {'aborted' if is_exact else 'repeated'}", flush=True)
-            true(repeated > 0, "no fault has hit uncommitted records")
+            true(repeated > 0 or not needs_hit, "no fault has hit uncommitted records")
         if is_exact:
-            equal(load.numbers("lines"), expected, "the lines")
-            equal(load.numbers("here.numbers"), load.numbers("numbers"), "the copies")
+            guaranteed(load.numbers("lines"), expected, "the lines")
+            guaranteed(load.numbers("here.numbers"), load.numbers("numbers"), "the copies")
 
     with case("the sink has every record"):
         load.await_everything("sink", lambda: list(map(int, plain.lines(load.node.scratch / "out"))))

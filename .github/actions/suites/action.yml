@@ -1,0 +1,20 @@
+name: suites
+description: Installs what the conformance suites need (docs/conformance.md).
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-go@v6
+      with:
+        go-version: "1.26"
+        cache: false
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        environment-name: stores
+        create-args: seaweedfs
+    - shell: bash
+      run: |
+        sudo apt-get update
+        sudo DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends busybox-static iproute2 kcat krb5-admin-server \
+          krb5-kdc krb5-user libfaketime libsasl2-modules-gssapi-mit libssl-dev musl-tools nftables postgresql prometheus redis-server xfsprogs
+        sudo ln --symbolic "$MAMBA_ROOT_PREFIX/envs/stores/bin/weed" /usr/local/bin/
+        sudo git config --system --add safe.directory '*'

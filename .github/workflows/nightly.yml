@@ -1,0 +1,99 @@
+# What takes too long for each change: all suites, new seeds, and programs that the oldest supported Rust has optimised.
+name: nightly
+on:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  RUSTUP_TOOLCHAIN: 1.100.0
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  packages:
+    runs-on: ubuntu-24.04
+    container: rust:1.100-bookworm
+    timeout-minutes: 150
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends busybox-static musl-tools
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: |
+          git config --global --add safe.directory "$PWD"
+          cargo xtask dist
+      - uses: actions/upload-artifact@v7
+        with:
+          name: dist
+          path: target/dist
+
+  suites:
+    needs: packages
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    env:
+      MILENA_BINARY: ${{ github.workspace }}/target/dist/milena
+      MILENA_CONNECT_BINARY: ${{ github.workspace }}/target/dist/milena-connect
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+          # Some suites build earlier releases.
+          fetch-depth: 0
+      - uses: ./.github/actions/suites
+      - uses: actions/download-artifact@v8
+        with:
+          name: dist
+          path: target/dist
+      - run: chmod +x "$MILENA_BINARY" "$MILENA_CONNECT_BINARY"
+      - run: sudo --preserve-env env "PATH=$PATH" python3 conformance/run.py --part ${{ matrix.part }}/12
+
+  oldest-rust:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    env:
+      RUSTUP_TOOLCHAIN: 1.95.0
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/suites
+      - run: cargo test --package iceberg-connector --package milena-connect --all-features
+      - run: sudo --preserve-env env "PATH=$PATH" cargo xtask conformance --selection
+
+  seeds:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { mode: "", seeds: 5000 }
+          - { mode: --long, seeds: 500 }
+          - { mode: --cluster, seeds: 2000 }
+          - { mode: --quorum, seeds: 2000 }
+          - { mode: --growth, seeds: 100 }
+          - { mode: --tiered, seeds: 1000 }
+          - { mode: --groups, seeds: 100 }
+          - { mode: --diskless, seeds: 1000 }
+          - { mode: --backup, seeds: 1000 }
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: cargo build --profile simulation --package sim
+      - name: new seeds keep every promise, and repeat their runs
+        run: |
+          sim() { target/simulation/sim "$((GITHUB_RUN_NUMBER * 10000))" ${{ matrix.mode }} "$@"; }
+          sim --seeds ${{ matrix.seeds }} --keep-going
+          cmp <(sim --seeds 20 --trace) <(sim --seeds 20 --trace)
