@@ -1,6 +1,6 @@
 //! `cargo xtask check`: the checks before a change is merged.
 
-use crate::command::{CONNECT, WITHOUT_ICEBERG, cargo};
+use crate::command::cargo;
 use crate::{test, weight};
 
 /// Runs the checks, cheapest first; stops at the first failure.
@@ -9,9 +9,7 @@ use crate::{test, weight};
 /// When a check fails.
 pub fn run() -> anyhow::Result<()> {
     cargo(["fmt", "--all", "--check"])?;
-    cargo(["fmt", CONNECT, "--all", "--check"])?;
     cargo(["clippy", "--workspace", "--all-targets", "--all-features", "--", "-D", "warnings"])?;
-    cargo(["clippy", CONNECT, "--workspace", WITHOUT_ICEBERG, "--all-targets", "--", "-D", "warnings"])?;
     test::run(&test::Options::default())?;
     weight::run(&weight::Options::default())
 }

@@ -33,12 +33,6 @@ where
     Ok(())
 }
 
-/// The option of cargo that selects the workspace `connect`.
-pub const CONNECT: &str = "--manifest-path=connect/Cargo.toml";
-
-/// The option that leaves out the crate of `connect` whose libraries take long to build.
-pub const WITHOUT_ICEBERG: &str = "--exclude=iceberg-connector";
-
 /// Runs cargo, the one that runs this task.
 ///
 /// # Errors

@@ -11,7 +11,7 @@ use std::process::Command;
 use anyhow::{Context, ensure};
 use serde_json::Value;
 
-use crate::command::root;
+use crate::command::{cargo_program, root};
 use crate::program::Program;
 
 /// The C library of the static program is not a package of cargo.
@@ -105,36 +105,33 @@ fn offers_apache(expression: &str) -> bool {
 
 /// Other people's packages in the program, without those that only its build needs.
 fn linked(program: Program) -> anyhow::Result<Vec<Value>> {
-    let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
-    let asked = Command::new(cargo)
-        .args(["metadata", "--format-version=1", "--locked", "--filter-platform=x86_64-unknown-linux-gnu"])
-        .args(program.cargo_options())
-        .current_dir(root())
-        .output()?;
-    ensure!(asked.status.success(), "{}", String::from_utf8_lossy(&asked.stderr));
-    let metadata: Value = serde_json::from_slice(&asked.stdout)?;
-    let by_id = |list: &Value| -> BTreeMap<String, Value> {
-        let items = list.as_array().into_iter().flatten();
-        items.map(|item| (item["id"].as_str().unwrap_or_default().to_owned(), item.clone())).collect()
+    const PLATFORM: &str = "x86_64-unknown-linux-gnu";
+    // The graph of `cargo metadata` has the features of both programs at once.
+    let tree = [
+        "tree",
+        "--edges=normal,no-proc-macro",
+        "--prefix=none",
+        "--target",
+        PLATFORM,
+        "--package",
+        program.name(),
+    ];
+    let tree = ask_cargo(&[&tree, program.cargo_options()].concat())?;
+    // Our own packages have their paths behind the version.
+    let linked: BTreeSet<_> = tree.lines().filter_map(|line| line.split_once(" v")).collect();
+    let metadata =
+        ask_cargo(&["metadata", "--format-version=1", "--all-features", "--filter-platform", PLATFORM])?;
+    let metadata: Value = serde_json::from_str(&metadata)?;
+    let is_linked = |package: &&Value| {
+        package["name"].as_str().zip(package["version"].as_str()).is_some_and(|it| linked.contains(&it))
     };
-    let (packages, nodes) = (by_id(&metadata["packages"]), by_id(&metadata["resolve"]["nodes"]));
-    let is_program = |package: &Value| package["source"].is_null() && package["name"] == program.name();
-    let mut next: Vec<&str> =
-        packages.iter().filter(|(_, package)| is_program(package)).map(|(id, _)| id.as_str()).collect();
-    let mut found = BTreeSet::new();
-    while let Some(id) = next.pop() {
-        let is_macro = packages[id]["targets"][0]["kind"][0] == "proc-macro";
-        if is_macro || !found.insert(id) {
-            continue;
-        }
-        let used = nodes[id]["deps"].as_array().into_iter().flatten();
-        let linked = used.filter(|used| {
-            used["dep_kinds"].as_array().into_iter().flatten().any(|kind| kind["kind"].is_null())
-        });
-        next.extend(linked.filter_map(|used| used["pkg"].as_str()));
-    }
-    let foreign = found.into_iter().map(|id| packages[id].clone());
-    Ok(foreign.filter(|package| !package["source"].is_null()).collect())
+    Ok(metadata["packages"].as_array().into_iter().flatten().filter(is_linked).cloned().collect())
+}
+
+fn ask_cargo(arguments: &[&str]) -> anyhow::Result<String> {
+    let asked = Command::new(cargo_program()).args(arguments).arg("--locked").current_dir(root()).output()?;
+    ensure!(asked.status.success(), "{}", String::from_utf8_lossy(&asked.stderr));
+    Ok(String::from_utf8(asked.stdout)?)
 }
 
 /// Adds the names and texts of the licences below `directory`: libraries in C bring their own.

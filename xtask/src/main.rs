@@ -10,6 +10,7 @@ mod instructions;
 mod licenses;
 #[cfg(test)]
 mod links;
+mod package;
 mod program;
 mod sim;
 mod test;
@@ -29,7 +30,7 @@ struct Options {
 enum Task {
     /// Checks format, dependency rules, lints and tests, as CI does; changes no files.
     Check,
-    /// Runs all tests that need only Rust; a failed test runs again.
+    /// Runs all tests that need only Rust; a failed test with real sockets or processes runs again.
     Test(test::Options),
     /// Reports the generated code of each crate, and fails if it is over a limit in `weight.toml`.
     Weight(weight::Options),
@@ -49,6 +50,8 @@ enum Task {
     Dist(dist::Options),
     /// Writes the licences of all libraries in the two programs to `packaging/licenses*.txt`.
     Licenses,
+    /// Writes a copy of the three libraries and their inner crates that can be published; uploads nothing.
+    Package(package::Options),
     /// Creates the golden bytes again with Apache Kafka's own classes.
     Golden(golden::Options),
 }
@@ -66,6 +69,7 @@ fn main() -> anyhow::Result<()> {
         Task::Sim(options) => sim::run(&options),
         Task::Dist(options) => dist::run(&options).map(drop),
         Task::Licenses => licenses::run(),
+        Task::Package(options) => package::run(&options),
         Task::Golden(options) => golden::run(&options),
     }
 }

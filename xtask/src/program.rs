@@ -1,8 +1,6 @@
 //! The programs of a release.
 
-use crate::command::CONNECT;
-
-/// Each program has its own workspace.
+/// One of the two programs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Program {
     /// The node and the command line.
@@ -23,11 +21,11 @@ impl Program {
         }
     }
 
-    /// The options of cargo for its workspace and its released features. The features of the worker are further connectors.
+    /// The options of cargo for its released features. The features of the worker are further connectors.
     pub fn cargo_options(self) -> &'static [&'static str] {
         match self {
             Self::Milena => &[],
-            Self::Worker => &[CONNECT, "--all-features"],
+            Self::Worker => &["--all-features"],
         }
     }
 

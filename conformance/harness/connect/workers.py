@@ -13,7 +13,7 @@ from harness.connect.rest import Rest
 from harness.nodes import brokers, kafka
 
 JVM = [*kafka.TOOL_JVM, "-Xmx768M"]
-RELEASE = ["--release", "--workspace", "--features", "iceberg"]
+RELEASE = ["--release", "--package", "milena-connect", "--features", "iceberg"]
 
 
 class Worker(brokers.Node):
@@ -72,18 +72,15 @@ def binary() -> str:
 
 
 def example(name: str) -> pathlib.Path:
-    """An example of the workspace, in `examples` beside the worker. For a shipped worker, which has none, a debug build."""
-    if not os.environ.get("MILENA_CONNECT_BINARY"):
-        built(*RELEASE, "--example", name)
+    """An example of a connector: the file in `examples` beside the worker, or else a debug build."""
     beside = pathlib.Path(binary()).parent / "examples" / name
     return beside if beside.exists() else built("--package", "*-connectors", "--example", name) / "debug/examples" / name
 
 
 def built(*options: str) -> pathlib.Path:
     """Builds a part of the workspace, and returns its target directory."""
-    workspace = brokers.ROOT / "connect"
-    processes.run(["cargo", "build", "--manifest-path", workspace / "Cargo.toml", *options], seconds=3600)
-    return pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or workspace / "target").resolve()
+    processes.run(["cargo", "build", "--manifest-path", brokers.ROOT / "Cargo.toml", *options], seconds=3600)
+    return pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or brokers.ROOT / "target").resolve()
 
 
 class JavaWorker(Worker):

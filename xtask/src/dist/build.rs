@@ -1,7 +1,6 @@
 //! The static programs.
 //!
-//! Both are built in one directory, with the same flags and equal profiles. The worker then reuses each library of `milena` that has
-//! the same features, which includes those in C. Cargo does not share the crates of this repository between two workspaces.
+//! Both are built in one directory and with the same flags, so that the worker reuses the crates of `milena`.
 
 use std::path::PathBuf;
 use std::process::Command;

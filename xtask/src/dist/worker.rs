@@ -43,11 +43,7 @@ pub fn program(options: &Options) -> anyhow::Result<Option<PathBuf>> {
     Ok(match (&options.connect_binary, &options.binary) {
         (Some(given), _) => Some(given.clone()),
         (None, Some(milena)) => Some(milena.with_file_name(Program::Worker.name())).filter(|it| it.is_file()),
-        (None, None) => {
-            // The worker's workspace lacks the profiles for profilers and simulations.
-            let profile = ["dev", "release"].into_iter().find(|known| *known == options.profile);
-            Some(build::binary(Program::Worker, options.architecture, profile.unwrap_or("dist"))?)
-        }
+        (None, None) => Some(build::binary(Program::Worker, options.architecture, &options.profile)?),
     })
 }
 

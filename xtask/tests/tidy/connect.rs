@@ -1,49 +1,38 @@
-//! The workspace `connect` cannot inherit from the root. It repeats the root's package fields, lints and versions, and each of its
-//! files has a header.
+//! The worker shares a workspace with `milena`: it reuses that build, and neither program gets the other's crates.
 
 use std::collections::BTreeMap;
+use std::process::Command;
 
 use crate::tree;
 
+/// Libraries whose features differ between the programs. With equal features, `milena` would link further libraries. Of our crates, only
+/// `cloud-storage` is above them.
+const BUILT_TWICE: [&str; 5] = ["crypto-common", "digest", "half", "num-traits", "rand"];
+
 #[test]
-fn connect_has_the_lints_and_versions_of_the_root() {
-    let [root, connect] = ["Cargo.toml", "connect/Cargo.toml"]
-        .map(|path| tree::text(path).expect("a workspace has a manifest"));
-    for name in ["[workspace.package]", "[workspace.lints.rust]", "[workspace.lints.clippy]"] {
-        assert_eq!(table(&connect, name), table(&root, name), "{name}");
-    }
-    let of_root = table(&root, "[workspace.dependencies]");
-    for (name, value) in table(&connect, "[workspace.dependencies]") {
-        if let Some((_, expected)) = of_root.iter().find(|entry| entry.0 == name) {
-            assert_eq!(
-                value.replace("../", ""),
-                *expected,
-                "{name}: add features in the manifest of the crate"
-            );
-        }
+fn the_worker_reuses_the_libraries_of_milena() {
+    let of_worker = packages("milena-connect");
+    let mut differing = packages("milena");
+    differing.retain(|package, features| of_worker.get(package).is_some_and(|others| others != features));
+    let names: Vec<&str> = differing.keys().map(|package| name(package)).collect();
+    assert_eq!(names, BUILT_TWICE, "the crate shared-features makes features equal");
+}
+
+#[test]
+fn neither_program_has_the_crates_of_the_other() {
+    for (program, folder) in [("milena", "connect"), ("milena-connect", "crates/server")] {
+        let folder = format!("({}/", tree::root().join(folder).display());
+        let found: Vec<_> =
+            packages(program).into_keys().filter(|package| package.contains(&folder)).collect();
+        assert!(found.is_empty(), "{program} depends on {found:?}");
     }
 }
 
-/// With another profile or level, `cargo xtask dist` would compile a library twice.
+/// With the feature, an object of a user with the name `$serde_json::private::RawValue` is parsed twice, without the limit on depth.
 #[test]
-fn connect_ships_libraries_with_the_profile_of_the_root() {
-    let [root, connect, lock] =
-        ["Cargo.toml", "connect/Cargo.toml", "connect/Cargo.lock"].map(|path| tree::text(path).expect(path));
-    for name in ["[profile.release]", "[profile.dist]"] {
-        assert_eq!(table(&connect, name), table(&root, name), "{name}");
-    }
-    let [mut differing, of_connect] = [&root, &connect].map(|manifest| {
-        BTreeMap::from_iter(
-            [table(manifest, "[profile.release.package]"), table(manifest, "[profile.dist.package]")]
-                .concat(),
-        )
-    });
-    let is_library = |name: &str| {
-        lock.split("[[package]]\n")
-            .any(|it| it.starts_with(&format!("name = \"{name}\"")) && it.contains("\nsource = "))
-    };
-    differing.retain(|name, level| is_library(name) && of_connect.get(name) != Some(level));
-    assert!(differing.is_empty(), "[profile.dist.package] of connect needs {differing:?}");
+fn serde_json_has_no_raw_values() {
+    let found = packages("milena").into_iter().find(|(package, _)| name(package) == "serde_json");
+    assert!(found.is_some_and(|(_, features)| !features.contains("raw_value")));
 }
 
 #[test]
@@ -55,9 +44,21 @@ fn every_file_of_connect_has_a_header() {
     assert!(files.is_empty(), "files that do not say what they are for: {files:?}");
 }
 
-/// The keys and values in a table of a manifest.
-fn table<'a>(manifest: &'a str, name: &str) -> Vec<(&'a str, &'a str)> {
-    let lines =
-        manifest.lines().skip_while(|line| *line != name).skip(1).take_while(|line| !line.starts_with('['));
-    lines.filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once(" = ")).collect()
+/// The packages that a program links, as `NAME vVERSION (PATH)`, with their features.
+fn packages(program: &str) -> BTreeMap<String, String> {
+    let asked = Command::new(env!("CARGO"))
+        .args(["tree", "--locked", "--edges=normal,no-proc-macro", "--prefix=none", "--format={p}|{f}|"])
+        .args(["--target=x86_64-unknown-linux-gnu", "--package", program])
+        .current_dir(tree::root())
+        .output()
+        .expect("cargo runs");
+    assert!(asked.status.success(), "{}", String::from_utf8_lossy(&asked.stderr));
+    let listed = String::from_utf8_lossy(&asked.stdout);
+    let rows = listed.lines().filter_map(|line| line.rsplit_once('|')?.0.rsplit_once('|'));
+    rows.map(|(package, features)| (package.to_owned(), features.to_owned())).collect()
+}
+
+/// The name in a key of [`packages`].
+fn name(package: &str) -> &str {
+    package.split(' ').next().unwrap_or(package)
 }

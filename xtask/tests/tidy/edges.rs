@@ -43,7 +43,6 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("backup", 2, &["types", "protocol", "config", "metadata", "replication", "tiering"]),
     ("topology", 2, &["types"]),
     ("boxed", 3, &[]),
-    ("crc-fast", 3, &[]),
     ("io", 3, &["types", "boxed"]),
     ("net", 3, &["types", "protocol", "metrics", "security", "quota", "io", "kerberos", "kerberos-login"]),
     ("web", 3, &["types", "io", "security", "net"]),
@@ -335,7 +334,8 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "audit-trail",
         ],
     ),
-    ("milena", 7, &["command-line"]),
+    ("shared-features", 7, &[]),
+    ("milena", 7, &["command-line", "shared-features"]),
     ("protocol-generator", 0, &[]),
     (
         "embedded",

@@ -36,7 +36,8 @@ const BANNED: &[(&str, &[&str], &str)] = &[
     ("openssl", &[], "TLS will be rustls: one static binary without a C library of the machine"),
     (
         "rand",
-        &["proptest", "object_store"],
+        // No simulation runs these.
+        &["apache-avro", "iceberg", "mysql_async", "object_store", "postgres-protocol", "proptest"],
         "randomness comes through io::Entropy, so that a seed replays a run",
     ),
 ];
@@ -45,21 +46,10 @@ const CRATES_IO: &str = "registry+https://github.com/rust-lang/crates.io-index";
 
 #[test]
 fn only_permissive_crates_of_crates_io_come_in() {
-    check(".", &[]);
-}
-
-/// Drivers of databases use `rand`, and no simulation runs them.
-#[test]
-fn only_permissive_crates_of_crates_io_come_into_connect() {
-    check("connect", &["rand"]);
-}
-
-/// Checks the workspace in `folder`, which may use the banned crates in `allowed`.
-fn check(folder: &str, allowed: &[&str]) {
     let asked = Command::new(env!("CARGO"))
         .args(["metadata", "--format-version=1", "--locked", "--filter-platform=x86_64-unknown-linux-gnu"])
-        .args((folder == "connect").then_some("--all-features"))
-        .current_dir(tree::root().join(folder))
+        .arg("--all-features")
+        .current_dir(tree::root())
         .output()
         .expect("cargo runs");
     assert!(asked.status.success(), "{}", String::from_utf8_lossy(&asked.stderr));
@@ -70,8 +60,17 @@ fn check(folder: &str, allowed: &[&str]) {
         "other people's crates are among them"
     );
     let mut found: Vec<String> = packages.iter().flat_map(objections).collect();
-    found.extend(banned_edges(&metadata, allowed));
+    found.extend(banned_edges(&metadata));
     assert!(found.is_empty(), "{}", found.join("\n"));
+}
+
+#[test]
+fn no_crate_takes_the_place_of_a_library() {
+    let mut manifests = tree::files();
+    manifests.retain(|path| {
+        path.ends_with("Cargo.toml") && tree::text(path).is_some_and(|text| text.contains("\n[patch"))
+    });
+    assert!(manifests.is_empty(), "users of our libraries do not get the patches of {manifests:?}");
 }
 
 /// What is wrong with a package.
@@ -94,7 +93,7 @@ fn objections(package: &Value) -> Vec<String> {
 }
 
 /// The users of a banned crate, as resolved by cargo.
-fn banned_edges(metadata: &Value, allowed: &[&str]) -> Vec<String> {
+fn banned_edges(metadata: &Value) -> Vec<String> {
     let packages = metadata["packages"].as_array().into_iter().flatten();
     let names: BTreeMap<&str, &str> =
         packages.filter_map(|package| Some((package["id"].as_str()?, package["name"].as_str()?))).collect();
@@ -104,7 +103,6 @@ fn banned_edges(metadata: &Value, allowed: &[&str]) -> Vec<String> {
         let user = name(&node["id"]);
         for used in node["deps"].as_array().into_iter().flatten().map(|used| name(&used["pkg"])) {
             let banned = BANNED.iter().find(|(banned, users, _)| *banned == used && !users.contains(&user));
-            let banned = banned.filter(|_| !allowed.contains(&used));
             found.extend(banned.map(|(_, _, reason)| format!("{user} uses {used}: {reason}")));
         }
     }
@@ -151,7 +149,6 @@ fn what_is_wrong_with_a_crate_is_told() {
         "packages": [named("rand"), named("proptest"), named("log")],
         "resolve": { "nodes": [uses("proptest"), uses("log")] },
     });
-    assert_eq!(banned_edges(&metadata, &["rand"]), [""; 0]);
-    let found = banned_edges(&metadata, &[]);
+    let found = banned_edges(&metadata);
     assert!(found.len() == 1 && found[0].starts_with("log uses rand: "), "{found:?}");
 }

@@ -4,8 +4,7 @@ use crate::tree;
 
 #[test]
 fn every_dependency_has_its_reason() {
-    let manifests = ["Cargo.toml", "connect/Cargo.toml"]
-        .map(|path| tree::text(path).expect("a workspace has a manifest"));
+    let manifest = tree::text("Cargo.toml").expect("the workspace has a manifest");
     let page = tree::text("docs/dependencies.md").expect("the page of dependencies exists");
     let listed: Vec<&str> = page
         .lines()
@@ -13,7 +12,7 @@ fn every_dependency_has_its_reason() {
         .flat_map(|names| names.split(", "))
         .map(|name| name.split(' ').next().unwrap_or(name))
         .collect();
-    let foreign: Vec<&str> = manifests.iter().flat_map(|manifest| foreign(manifest)).collect();
+    let foreign = foreign(&manifest);
     assert!(!foreign.is_empty(), "the manifest lists dependencies");
     let missing: Vec<&str> = foreign.into_iter().filter(|name| !listed.contains(name)).collect();
     assert!(missing.is_empty(), "docs/dependencies.md gives no reason for: {}", missing.join(", "));

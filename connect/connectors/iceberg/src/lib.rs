@@ -18,6 +18,8 @@
 //! The library `iceberg` encodes Parquet and manifests in memory, and sends no request. Its transactions are not used: they repeat
 //! themselves without a look at the offsets, know only the branch `main`, and never merge manifests.
 
+#![cfg(feature = "sink")]
+
 mod catalog;
 mod class;
 mod commit;

@@ -51,6 +51,6 @@ pub(crate) fn program() -> Result<PathBuf, Failure> {
     beside.into_iter().chain(in_path).find(|path| path.is_file()).ok_or_else(|| {
         let missing = format!("the program {PROGRAM} is neither beside milena nor in PATH");
         Failure::not_found("connect", missing)
-            .with("in Milena's sources, cargo build --release --manifest-path connect/Cargo.toml --target-dir target builds it")
+            .with("in Milena's sources, cargo build --release --package milena-connect builds it")
     })
 }

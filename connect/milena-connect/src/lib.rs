@@ -1,0 +1,127 @@
+//! The command line of the worker, and the list of its connectors.
+
+#[cfg(test)]
+mod reference_test;
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use clap::Parser;
+use config::Properties;
+use connect_model::settings::Config;
+use connect_model::transforms::Chain;
+use connect_worker::{COMMON_KEYS, NewConnector, SINK_KEYS, SOURCE_KEYS, WorkerSettings};
+use connector::Catalog;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use terminal::failure::Failure;
+use terminal::logging::{self, LogArguments};
+use terminal::stop_signals::StopSignals;
+
+const ICEBERG: &str = "org.apache.iceberg.connect.IcebergSinkConnector";
+const ICEBERG_ADVICE: &str = "this worker was built without the sink for Iceberg: build it with \
+    `cargo build --release --package milena-connect --features iceberg`";
+
+/// Runs a worker of Kafka Connect, without a JVM.
+#[derive(Parser)]
+#[command(version)]
+struct Arguments {
+    /// Brokers of the cluster [default: bootstrap.servers of the file, else localhost:9092].
+    #[arg(short, long, value_name = "HOST:PORT", value_delimiter = ',', value_parser = connection::broker_address::parse)]
+    bootstrap_server: Vec<String>,
+    /// Where the REST API listens: PORT, HOST:PORT or a URL [default: listeners of the file, else 127.0.0.1:8083].
+    #[arg(long, value_name = "ADDRESS")]
+    listener: Option<String>,
+    /// The settings of the worker, such as Kafka's connect-distributed.properties.
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Connectors to create or to update, as JSON or as properties.
+    #[arg(value_name = "CONNECTOR-FILE")]
+    connectors: Vec<PathBuf>,
+    #[command(flatten)]
+    log: LogArguments,
+}
+
+fn catalog() -> Catalog {
+    let classes = [
+        &basic_connectors::CLASSES[..],
+        &postgres_connector::CLASSES,
+        &sql_connectors::CLASSES,
+        &lake_connectors::CLASSES,
+        #[cfg(feature = "iceberg")]
+        &iceberg_connector::CLASSES,
+        &search_connectors::CLASSES,
+        &redis_connectors::CLASSES,
+        &mqtt_connectors::CLASSES,
+        &[&bus::ROUTER],
+    ]
+    .concat();
+    let absent = Vec::from_iter(cfg!(not(feature = "iceberg")).then_some((ICEBERG, ICEBERG_ADVICE)));
+    Catalog { classes, wrappers: vec![&redis_connectors::DEDUPE], absent }
+}
+
+/// Runs a worker with the arguments of the process, until a signal stops it or it fails.
+pub fn main() -> ExitCode {
+    let Err(failure) = run(&Arguments::parse()) else { return ExitCode::SUCCESS };
+    terminal::log_output::print_error(&failure);
+    failure.exit_code()
+}
+
+fn run(arguments: &Arguments) -> Result<(), Failure> {
+    let log = logging::start(&arguments.log, "info")?;
+    raise_limit_on_files();
+    let own_files = Vec::from_iter(arguments.config.iter().chain(&arguments.connectors));
+    let settings = WorkerSettings::read(&config(arguments)?, &own_files)
+        .map_err(|problems| Failure::usage("setting", problems))?;
+    let connectors = arguments
+        .connectors
+        .iter()
+        .map(|path| parse_file(path, NewConnector::of_file))
+        .collect::<Result<_, _>>()?;
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .thread_name("connect")
+        .enable_all()
+        .build()
+        .map_err(connection::no_threads)?;
+    let ended = connection::block_on(&runtime, async {
+        let (mut catalog, keys) = (catalog(), [COMMON_KEYS, SOURCE_KEYS, SINK_KEYS, Chain::KEYS].concat());
+        plug_ins::discover(&settings.plugin_path, &keys, &mut catalog).await;
+        let mut signals = StopSignals::listen().map_err(connection::no_threads)?;
+        connect_worker::run(settings, catalog, connectors, log, Box::pin(async move { signals.stop().await }))
+            .await
+    });
+    // A connector can hang in a call that blocks.
+    runtime.shutdown_background();
+    ended
+}
+
+/// As a JVM does, because the usual soft limit is only 1,024. If the system refuses, the worker runs with the limit that it has.
+fn raise_limit_on_files() {
+    let limit = getrlimit(Resource::Nofile);
+    _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
+}
+
+fn config(arguments: &Arguments) -> Result<Config, Failure> {
+    let file = arguments
+        .config
+        .as_deref()
+        .map(|path| parse_file(path, Properties::parse))
+        .transpose()?
+        .unwrap_or_default();
+    let mut config = Config::from_iter(file.iter().map(|(key, value)| (key.to_owned(), value.to_owned())));
+    if !arguments.bootstrap_server.is_empty() {
+        config.insert("bootstrap.servers".into(), arguments.bootstrap_server.join(","));
+    }
+    if let Some(address) = &arguments.listener {
+        // Another address must not switch TLS off.
+        let keeps_tls = !address.contains("://")
+            && file.get("listeners").is_some_and(|urls| urls.to_ascii_lowercase().contains("https://"));
+        config.insert("listeners".into(), format!("{}{address}", if keeps_tls { "https://" } else { "" }));
+    }
+    Ok(config)
+}
+
+fn parse_file<T, E: std::fmt::Display>(path: &Path, parse: fn(&[u8]) -> Result<T, E>) -> Result<T, Failure> {
+    let content = std::fs::read(path)
+        .map_err(|error| Failure::unreadable("config-file", &error).about(path.display()))?;
+    parse(&content).map_err(|error| Failure::usage("config-syntax", error).about(path.display()))
+}
