@@ -20,7 +20,7 @@ fuzz_target!(|input: &str| {
     let is_object = serde_json::from_str::<&RawValue>(event).is_ok_and(|it| it.get().starts_with('{'));
     let found = match matcher.find(event) {
         Ok(found) => found,
-        Err(error) => return assert!(!is_object || error.reason.contains("nested"), "{error}"),
+        Err(error) => return assert!(!is_object || error.reason.contains("nesting"), "{error}"),
     };
     assert!(is_object);
     for (number, pattern) in patterns.iter().enumerate().filter(|(it, _)| !found.undecided.contains(it)) {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use crate::event::{Account, Event, Message, Ticket};
+use crate::json::with_pattern;
 use crate::model::{Mark, Queue, Rule, RuleEntry, Version};
 use crate::rule_set::RuleSet;
 use crate::store::{BusState, StoredRule};
@@ -18,7 +19,7 @@ pub(crate) fn mark(offset: i64) -> Mark {
 }
 
 pub(crate) fn rule(json: Value) -> Rule {
-    serde_json::from_str(&json.to_string()).unwrap()
+    with_pattern(json.to_string().as_bytes(), |rule: &mut Rule| &mut rule.pattern).unwrap()
 }
 
 pub(crate) fn version(since: i64, rule: Rule) -> Version {

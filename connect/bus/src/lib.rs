@@ -17,6 +17,7 @@ mod error;
 mod event;
 #[cfg(test)]
 mod fixtures;
+mod json;
 mod metrics_page;
 mod model;
 mod names;

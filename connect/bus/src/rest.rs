@@ -8,7 +8,8 @@ use web_api::{HeaderMap, Method, Parameters, Routes};
 
 use crate::error::{Error, Outcome};
 use crate::event::{Message, messages_of};
-use crate::model::{LetterChoice, NewBus, Rule};
+use crate::json::with_pattern;
+use crate::model::{LetterChoice, NewBus, NewReplay, Rule};
 use crate::session::{Saved, Session};
 use crate::webhook::signature;
 
@@ -52,7 +53,7 @@ pub fn routes() -> Routes<Route> {
         GET "/buses/{bus}" => ok(it.session.report_bus(it.bus()).await?);
         DELETE "/buses/{bus}" => it.session.delete_bus(it.bus(), it.parameter("force", false)?).await.map(no_content);
         POST "/buses/{bus}/events" => it.publish(&messages_of(&it.headers, &it.body).map_err(Error::Invalid)?).await;
-        POST "/buses/{bus}/preview" => ok(it.session.preview(it.bus(), "preview", Some(it.json()?), it.limit(20, 100)?).await?);
+        POST "/buses/{bus}/preview" => ok(it.session.preview(it.bus(), "preview", Some(it.rule()?), it.limit(20, 100)?).await?);
         GET "/buses/{bus}/rules" => ok(it.session.report_rules(it.bus(), None).await?);
         GET "/buses/{bus}/rules/{name}" => ok(it.rule_report().await?);
         POST "/buses/{bus}/rules/{name}" => it.put_rule(false).await;
@@ -67,7 +68,7 @@ pub fn routes() -> Routes<Route> {
         POST "/buses/{bus}/dead-letters/send-back" => Ok((202, json!(it.session.settle_letters(it.bus(), &it.json()?, false).await?)));
         POST "/buses/{bus}/dead-letters/discard" => Ok((202, json!(it.session.settle_letters(it.bus(), &it.json()?, true).await?)));
         GET "/buses/{bus}/replays" => ok(json!(it.session.replays(it.bus()).await?));
-        POST "/buses/{bus}/replays" => Ok((202, json!(it.session.start_replay(it.bus(), it.json()?).await?)));
+        POST "/buses/{bus}/replays" => Ok((202, json!(it.session.start_replay(it.bus(), it.new_replay()?).await?)));
         GET "/buses/{bus}/replays/{name}" => it.replay().await;
         POST "/buses/{bus}/replays/{name}/cancel" => ok(json!(it.session.cancel_replay(it.bus(), it.name()).await?));
         GET "/buses/{bus}/sources" => ok(it.session.sources(it.bus()).await?);
@@ -98,7 +99,7 @@ impl Call {
     }
 
     async fn put_rule(&self, replaces: bool) -> Answer {
-        let rule: Rule = self.json()?;
+        let rule = self.rule()?;
         let change = |present: Option<Rule>| match present.is_some() && !replaces {
             true => Err(Error::Exists(format!("the rule {} of the bus {}", self.name(), self.bus()))),
             false => Ok(Some(rule.clone())),
@@ -169,9 +170,20 @@ impl Call {
     }
 
     fn json<T: DeserializeOwned>(&self) -> Outcome<T> {
+        self.read_body(|json| serde_json::from_slice(json).map_err(|error| error.to_string()))
+    }
+
+    fn rule(&self) -> Outcome<Rule> {
+        self.read_body(|json| with_pattern(json, |rule: &mut Rule| &mut rule.pattern))
+    }
+
+    fn new_replay(&self) -> Outcome<NewReplay> {
+        self.read_body(|json| with_pattern(json, |replay: &mut NewReplay| &mut replay.pattern))
+    }
+
+    fn read_body<T>(&self, read: fn(&[u8]) -> Result<T, String>) -> Outcome<T> {
         let json = self.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&self.body);
-        serde_json::from_slice(json)
-            .map_err(|error| Error::Invalid(format!("the body: {:.500}", error.to_string())))
+        read(json).map_err(|error| Error::Invalid(format!("the body: {error:.500}")))
     }
 
     fn parameter<T: std::str::FromStr>(&self, name: &str, default: T) -> Outcome<T> {

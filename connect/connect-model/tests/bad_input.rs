@@ -96,3 +96,12 @@ fn values_that_do_not_fit_their_schemas_do_not_panic() {
         }
     }
 }
+
+#[test]
+fn unusual_json_is_read_as_the_table_says() {
+    crate::unusual::check("connect", |document, member| {
+        let read = |json: &str| JsonFormat::default().read(None, json.as_bytes());
+        let Value::Map(members) = read(document).ok()? else { return Some(false) };
+        Some(members.get("a") == Some(&read(member).unwrap()))
+    });
+}

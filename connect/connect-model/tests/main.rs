@@ -9,3 +9,5 @@ mod reference_page;
 mod settings;
 mod topics;
 mod transforms;
+#[path = "../../../crates/model/json-reader/tests/reader/unusual.rs"]
+mod unusual;

@@ -1,13 +1,15 @@
 //! From the JSON format of CloudEvents 1.0 to Kafka's binary mode.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use event_rules::{media_type, names_json};
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::json;
 use types::{base64, rfc3339};
 
 use super::Message;
+use crate::json::Reader;
 
 pub(crate) const CONTENT_TYPE: &str = "content-type";
 pub(crate) const JSON: &str = "application/json";
@@ -16,26 +18,32 @@ pub(crate) const BATCH: &str = "application/cloudevents-batch+json";
 const ATTRIBUTES_MAX: usize = 100;
 
 /// The members of a JSON object, each with its exact text.
-pub(crate) struct Members<'a>(BTreeMap<String, &'a RawValue>);
+pub(crate) struct Members<'a>(BTreeMap<Cow<'a, str>, &'a str>);
 
 impl<'a> Members<'a> {
     pub fn parse(json: &'a str) -> Result<Self, String> {
-        serde_json::from_str(json).map(Self).map_err(|error| format!("the event is no JSON object: {error}"))
+        let mut members = BTreeMap::new();
+        let read = Reader::whole(json, |reader| {
+            reader.object(|reader, name, _| reader.value().map(|value| _ = members.insert(name, value)))
+        });
+        read.map(|()| Self(members)).map_err(|error| format!("the event is no JSON object: {error}"))
     }
 
     pub fn json(&self, name: &str) -> Option<&'a str> {
-        self.0.get(name).map(|value| value.get())
+        self.0.get(name).copied()
     }
 
     /// `None` unless the member is a string.
     pub fn text(&self, name: &str) -> Option<String> {
-        serde_json::from_str(self.json(name)?).ok()
+        Reader::new(self.json(name)?).text().ok().map(Cow::into_owned)
     }
 
     pub fn with_text(self, name: &str, text: &str) -> String {
-        let (value, mut members) = (to_raw_value(text).expect("a text is JSON"), self.0);
+        let value = json!(text).to_string();
+        let mut members = self.0;
         members.insert(name.into(), &value);
-        serde_json::to_string(&members).expect("the keys are texts")
+        let written = Vec::from_iter(members.iter().map(|(name, value)| format!("{}:{value}", json!(name))));
+        format!("{{{}}}", written.join(","))
     }
 
     /// The event in binary mode. An attribute that is a number or a boolean becomes its text.
@@ -45,7 +53,7 @@ impl<'a> Members<'a> {
         }
         let mut message = Message::default();
         for (name, value) in self.0.iter().filter(|(name, _)| !matches!(&name[..], "data" | "data_base64")) {
-            let text = match (self.text(name), value.get()) {
+            let text = match (self.text(name), *value) {
                 (Some(text), _) => text,
                 (None, "null") => continue,
                 (None, other) if !other.starts_with(['{', '[', '"']) => other.to_owned(),
@@ -113,5 +121,5 @@ impl Message {
 }
 
 pub(crate) fn is_json(bytes: &[u8]) -> bool {
-    serde_json::from_slice::<&RawValue>(bytes).is_ok()
+    str::from_utf8(bytes).is_ok_and(|text| Reader::whole(text, Reader::skip).is_ok())
 }

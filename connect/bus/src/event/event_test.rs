@@ -1,5 +1,8 @@
 //! Events on their way from a request to their views.
 
+#[path = "../../../../crates/model/json-reader/tests/reader/unusual.rs"]
+mod unusual;
+
 use serde_json::{Value, json};
 
 use super::*;
@@ -72,4 +75,23 @@ fn the_envelope_of_a_replayed_event_survives_a_queue() {
         "region": "here", "resources": ["r"], "replay-name": "again", "detail": { "n": 1 },
     });
     assert_eq!(value(&account().envelope(&event.json("shop"), 0).unwrap()), expected);
+}
+
+#[test]
+fn unusual_json_is_read_as_the_table_says() {
+    unusual::check("bus", |document, member| {
+        let members = Members::parse(document).ok();
+        assert_eq!(is_json(document.as_bytes()), members.is_some());
+        let members = members?;
+        Some(match member.starts_with('"') {
+            true => members.text("a")? == member.trim_matches('"'),
+            false => members.json("a") == Some(member),
+        })
+    });
+}
+
+#[test]
+fn a_new_member_leaves_the_others_as_they_were_written() {
+    let members = Members::parse(r#"{"data": [1.50, "\u0041"], "a\"": 1e999}"#).unwrap();
+    assert_eq!(members.with_text("b", "\n"), r#"{"a\"":1e999,"b":"\n","data":[1.50, "\u0041"]}"#);
 }

@@ -3,10 +3,10 @@
 use bytes::Bytes;
 use event_rules::media_type;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode, percent_encode};
-use serde_json::value::RawValue;
 use web_api::HeaderMap;
 
 use super::{BATCH, CONTENT_TYPE, HOPS, JSON, Members, Message, STRUCTURED, is_json};
+use crate::json::Reader;
 
 const BATCH_EVENTS_MAX: usize = 10_000;
 /// What curl declares if nobody says otherwise.
@@ -57,13 +57,13 @@ fn structured(json: &str) -> Result<Message, String> {
 }
 
 fn batch(json: &str) -> Result<Vec<Message>, String> {
-    let events: Vec<&RawValue> =
-        serde_json::from_str(json).map_err(|error| format!("the batch is no JSON array: {error}"))?;
+    let events = Reader::whole(json, |reader| reader.items(Reader::value))
+        .map_err(|error| format!("the batch is no JSON array: {error}"))?;
     if events.len() > BATCH_EVENTS_MAX {
         return Err(format!("a batch has at most {BATCH_EVENTS_MAX} events"));
     }
     let numbered = events.iter().zip(1..);
-    numbered.map(|(event, at)| structured(event.get()).map_err(|it| format!("event {at}: {it}"))).collect()
+    numbered.map(|(event, at)| structured(event).map_err(|it| format!("event {at}: {it}"))).collect()
 }
 
 fn binary(headers: &HeaderMap, mut message: Message) -> Result<Message, String> {

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::rule::text_or_object;
 use super::{Notes, Route, View};
 
 /// A bus to create.
@@ -34,7 +33,6 @@ pub struct NewReplay {
     /// Empty: all rules that are enabled now.
     pub rules: Vec<String>,
     /// Only events that match this pattern.
-    #[serde(deserialize_with = "text_or_object")]
     pub pattern: Option<String>,
     /// What that pattern sees.
     pub view: View,

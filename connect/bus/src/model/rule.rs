@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Deserializer, Serialize};
-use serde_json::value::RawValue;
+use serde::{Deserialize, Serialize};
 
 use super::Notes;
 
@@ -18,7 +17,6 @@ pub struct Rule {
     /// The form in which the pattern, the condition and the transforms see an event.
     pub view: View,
     /// The text of a pattern. Without a pattern and a schedule, every event matches.
-    #[serde(deserialize_with = "text_or_object")]
     pub pattern: Option<String>,
     /// An expression in CEL, which must hold, too.
     pub condition: Option<String>,
@@ -221,9 +219,4 @@ impl Default for Webhook {
             max_attempts: None,
         }
     }
-}
-
-pub(super) fn text_or_object<'a, D: Deserializer<'a>>(from: D) -> Result<Option<String>, D::Error> {
-    let written = Option::<Box<RawValue>>::deserialize(from)?;
-    Ok(written.map(|json| serde_json::from_str(json.get()).unwrap_or_else(|_| json.get().to_owned())))
 }

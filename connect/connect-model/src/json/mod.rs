@@ -4,7 +4,7 @@ mod parser;
 
 use std::borrow::Cow;
 
-pub(crate) use parser::{DEPTH_MAX, Parser, parse};
+pub(crate) use parser::{DEPTH_MAX, Parser, next_value, parse, text_of};
 
 /// A document that borrows from its text.
 #[derive(Debug)]
@@ -57,16 +57,8 @@ pub(crate) fn write_string(text: &str, out: &mut Vec<u8>) {
 }
 
 /// Characters with a short escape, and the letter after the backslash.
-const ESCAPES: [(char, u8); 8] = [
-    ('"', b'"'),
-    ('\\', b'\\'),
-    ('\n', b'n'),
-    ('\r', b'r'),
-    ('\t', b't'),
-    ('\x08', b'b'),
-    ('\x0C', b'f'),
-    ('/', b'/'),
-];
+const ESCAPES: [(char, u8); 7] =
+    [('"', b'"'), ('\\', b'\\'), ('\n', b'n'), ('\r', b'r'), ('\t', b't'), ('\x08', b'b'), ('\x0C', b'f')];
 
 fn write_escaped(letter: char, out: &mut Vec<u8>) {
     if let Some((_, short)) = ESCAPES.iter().find(|escape| escape.0 == letter) {

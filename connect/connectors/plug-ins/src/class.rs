@@ -10,7 +10,8 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 use types::Mutex;
 
-use crate::messages::{Done, Opening, Request, breach, parse};
+use crate::json::{Reader, breach, raw};
+use crate::messages::{Done, Opening, Request};
 use crate::output::Passwords;
 use crate::process::Program;
 use crate::records::positions;
@@ -100,7 +101,7 @@ impl Connector for PlugIn {
                 name: task.connector.name.to_string(),
                 config: self.config(task.connector).await?,
                 task: task.number,
-                share: task.share.get(SHARE).map(|text| parse(text.as_bytes())).transpose()?,
+                share: task.share.get(SHARE).map(|text| Reader::whole(text, raw)).transpose()?,
                 offsets: positions(&task.offsets),
             };
             let program = self.program(task.connector);

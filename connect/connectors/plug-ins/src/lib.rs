@@ -5,6 +5,7 @@
 
 mod class;
 mod discovery;
+mod json;
 mod messages;
 mod output;
 mod process;
@@ -12,6 +13,9 @@ mod records;
 mod sink;
 mod source;
 mod spec;
+#[cfg(test)]
+#[path = "../../../../crates/model/json-reader/tests/reader/unusual.rs"]
+mod unusual;
 
 pub use discovery::discover;
 pub use spec::KEYS;

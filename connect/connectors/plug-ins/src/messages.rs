@@ -1,21 +1,14 @@
 //! The requests of the worker, and the frame of the answers.
 
-use std::fmt::Display;
-
 use connector::Fault;
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::Value as Json;
-use serde_json::value::RawValue;
+
+use crate::json::{Part, Raw, Reader, array, breach, fields, object, optional, raw, required, written};
 
 /// The version of the protocol. New members of requests do not raise it.
 pub(crate) const PROTOCOL: u32 = 1;
 
-/// JSON as text, because the tree of `serde_json` rounds decimals.
-pub(crate) type Raw = Box<RawValue>;
-
-#[derive(Serialize)]
-#[serde(tag = "verb", rename_all = "lowercase")]
 pub(crate) enum Request<'a> {
     Spec { protocol: u32 },
     Tasks { name: &'a str, config: &'a Json, tasks_max: u32 },
@@ -26,7 +19,6 @@ pub(crate) enum Request<'a> {
 }
 
 /// What a task learns at the start of its process.
-#[derive(Serialize)]
 pub(crate) struct Opening {
     pub(crate) name: String,
     pub(crate) config: Json,
@@ -36,8 +28,6 @@ pub(crate) struct Opening {
 }
 
 /// The offset of a source's partition; null removes it.
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub(crate) struct Position {
     pub(crate) partition: Raw,
     pub(crate) offset: Raw,
@@ -50,14 +40,6 @@ pub(crate) struct Done {}
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Answer<T> {
-    id: u64,
-    result: Option<T>,
-    fault: Option<Reported>,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
 struct Reported {
     cause: String,
     remedy: Option<String>,
@@ -65,42 +47,78 @@ struct Reported {
 
 impl Request<'_> {
     pub(crate) fn line(&self, id: u64) -> Vec<u8> {
-        #[derive(Serialize)]
-        struct Numbered<'a> {
-            id: u64,
-            #[serde(flatten)]
-            request: &'a Request<'a>,
-        }
-        let mut line = serde_json::to_vec(&Numbered { id, request: self }).expect("all names are strings");
-        line.push(b'\n');
-        line
+        let numbered = |verb: &str, members: &[(&str, &str)]| {
+            object(&[&[("id", written(&id).as_str()), ("verb", written(verb).as_str())], members].concat())
+        };
+        let json = match self {
+            Self::Spec { protocol } => numbered("spec", &[("protocol", &written(protocol))]),
+            Self::Tasks { name, config, tasks_max } => numbered(
+                "tasks",
+                &[("name", &written(name)), ("config", &written(config)), ("tasks_max", &written(tasks_max))],
+            ),
+            Self::Open(Opening { name, config, task, share, offsets }) => numbered(
+                "open",
+                &[
+                    ("name", &written(name)),
+                    ("config", &written(config)),
+                    ("task", &written(task)),
+                    ("share", share.as_deref().unwrap_or("null")),
+                    ("offsets", &Position::list(offsets)),
+                ],
+            ),
+            Self::Poll => numbered("poll", &[]),
+            Self::Commit { poll, offsets } => {
+                numbered("commit", &[("poll", &written(poll)), ("offsets", &Position::list(offsets))])
+            }
+            Self::Put { records } => numbered("put", &[("records", &array(records))]),
+        };
+        (json + "\n").into_bytes()
+    }
+}
+
+impl Position {
+    pub(crate) fn list(positions: &[Self]) -> Raw {
+        let json =
+            |Self { partition, offset }: &Self| object(&[("partition", partition), ("offset", offset)]);
+        array(&Vec::from_iter(positions.iter().map(json)))
+    }
+}
+
+impl Part for Position {
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Fault> {
+        let mut partition = None;
+        let mut offset = None;
+        fields(
+            reader,
+            [
+                ("partition", &mut |it| raw(it).map(|json| partition = Some(json))),
+                ("offset", &mut |it| raw(it).map(|json| offset = Some(json))),
+            ],
+        )?;
+        Ok(Self { partition: required("partition", partition)?, offset: required("offset", offset)? })
     }
 }
 
 /// The result in the answer to the request `id`. Without ids, a second answer would confirm the records of the next request.
-pub(crate) fn result_of<T: DeserializeOwned>(line: &[u8], id: u64) -> Result<T, Fault> {
-    match parse::<Answer<T>>(line)? {
-        answer if answer.id != id => Err(breach(format!("it has the id {}, not {id}", answer.id))),
-        Answer { fault: Some(Reported { cause, remedy }), .. } => Err(Fault { cause, remedy }),
-        Answer { result, .. } => result.ok_or_else(|| breach("it has neither a result nor a fault")),
+pub(crate) fn result_of<T: Part>(line: &[u8], id: u64) -> Result<T, Fault> {
+    let mut reader = Reader::new(str::from_utf8(line).map_err(breach)?);
+    let mut answered = None;
+    let mut result = None;
+    let mut fault = None;
+    fields(
+        &mut reader,
+        [
+            ("id", &mut |it| u64::read(it).map(|id| answered = Some(id))),
+            ("result", &mut |it| optional(it, T::read).map(|read| result = read)),
+            ("fault", &mut |it| optional(it, Reported::read).map(|read| fault = read)),
+        ],
+    )?;
+    reader.end()?;
+    match (required("id", answered)?, fault) {
+        (other, _) if other != id => Err(breach(format!("it has the id {other}, not {id}"))),
+        (_, Some(Reported { cause, remedy })) => Err(Fault::new(cause, remedy)),
+        (_, None) => result.ok_or_else(|| breach("it has neither a result nor a fault")),
     }
-}
-
-/// Reads an answer or a part of it. The fault repeats no value, as the message of `serde_json` would.
-pub(crate) fn parse<T: DeserializeOwned>(text: &[u8]) -> Result<T, Fault> {
-    serde_json::from_slice(text).map_err(|error| {
-        let message = error.to_string();
-        match message.rsplit_once(", expected ") {
-            Some((_, wanted)) if message.starts_with("invalid") => breach(format!("expected {wanted}")),
-            _ => breach(message),
-        }
-    })
-}
-
-/// The fault for an answer that the protocol does not allow. A new process would give the same answer.
-pub(crate) fn breach(cause: impl Display) -> Fault {
-    let remedy = "correct the plug-in (docs/connect-plug-ins.md), then restart";
-    Fault::lasting(format!("an answer of the plug-in is not valid: {cause}"), remedy)
 }
 
 #[cfg(test)]
@@ -109,8 +127,37 @@ mod tests {
 
     #[test]
     fn a_request_is_one_line_with_all_digits() {
-        let records = vec![RawValue::from_string("1.50".into()).unwrap()];
+        let records = vec!["1.50".into()];
         assert_eq!(Request::Put { records }.line(7), b"{\"id\":7,\"verb\":\"put\",\"records\":[1.50]}\n");
+    }
+
+    #[test]
+    fn each_request_has_its_members() {
+        let config = &serde_json::json!({"a": 1});
+        let offsets = vec![Position { partition: "{}".into(), offset: "null".into() }];
+        let opening =
+            Opening { name: "\"".into(), config: config.clone(), task: 2, share: None, offsets: Vec::new() };
+        for (request, members) in [
+            (Request::Spec { protocol: 1 }, r#""spec","protocol":1"#),
+            (
+                Request::Tasks { name: "n", config, tasks_max: 3 },
+                r#""tasks","name":"n","config":{"a":1},"tasks_max":3"#,
+            ),
+            (
+                Request::Open(&opening),
+                r#""open","name":"\"","config":{"a":1},"task":2,"share":null,"offsets":[]"#,
+            ),
+            (Request::Poll, r#""poll""#),
+            (
+                Request::Commit { poll: 4, offsets },
+                r#""commit","poll":4,"offsets":[{"partition":{},"offset":null}]"#,
+            ),
+        ] {
+            assert_eq!(
+                String::from_utf8(request.line(7)).unwrap(),
+                format!("{{\"id\":7,\"verb\":{members}}}\n")
+            );
+        }
     }
 
     #[test]

@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use connector::Fault;
 use rustix::process::{Pid, Signal, kill_process_group};
-use serde::de::DeserializeOwned;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
 use tracing::Instrument;
 
+use crate::json::Part;
 use crate::messages::{Request, result_of};
 use crate::output::{self, Passwords};
 
@@ -59,10 +59,7 @@ struct Group {
 
 impl Program {
     /// Starts a process, and returns it with the result of its first request.
-    pub(crate) async fn start<T: DeserializeOwned>(
-        &self,
-        first: &Request<'_>,
-    ) -> Result<(Process, T), Fault> {
+    pub(crate) async fn start<T: Part>(&self, first: &Request<'_>) -> Result<(Process, T), Fault> {
         let failed = |error| self.named(Fault::temporary(format!("/bin/sh cannot start it: {error}")));
         let mut process = self.spawn().map_err(failed)?;
         let result = process.call(first).await?;
@@ -96,13 +93,13 @@ impl Program {
 
     fn named(&self, fault: Fault) -> Fault {
         let shown = |text: String| self.passwords.shown(&text);
-        Fault { cause: shown(fault.cause), remedy: fault.remedy.map(shown) }.about(self.name())
+        Fault { cause: shown(fault.cause), remedy: fault.remedy.map(shown), ..fault }.about(self.name())
     }
 }
 
 impl Process {
     /// The result of a request. After a fault, the caller drops the process.
-    pub(crate) async fn call<T: DeserializeOwned>(&mut self, request: &Request<'_>) -> Result<T, Fault> {
+    pub(crate) async fn call<T: Part>(&mut self, request: &Request<'_>) -> Result<T, Fault> {
         self.last_id += 1;
         self.is_idle = false;
         let (line, time) = (request.line(self.last_id), self.program.answer_time);

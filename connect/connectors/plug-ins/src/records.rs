@@ -4,28 +4,56 @@ use bytes::Bytes;
 use connect_model::converters::{self, Converter, JsonFormat, Role};
 use connect_model::topics::offsets::{decode_value, encode_value};
 use connect_model::{Data, DataError, Header, Map, Record};
-use connector::{Offsets, SinkRecord};
-use serde::{Deserialize, Serialize};
+use connector::{Fault, Offsets, SinkRecord};
+use serde::Serialize;
 
-use crate::messages::{Position, Raw};
+use crate::json::{Part, Raw, Reader, array, breach, fields, object, optional, raw, required, written};
+use crate::messages::Position;
 
-/// A record of either direction.
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+/// The record of a source.
+#[derive(Default)]
 pub(crate) struct JsonRecord {
     topic: String,
     partition: Option<i32>,
     timestamp_ms: Option<i64>,
     key: Option<Raw>,
     value: Option<Raw>,
-    #[serde(default)]
     headers: Vec<(String, Option<Raw>)>,
-    #[serde(skip_deserializing)]
-    origin: Place,
+}
+
+impl Part for JsonRecord {
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Fault> {
+        let mut topic = None;
+        let mut record = Self::default();
+        fields(
+            reader,
+            [
+                ("topic", &mut |it| it.text().map(|name| topic = Some(name))),
+                ("partition", &mut |it| Part::read(it).map(|index| record.partition = index)),
+                ("timestamp_ms", &mut |it| Part::read(it).map(|ms| record.timestamp_ms = ms)),
+                ("key", &mut |it| optional(it, raw).map(|json| record.key = json)),
+                ("value", &mut |it| optional(it, raw).map(|json| record.value = json)),
+                ("headers", &mut |it| it.items(header).map(|all| record.headers = all)),
+            ],
+        )?;
+        Ok(Self { topic: required("topic", topic)?.into(), ..record })
+    }
+}
+
+fn header(reader: &mut Reader<'_>) -> Result<(String, Option<Raw>), Fault> {
+    if reader.take("[")
+        && let name = reader.text()?
+        && reader.take(",")
+        && let data = optional(reader, raw)?
+        && reader.take("]")
+    {
+        return Ok((name.into(), data));
+    }
+    Err(breach("a header is an array of its name and its value"))
 }
 
 /// Where Kafka has the record of a sink.
-#[derive(Default, Serialize)]
+#[derive(Serialize)]
 struct Place {
     topic: String,
     partition: i32,
@@ -48,7 +76,7 @@ impl Codec {
             return Err(DataError::new("partition and timestamp_ms must not be negative"));
         }
         let mut data = |part: &str, text: Option<Raw>| {
-            let bytes = text.map(|text| Bytes::from(Box::<str>::from(text).into_string()));
+            let bytes = text.map(Bytes::from);
             // The converter's advice about its settings does not help here.
             let without_advice = |error: DataError| {
                 DataError::new(error.to_string().split("; for plain JSON").next().unwrap_or_default())
@@ -74,28 +102,28 @@ impl Codec {
     pub(crate) fn write(&mut self, SinkRecord { record, origin }: &SinkRecord) -> Result<Raw, DataError> {
         let mut buffer = Vec::new();
         let mut text = |data: &Data| {
-            if data.value.is_null() {
-                Ok(None)
-            } else {
-                self.0.write(data, &mut buffer).map(|json| json.map(raw))
-            }
+            let json = if data.value.is_null() { None } else { self.0.write(data, &mut buffer)? };
+            Ok::<_, DataError>(converted(json.unwrap_or(b"null")))
         };
-        let (key, value) = (text(&record.key)?, text(&record.value)?);
-        let headers = record.headers.iter().map(|header| Ok((header.name.to_string(), text(&header.data)?)));
-        let json = JsonRecord {
-            topic: record.topic.to_string(),
-            partition: record.partition,
-            timestamp_ms: record.timestamp_ms,
-            key,
-            value,
-            headers: headers.collect::<Result<_, DataError>>()?,
-            origin: Place {
-                topic: origin.partition.topic.to_string(),
-                partition: origin.partition.partition.0,
-                offset: origin.offset.0,
-            },
+        let key = text(&record.key)?;
+        let value = text(&record.value)?;
+        let headers =
+            record.headers.iter().map(|header| Ok(array(&[written(&*header.name), text(&header.data)?])));
+        let headers = headers.collect::<Result<Vec<_>, DataError>>()?;
+        let place = Place {
+            topic: origin.partition.topic.to_string(),
+            partition: origin.partition.partition.0,
+            offset: origin.offset.0,
         };
-        Ok(serde_json::value::to_raw_value(&json).expect("all names are strings"))
+        Ok(object(&[
+            ("topic", &written(&*record.topic)),
+            ("partition", &written(&record.partition)),
+            ("timestamp_ms", &written(&record.timestamp_ms)),
+            ("key", &key),
+            ("value", &value),
+            ("headers", &array(&headers)),
+            ("origin", &written(&place)),
+        ]))
     }
 }
 
@@ -104,7 +132,7 @@ pub(crate) fn positions(offsets: &Offsets) -> Vec<Position> {
     let text = |map: &Map| {
         let mut out = Vec::new();
         JsonFormat::default().write(None, &map.clone().into(), &mut out).expect("an offset has no structs");
-        raw(&out)
+        converted(&out)
     };
     let existing = offsets.iter().filter_map(|(partition, offset)| Some((partition, offset.as_ref()?)));
     existing
@@ -115,7 +143,7 @@ pub(crate) fn positions(offsets: &Offsets) -> Vec<Position> {
 /// An offset that cannot be stored is refused here, before its records are written.
 pub(crate) fn offsets(positions: &[Position]) -> Result<Offsets, DataError> {
     let map = |text: &Raw| {
-        let map = decode_value(Some(text.get().as_bytes()))?;
+        let map = decode_value(Some(text.as_bytes()))?;
         map.map(|map| encode_value(&map).map(|_| map)).transpose()
     };
     let mut offsets = Offsets::default();
@@ -128,8 +156,8 @@ pub(crate) fn offsets(positions: &[Position]) -> Result<Offsets, DataError> {
     Ok(offsets)
 }
 
-fn raw(json: &[u8]) -> Raw {
-    serde_json::from_slice(json).expect("the converter writes JSON")
+fn converted(json: &[u8]) -> Raw {
+    str::from_utf8(json).expect("the converter writes JSON").into()
 }
 
 #[cfg(test)]
@@ -146,23 +174,33 @@ mod tests {
             r#""value":{"schema":{"type":"bytes","optional":false,"name":"org.apache.kafka.connect.data.Decimal","#,
             r#""parameters":{"scale":"2"}},"payload":12345678901234567890123.50},"headers":[["a",null]]"#
         );
-        let record = Codec::new().read(serde_json::from_str(&format!("{{{members}}}")).unwrap()).unwrap();
+        let record =
+            Codec::new().read(Reader::whole(&format!("{{{members}}}"), Part::read).unwrap()).unwrap();
         assert_eq!(record.value.value.type_name(), "Decimal");
         let (partition, offset) = (TopicPartition::new("old", 2), Offset(3));
         let origin =
             Origin { partition, offset, timestamp_ms: None, key: None, value: None, headers: Vec::new() };
         let written = Codec::new().write(&SinkRecord { record, origin: origin.into() }).unwrap();
-        assert_eq!(
-            written.get(),
-            format!(r#"{{{members},"origin":{{"topic":"old","partition":2,"offset":3}}}}"#)
-        );
+        assert_eq!(written, format!(r#"{{{members},"origin":{{"topic":"old","partition":2,"offset":3}}}}"#));
+    }
+
+    #[test]
+    fn unusual_json_is_read_as_the_table_says() {
+        crate::unusual::check("plug-ins", |document, member| {
+            let read = |payload: &str| {
+                let json = format!(r#"{{"topic":"t","value":{{"schema":null,"payload":{payload}}}}}"#);
+                Some(Codec::new().read(Reader::whole(&json, Part::read).ok()?).ok()?.value.value)
+            };
+            let connect_model::Value::Map(members) = read(document)? else { return Some(false) };
+            Some(members.get("a") == Some(&read(member).unwrap()))
+        });
     }
 
     #[test]
     fn offsets_are_flat_objects() {
         let again = |text: &str| {
-            let read = offsets(&serde_json::from_str::<Vec<_>>(text).ok()?).ok()?;
-            serde_json::to_string(&positions(&read)).ok()
+            let read = offsets(&Reader::new(text).items(Position::read).ok()?).ok()?;
+            Some(Position::list(&positions(&read)))
         };
         let valid = r#"[{"partition":{"table":"a"},"offset":{"row":7}}]"#;
         assert_eq!(again(valid).unwrap(), valid);

@@ -6,7 +6,8 @@ use connect_model::DataError;
 use connector::{Fault, Feedback, Flush, Positions, Sink, SinkRecord, Step};
 use serde::Deserialize;
 
-use crate::messages::{Done, Opening, Raw, Request, breach};
+use crate::json::{Raw, breach};
+use crate::messages::{Done, Opening, Request};
 use crate::process::{Process, Program};
 use crate::records::Codec;
 
@@ -67,7 +68,7 @@ impl PlugInSink {
         for record in records.iter().take(RECORDS_MAX) {
             match self.codec.write(record) {
                 Ok(text) if size_bytes < REQUEST_BYTES => {
-                    size_bytes += text.get().len();
+                    size_bytes += text.len();
                     texts.push(text);
                 }
                 Err(error) if texts.is_empty() => return Err(error),

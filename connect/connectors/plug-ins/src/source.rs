@@ -4,10 +4,10 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use connector::{Batch, Commit, Durable, Fault, Offsets, Outlet, Source, Step};
-use serde::Deserialize;
 use tokio::time::{Instant, sleep_until};
 
-use crate::messages::{Done, Position, Request, breach};
+use crate::json::{Part, Reader, breach, fields};
+use crate::messages::{Done, Position, Request};
 use crate::process::Process;
 use crate::records::{Codec, JsonRecord, offsets, positions};
 use crate::spec::Spec;
@@ -35,8 +35,7 @@ struct Sent {
 }
 
 /// The result of `poll`.
-#[derive(Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Default)]
 struct Polled {
     records: Vec<JsonRecord>,
     offsets: Vec<Position>,
@@ -93,8 +92,7 @@ impl PlugInSource {
         }
         let wait_ms = polled.wait_ms.unwrap_or(if has_records { 0 } else { IDLE_MS });
         if has_records || has_offsets || polled.commit {
-            let sizes =
-                polled.offsets.iter().map(|each| 1024 + each.partition.get().len() + each.offset.get().len());
+            let sizes = polled.offsets.iter().map(|each| 1024 + each.partition.len() + each.offset.len());
             let size_bytes = size_of::<Sent>() + sizes.sum::<usize>();
             self.uncommitted_bytes += size_bytes;
             polled.commit |= self.uncommitted_bytes > UNCOMMITTED_BYTES_MAX;
@@ -104,6 +102,22 @@ impl PlugInSource {
             self.uncommitted.push_back(Sent { poll, batch, offsets, size_bytes });
         }
         Ok(Instant::now() + Duration::from_millis(wait_ms.into()))
+    }
+}
+
+impl Part for Polled {
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Fault> {
+        let mut polled = Self::default();
+        fields(
+            reader,
+            [
+                ("records", &mut |it| it.items(Part::read).map(|all| polled.records = all)),
+                ("offsets", &mut |it| it.items(Part::read).map(|all| polled.offsets = all)),
+                ("wait_ms", &mut |it| Part::read(it).map(|ms| polled.wait_ms = ms)),
+                ("commit", &mut |it| Part::read(it).map(|flag| polled.commit = flag)),
+            ],
+        )?;
+        Ok(polled)
     }
 }
 
@@ -122,5 +136,31 @@ impl Polled {
         }
         let commit = if self.commit { Commit::Now } else { Commit::Later };
         Ok(Batch { records, offsets: offsets(&self.offsets).map_err(breach)?, commit })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_poll_has_only_the_members_of_the_protocol() {
+        let read = |json: &str| Reader::whole(json, Polled::read);
+        let valid = r#"{"records": [{"topic": "a", "key": null, "headers": [["b", 1]]}], "offsets": [], "wait_ms": 5, "commit": true}"#;
+        let polled = read(valid).unwrap();
+        assert_eq!((polled.records.len(), polled.wait_ms, polled.commit), (1, Some(5), true));
+        assert!(read("{}").unwrap().records.is_empty());
+        for (right, wrong, cause) in [
+            ("key", "origin", "unknown field `origin`"),
+            ("offsets", "records", "duplicate field `records`"),
+            ("topic", "value", "missing field `topic`"),
+            (", 1]", "]", "a header"),
+            (", 1]", ", 1, 2]", "a header"),
+            ("[]", "null", "expected an array"),
+            ("5", r#""private""#, "expected u32"),
+        ] {
+            let fault = read(&valid.replace(right, wrong)).err().unwrap();
+            assert!(fault.cause.contains(cause) && !fault.cause.contains("private"), "{fault}");
+        }
     }
 }

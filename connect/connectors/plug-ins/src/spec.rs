@@ -7,7 +7,8 @@ use connector::{Directories, Fault, Kind};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use crate::messages::{PROTOCOL, breach, parse};
+use crate::json::{Part, Reader, breach};
+use crate::messages::PROTOCOL;
 
 pub(crate) const TIMEOUT: &str = "plugin.timeout.ms";
 pub(crate) const MEMORY: &str = "plugin.memory.max.mib";
@@ -77,7 +78,7 @@ impl Spec {
         if result["protocol"] != PROTOCOL {
             return Err(breach(format!("this worker has only the protocol {PROTOCOL}")));
         }
-        let spec: &'static Self = Box::leak(parse(result.to_string().as_bytes())?);
+        let spec: &'static Self = Box::leak(Reader::whole(&result.to_string(), Part::read)?);
         check_name(&spec.class)?;
         let mut keys = Vec::new();
         for own in &spec.keys {

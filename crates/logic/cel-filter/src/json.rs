@@ -1,11 +1,15 @@
 //! Reads a JSON object into values.
 //!
 //! A `serde_json::Value` can take 80 times the size of its text and cannot be stopped halfway. This reader borrows
-//! from the text and charges the budget for each item.
+//! from the text and charges the budget for each item that it keeps.
+
+use std::borrow::Cow;
+
+use json_reader::{Dialect, Expected, HalfSurrogates, Scalar};
 
 use crate::budget::{Budget, ITEM_STEPS};
 use crate::errors::{EvaluationError, Outcome, failed};
-use crate::usage::{UNUSED, Usage};
+use crate::usage::Usage;
 use crate::values::{DEPTH_MAX, Value};
 
 /// The object at the start of `text`, or `None` if there is no valid one. As in kafka-ui, what follows is ignored. The object
@@ -13,11 +17,11 @@ use crate::values::{DEPTH_MAX, Value};
 pub(crate) fn object<'a>(text: &'a str, usage: &Usage, budget: &mut Budget) -> Outcome<Option<Value<'a>>> {
     budget.scan(text.len())?;
     let mark = budget.mark();
-    let mut reader = Reader { rest: text, budget };
-    if !reader.take("{") {
+    let mut reader = Reader::new(text);
+    if reader.peek() != b'{' {
         return Ok(None);
     }
-    match reader.object(1, usage) {
+    match map(&mut reader, usage, budget) {
         Ok(object) => Ok(Some(object)),
         Err(EvaluationError::TooCostly) => Err(EvaluationError::TooCostly),
         Err(EvaluationError::Failed(_)) => {
@@ -27,113 +31,70 @@ pub(crate) fn object<'a>(text: &'a str, usage: &Usage, budget: &mut Budget) -> O
     }
 }
 
-struct Reader<'a, 'b> {
-    rest: &'a str,
-    budget: &'b mut Budget,
-}
+type Reader<'a> = json_reader::Reader<'a, Records>;
 
-impl<'a> Reader<'a, '_> {
-    fn value(&mut self, depth: usize, usage: &Usage) -> Outcome<Value<'a>> {
-        self.budget.spend(ITEM_STEPS)?;
-        if depth > DEPTH_MAX {
-            Err(EvaluationError::TooCostly)
-        } else if self.take("\"") {
-            self.text()
-        } else if self.take("{") {
-            self.object(depth + 1, usage)
-        } else if self.take("[") {
-            self.array(depth + 1, usage)
-        } else {
-            self.word().ok_or_else(invalid)
-        }
-    }
+/// Half a surrogate pair is treated like the bytes of a record that are not UTF-8.
+struct Records;
 
-    fn object(&mut self, depth: usize, usage: &Usage) -> Outcome<Value<'a>> {
-        let (mut entries, mut is_first) = (Vec::new(), true);
-        while !self.take("}") {
-            if !std::mem::take(&mut is_first) {
-                self.expect(",")?;
-            }
-            self.expect("\"")?;
-            let mark = self.budget.mark();
-            let key = self.text()?;
-            self.expect(":")?;
-            self.budget.spend(usage.width())?;
-            let used = if let Value::Text(name) = &key { usage.field(name) } else { None };
-            let value = self.value(depth, used.unwrap_or(&UNUSED))?;
-            match used {
-                Some(_) => self.budget.push(&mut entries, (key, value))?,
-                None => self.budget.release(mark),
-            }
-        }
-        Value::map(entries, self.budget)
-    }
+impl Dialect for Records {
+    const DEPTH_MAX: usize = DEPTH_MAX;
+    const HALF_SURROGATES: HalfSurrogates = HalfSurrogates::Replaced;
 
-    fn array(&mut self, depth: usize, usage: &Usage) -> Outcome<Value<'a>> {
-        let (mut items, mut is_first) = (Vec::new(), true);
-        while !self.take("]") {
-            if !std::mem::take(&mut is_first) {
-                self.expect(",")?;
-            }
-            let mark = self.budget.mark();
-            let is_used = matches!(usage, Usage::Whole);
-            let item = self.value(depth, if is_used { usage } else { &UNUSED })?;
-            match is_used {
-                true => self.budget.push(&mut items, item)?,
-                false => self.budget.release(mark),
-            }
-        }
-        Value::list(items, self.budget)
-    }
+    type Error = EvaluationError;
 
-    /// A string whose opening quote was taken.
-    fn text(&mut self) -> Outcome<Value<'a>> {
-        let (mut length, mut has_escapes) = (0, false);
-        loop {
-            match self.rest.as_bytes().get(length) {
-                Some(b'"') => break,
-                Some(b'\\') => (length, has_escapes) = (length + 2, true),
-                Some(b' '..) => length += 1,
-                _ => return Err(invalid()),
-            }
-        }
-        let content = &self.rest[..length];
-        self.rest = &self.rest[length + 1..];
-        if !has_escapes {
-            return Ok(Value::borrowed(content));
-        }
-        let text: String = serde_json::from_str(&["\"", content, "\""].concat()).map_err(|_| invalid())?;
-        Value::text(&text, self.budget)
-    }
-
-    /// A number, `true`, `false` or `null`.
-    fn word(&mut self) -> Option<Value<'a>> {
-        let is_part = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'-' | b'.');
-        let (word, rest) = self.rest.split_at(self.rest.bytes().take_while(is_part).count());
-        self.rest = rest;
-        match word {
-            "null" => Some(Value::Null),
-            "true" => Some(Value::Bool(true)),
-            "false" => Some(Value::Bool(false)),
-            _ => {
-                // serde_json checks the grammar, but may round a double differently from a literal in the filter.
-                let number: serde_json::Number = word.parse().ok()?;
-                let integer = number.as_i64().map(Value::Int).or(number.as_u64().map(Value::Uint));
-                integer.or_else(|| word.parse().ok().map(Value::Double))
-            }
-        }
-    }
-
-    fn expect(&mut self, symbol: &str) -> Outcome<()> {
-        if self.take(symbol) { Ok(()) } else { Err(invalid()) }
-    }
-
-    fn take(&mut self, symbol: &str) -> bool {
-        self.rest = self.rest.trim_ascii_start();
-        self.rest.strip_prefix(symbol).map(|rest| self.rest = rest).is_some()
+    fn error(_: &str, _: usize, expected: Expected) -> EvaluationError {
+        if let Expected::DepthAtMost(_) = expected { EvaluationError::TooCostly } else { failed("not JSON") }
     }
 }
 
-fn invalid() -> EvaluationError {
-    failed("not JSON")
+fn value<'a>(reader: &mut Reader<'a>, usage: &Usage, budget: &mut Budget) -> Outcome<Value<'a>> {
+    budget.spend(ITEM_STEPS)?;
+    match reader.peek() {
+        b'{' => map(reader, usage, budget),
+        b'[' => list(reader, usage, budget),
+        _ => match reader.scalar()? {
+            Scalar::Text(content) => text(content, budget),
+            Scalar::Number(digits) => Ok(number(digits)),
+            Scalar::Word("null") => Ok(Value::Null),
+            Scalar::Word(word) => Ok(Value::Bool(word == "true")),
+        },
+    }
+}
+
+fn map<'a>(reader: &mut Reader<'a>, usage: &Usage, budget: &mut Budget) -> Outcome<Value<'a>> {
+    let mut entries = Vec::new();
+    reader.object(|reader, name, _| {
+        budget.spend(usage.width())?;
+        let Some(usage) = usage.field(&name) else { return reader.skip() };
+        let entry = (text(name, budget)?, value(reader, usage, budget)?);
+        budget.push(&mut entries, entry)
+    })?;
+    Value::map(entries, budget)
+}
+
+fn list<'a>(reader: &mut Reader<'a>, usage: &Usage, budget: &mut Budget) -> Outcome<Value<'a>> {
+    let mut items = Vec::new();
+    match usage {
+        Usage::Whole => reader.array(|reader| {
+            let item = value(reader, usage, budget)?;
+            budget.push(&mut items, item)
+        })?,
+        Usage::Fields(_) => reader.skip()?,
+    }
+    Value::list(items, budget)
+}
+
+fn text<'a>(content: Cow<'a, str>, budget: &mut Budget) -> Outcome<Value<'a>> {
+    match content {
+        Cow::Borrowed(text) => Ok(Value::borrowed(text)),
+        Cow::Owned(text) => Value::text(&text, budget),
+    }
+}
+
+/// The first of int, uint and double that holds the number. Only a double has `-0`; beyond its range, it is infinite.
+fn number<'a>(digits: &str) -> Value<'a> {
+    match digits.parse().map(Value::Int).or_else(|_| digits.parse().map(Value::Uint)) {
+        Ok(integer) if digits != "-0" => integer,
+        _ => Value::Double(digits.parse().expect("every number of JSON is a float of Rust")),
+    }
 }

@@ -9,9 +9,6 @@ pub(crate) enum Usage {
     Fields(Vec<(String, Usage)>),
 }
 
-/// The usage of a value that is only checked and skipped.
-pub(crate) static UNUSED: Usage = Usage::Fields(Vec::new());
-
 impl Usage {
     /// The usage of an object's field; `None` if the expression never reads the field.
     pub(crate) fn field(&self, name: &str) -> Option<&Self> {

@@ -117,7 +117,7 @@ fn structured(text: &str) -> Option<Cow<'_, str>> {
     let read = reader.object(|reader, name, start| {
         match (&*name, reader.peek()) {
             ("datacontenttype", b'"') => is_json = names_json(&media_type(&reader.text()?)),
-            ("data_base64", b'"') => encoded = Some((start, reader.text()?, reader.position)),
+            ("data_base64", b'"') => encoded = Some((start, reader.text()?, reader.position())),
             ("data", _) => has_data = reader.skip().map(|()| true)?,
             _ => reader.skip()?,
         }

@@ -1,6 +1,6 @@
 //! Any text gets a result or an error, within limits, and stays text.
 
-use event_rules::{Matcher, Pattern, Transform, Verdict};
+use event_rules::{Condition, Matcher, Pattern, Transform, Verdict};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ fn judge(pattern: &str, event: &str) -> Verdict {
 fn large_and_deep_patterns_are_refused() {
     let refusal = |pattern: String| Pattern::parse(&pattern).unwrap_err().reason;
     assert!(refusal(format!(r#"{{"a": [{}]}}"#, many(2500, |_| "1".into()))).contains("4,096 characters"));
-    assert!(refusal(r#"{"a":"#.repeat(200)).contains("nested"));
+    assert!(refusal(r#"{"a":"#.repeat(200)).contains("at most 128 levels"));
     let choice = |number| format!(r#""{number}": {{"$or": [{{"a": [1]}}, {{"b": [1]}}]}}"#);
     assert!(refusal(format!("{{{}}}", many(10, choice))).contains("1,000 combinations"));
     assert!(Pattern::parse(&format!("{{{}{}}}", " ".repeat(9000), many(9, choice))).is_ok());
@@ -87,5 +87,19 @@ proptest! {
         let event = json!({"a": text}).to_string();
         let result: Value = serde_json::from_str(&template.apply(&event, TRIGGER).unwrap()).unwrap();
         prop_assert_eq!(result, json!({"a": text, "b": format!("({text})")}));
+    }
+}
+
+#[test]
+fn unusual_json_is_read_as_the_table_says() {
+    crate::unusual::check("patterns", |document, member| {
+        let pattern = Pattern::parse(&format!(r#"{{"a":[{member}]}}"#)).unwrap();
+        Some(Matcher::new([&pattern]).find(document).ok()?.matched == [0])
+    });
+    // The first condition skips the other members, and the second builds their values.
+    for more in ["", "&& event.size() > 0"] {
+        crate::unusual::check("cel", |document, member| {
+            Condition::parse(&format!("event.a == {member} {more}")).unwrap().holds(document).ok()
+        });
     }
 }

@@ -5,3 +5,5 @@ mod bad_input;
 mod events;
 mod patterns;
 mod transforms;
+#[path = "../../../model/json-reader/tests/reader/unusual.rs"]
+mod unusual;

@@ -105,7 +105,7 @@ fn a_refusal_has_its_place_and_a_remedy() {
             "line 1, column 20: the lower limit must be less than the upper one",
         ),
         (r#"{"$or": [{"a": [1]}]}"#, "line 1, column 9: $or needs at least two objects"),
-        (r#"{"a": [1]} x"#, "line 1, column 12: expected the end of the JSON"),
+        (r#"{"a": [1]} x"#, "line 1, column 12: expected the end of the text"),
         ("{}", "line 1, column 1: an object needs at least one field"),
     ] {
         assert_eq!(Pattern::parse(pattern).unwrap_err().to_string(), error);

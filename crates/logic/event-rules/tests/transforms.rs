@@ -55,13 +55,13 @@ fn a_refusal_names_its_subject_and_its_place() {
             template("a <totl>"),
             "the template: line 1, column 3: there is no variable totl; did you mean total?",
         ),
-        (template("{<who>: 1}"), "the template: line 1, column 2: expected a string in double quotes"),
+        (template("{<who>: 1}"), "the template: line 1, column 2: expected a name in double quotes"),
         (
             template(r#"{"<who>": 1}"#),
             "the template: line 1, column 2: the name of a member cannot contain a variable",
         ),
-        (template(r#"{"a": <who> "b": 1}"#), "the template: line 1, column 13: expected , or }"),
-        (template(r#"{"a": "\<who>"}"#), "the template: line 1, column 8: JSON has no such escape"),
+        (template(r#"{"a": <who> "b": 1}"#), "the template: line 1, column 13: expected a comma or }"),
+        (template(r#"{"a": "\<who>"}"#), "the template: line 1, column 9: expected an escape"),
         (
             Transform::template("", &[("aws.x", "$")]),
             "the variable aws.x: line 1, column 1: a name has only letters, digits, _ and -",

@@ -114,12 +114,14 @@ impl Converter for JsonConverter {
 
 impl JsonConverter {
     fn read_envelope(&mut self, bytes: &[u8]) -> Outcome<Data> {
-        let (mut parser, mut schema, mut payload) = (Parser::new(bytes)?, None, None);
+        let mut parser = Parser::new(json::text_of(bytes)?);
+        let mut schema = None;
+        let mut payload = None;
         for separator in ["{", ","] {
             match parser.take(separator).then(|| parser.name().ok()).flatten().as_deref() {
                 Some("schema") if parser.take("null") => schema = Some(None),
                 Some("schema") => schema = Some(Some(self.next_schema(&mut parser)?)),
-                Some("payload") => payload = Some(parser.value(0)?),
+                Some("payload") => payload = Some(json::next_value(&mut parser)?),
                 _ => break,
             }
         }
@@ -138,15 +140,15 @@ impl JsonConverter {
 
     fn next_schema(&mut self, parser: &mut Parser<'_>) -> Outcome<Schema> {
         use std::ops::Bound::{Included, Unbounded};
-        let start = parser.rest;
+        let start = parser.rest();
         // No object is the beginning of another. So if the input begins with a known text, that text is the last one that sorts before it.
         if let Some((text, schema)) = self.known.range::<str, _>((Unbounded, Included(start))).next_back()
             && parser.take(text)
         {
             return Ok(schema.clone());
         }
-        let document = parser.value(0)?;
-        let text = &start[..start.len() - parser.rest.len()];
+        let document = json::next_value(parser)?;
+        let text = &start[..start.len() - parser.rest().len()];
         let schema = schemas::read(&document, text.len())?;
         if self.known.len() >= self.known_max || self.known_bytes > KNOWN_BYTES_MAX {
             (self.known, self.known_bytes) = (BTreeMap::new(), 0);

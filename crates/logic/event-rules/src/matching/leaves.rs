@@ -79,8 +79,8 @@ impl<'a> Leaves<'a> {
             b'{' => self.object(paths, reader, path, element),
             b'[' => self.array(paths, reader, path, element),
             _ if paths.is_tested(path) => {
-                let (start, value) = (reader.position, reader.scalar()?);
-                self.all.push(Leaf { path, value, span: start..reader.position, element });
+                let (start, value) = (reader.position(), reader.scalar()?);
+                self.all.push(Leaf { path, value, span: start..reader.position(), element });
                 Ok(())
             }
             _ => reader.skip(),
@@ -95,10 +95,10 @@ impl<'a> Leaves<'a> {
                 has_leaves |= paths.is_tested(path);
                 return self.value(paths, reader, path, parent);
             }
-            self.elements.push(Element { array, start: reader.position, parent });
+            self.elements.push(Element { array, start: reader.position(), parent });
             self.value(paths, reader, path, Some(self.elements.len() - 1))
         })?;
-        self.array_ends[array] = reader.position;
+        self.array_ends[array] = reader.position();
         self.has_mixed_arrays |= has_leaves && self.elements.len() > elements;
         Ok(())
     }

@@ -91,7 +91,7 @@ impl Parser<'_> {
             path,
             tests,
             may_be_absent,
-            written: compact(&self.text[start..reader.position]).collect(),
+            written: compact(&self.text[start..reader.position()]).collect(),
         })
     }
 }

@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use path::Path;
 use template::Template;
 
-use crate::json::{self, Read, Reader, SyntaxError};
+use crate::json::{Read, Reader, SyntaxError};
 
 /// The limits of EventBridge.
 const TEXT_CHARACTERS_MAX: usize = 8192;
@@ -97,7 +97,7 @@ impl Transform {
                     continue;
                 }
             };
-            return about(&subject, Err(json::error_at(name, 0, problem)));
+            return about(&subject, Err(SyntaxError::at(name, 0, problem)));
         }
         let template = check_length(text).and_then(|()| Template::parse(text, paths));
         about("the template", template).map(|template| Self(Kind::Template(template)))
@@ -129,5 +129,5 @@ fn about<T>(subject: &str, result: Read<T>) -> Result<T, TransformError> {
 
 fn check_length(text: &str) -> Read {
     let excess = text.char_indices().nth(TEXT_CHARACTERS_MAX);
-    excess.map_or(Ok(()), |(at, _)| Err(json::error_at(text, at, "it has more than 8,192 characters")))
+    excess.map_or(Ok(()), |(at, _)| Err(SyntaxError::at(text, at, "it has more than 8,192 characters")))
 }

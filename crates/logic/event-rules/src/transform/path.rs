@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::json::{Read, Reader, error_at};
+use crate::json::{Read, Reader, SyntaxError};
 
 const CHARACTERS_MAX: usize = 256;
 
@@ -20,15 +20,20 @@ enum Step {
 impl Path {
     pub fn parse(text: &str) -> Read<Self> {
         if text.chars().count() > CHARACTERS_MAX {
-            return Err(error_at(text, 0, "a path has at most 256 characters"));
+            return Err(SyntaxError::at(text, 0, "a path has at most 256 characters"));
         }
         let mut rest = text
             .strip_prefix('$')
-            .ok_or_else(|| error_at(text, 0, "a path begins with $, as $.data does"))?;
+            .ok_or_else(|| SyntaxError::at(text, 0, "a path begins with $, as $.data does"))?;
         let mut steps = Vec::new();
         while !rest.is_empty() {
-            let invalid =
-                || error_at(text, text.len() - rest.len(), "expected .NAME, ['NAME'], [NUMBER], .* or [*]");
+            let invalid = || {
+                SyntaxError::at(
+                    text,
+                    text.len() - rest.len(),
+                    "expected .NAME, ['NAME'], [NUMBER], .* or [*]",
+                )
+            };
             let (step, after) = Step::parse(rest).ok_or_else(invalid)?;
             steps.push(step);
             rest = after;

@@ -7,7 +7,7 @@ use types::spelling::{nearest, or_nearest};
 use super::path::Path;
 use super::{TransformError, Trigger};
 use crate::event::timestamp;
-use crate::json::{Quotes, Read, Reader, compact, error_at, push_escaped, push_quoted};
+use crate::json::{Quotes, Read, Reader, SyntaxError, compact, push_escaped, push_quoted};
 
 /// A result may have this many bytes, and twice those of the event.
 const RESULT_BYTES: usize = 1 << 20;
@@ -62,7 +62,7 @@ impl Template {
             let Some(name) = inner.filter(|name| name.split('.').all(is_own_name)) else { continue };
             let variable = names.iter().position(|known| *known == name).ok_or_else(|| {
                 let hint = or_nearest(nearest(name, names.iter().copied()));
-                error_at(text, at, format!("there is no variable {name:.64}{hint}"))
+                SyntaxError::at(text, at, format!("there is no variable {name:.64}{hint}"))
             })?;
             let before = &text[start..at];
             before.chars().for_each(|sign| quotes.pass(sign));
@@ -140,7 +140,7 @@ fn without_payload(event: &str) -> Read<String> {
     Reader::new(event).object(|reader, name, at| {
         reader.skip()?;
         members.extend(
-            (!matches!(&*name, "detail" | "data" | "data_base64")).then(|| &event[at..reader.position]),
+            (!matches!(&*name, "detail" | "data" | "data_base64")).then(|| &event[at..reader.position()]),
         );
         Ok(())
     })?;

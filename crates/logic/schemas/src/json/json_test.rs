@@ -1,5 +1,8 @@
 //! The parser and the printer, also beside `serde_json`.
 
+#[path = "../../../../model/json-reader/tests/reader/unusual.rs"]
+mod unusual;
+
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
@@ -44,6 +47,15 @@ fn indentation_is_that_of_serde_json() {
     let text = r#"{"a":[1,[],{},{"b\n":[null]}],"c":"ö"}"#;
     let theirs = format!("{:#}", serde_json::from_str::<serde_json::Value>(text).unwrap());
     assert_eq!(Indented(&Json::parse(text, Comments::Refused).unwrap()).to_string(), theirs);
+}
+
+#[test]
+fn unusual_json_is_read_as_the_table_says() {
+    for (user, comments) in [("schemas", Comments::Refused), ("avro", Comments::Allowed)] {
+        unusual::check(user, |document, member| {
+            Some(Json::parse(document, comments).ok()?.get("a").unwrap().to_string() == member)
+        });
+    }
 }
 
 proptest! {

@@ -152,16 +152,8 @@ impl Quoted<'_> {
 }
 
 /// Characters, each with the letter that follows the backslash in its escape.
-const SHORT_ESCAPES: [(u8, u8); 8] = [
-    (b'"', b'"'),
-    (b'\\', b'\\'),
-    (b'/', b'/'),
-    (8, b'b'),
-    (12, b'f'),
-    (b'\n', b'n'),
-    (b'\r', b'r'),
-    (b'\t', b't'),
-];
+const SHORT_ESCAPES: [(u8, u8); 7] =
+    [(b'"', b'"'), (b'\\', b'\\'), (8, b'b'), (12, b'f'), (b'\n', b'n'), (b'\r', b'r'), (b'\t', b't')];
 
 fn needs_escape(byte: u8) -> bool {
     matches!(byte, b'"' | b'\\' | ..b' ')
