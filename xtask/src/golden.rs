@@ -61,6 +61,8 @@ enum Golden {
     Controller,
     /// Topologies with the records of the test driver of Kafka Streams: crates/logic/topology/testdata.
     Topologies,
+    /// What Java's regular expressions match: crates/model/java-pattern/testdata.
+    Patterns,
     /// Hashes of keys: crates/client/client/testdata.
     Murmur2,
     /// Assignments of partitions to consumers: crates/client/client/testdata.
@@ -109,6 +111,9 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
                 Golden::Metadata => python_module("metadata"),
                 Golden::Controller => python_module("controller"),
                 Golden::Topologies => python_module("topologies"),
+                Golden::Patterns => {
+                    printed("patterns/Verdicts", "crates/model/java-pattern/testdata/verdicts.tsv")
+                }
                 Golden::Murmur2 => printed("client/Murmur2", "crates/client/client/testdata/murmur2.tsv"),
                 Golden::Assignors => assignors(),
                 Golden::Avro => avro(),

@@ -84,3 +84,13 @@ fn a_predicate_sees_the_result_of_earlier_transforms() {
     assert_eq!(is_kept("100"), Ok(false));
     assert_eq!(is_kept("[]").unwrap_err().alias, "large");
 }
+
+#[path = "../../../crates/model/java-pattern/tests/java_verdicts.rs"]
+mod java_verdicts;
+
+#[test]
+fn patterns_match_as_in_java() {
+    java_verdicts::check_whole(java_pattern::Options::BACKTRACKING, |pattern, text| {
+        Some(connect_model::java::Pattern::new(pattern).ok()?.matches(text).unwrap())
+    });
+}

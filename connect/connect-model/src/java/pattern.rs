@@ -2,6 +2,7 @@
 //! backtrack, within a limit.
 
 use fancy_regex::Regex;
+use java_pattern::{Compiled, MissingGroup, Options, Replacement};
 
 use crate::error::{DataError, Outcome, fail};
 use crate::{HashMap, Text};
@@ -13,10 +14,7 @@ const REMEMBERED_MAX: usize = 4096;
 
 /// A pattern for whole names.
 #[derive(Clone, Debug)]
-pub struct Pattern {
-    whole: Regex,
-    part: Regex,
-}
+pub struct Pattern(Compiled<Regex>);
 
 impl Pattern {
     /// Compiles a pattern.
@@ -27,11 +25,8 @@ impl Pattern {
         if pattern.len() > PATTERN_BYTES_MAX {
             return fail(format!("a regular expression has at most {PATTERN_BYTES_MAX} bytes"));
         }
-        let pattern = translated(pattern);
-        let compiled = |pattern: &str| {
-            Regex::new(pattern).or_else(|error| fail(format!("not a regular expression: {error}")))
-        };
-        Ok(Self { part: compiled(&pattern)?, whole: compiled(&format!(r"\A(?:{pattern})\z"))? })
+        let compiled = Compiled::new(pattern, Options::BACKTRACKING, Regex::new);
+        compiled.map(Self).or_else(|error| fail(format!("not a regular expression: {error}")))
     }
 
     /// Whether the whole name matches.
@@ -42,7 +37,7 @@ impl Pattern {
         if name.len() > NAME_BYTES_MAX {
             return fail(format!("a name has at most {NAME_BYTES_MAX} bytes"));
         }
-        self.whole.is_match(name).map_err(too_costly)
+        self.0.whole.is_match(name).map_err(too_costly)
     }
 }
 
@@ -50,55 +45,12 @@ fn too_costly(error: fancy_regex::Error) -> DataError {
     DataError::new(format!("the regular expression takes too long: {error}"))
 }
 
-/// Java's classes contain only ASCII, `\Q` quotes, and `\<` is no boundary.
-fn translated(pattern: &str) -> String {
-    const POSIX: [&str; 12] = [
-        "Lower", "Upper", "Alpha", "Digit", "Alnum", "Punct", "Graph", "Print", "Blank", "Cntrl", "XDigit",
-        "Space",
-    ];
-    let (mut result, mut rest) = (String::new(), pattern);
-    while let Some((plain, escape)) = rest.split_once('\\') {
-        let mut letters = escape.chars();
-        let Some(letter) = letters.next() else { break };
-        rest = letters.as_str();
-        let class = |name: &str| format!("[{}[:{name}:]]", if letter.is_uppercase() { "^" } else { "" });
-        let posix = POSIX
-            .iter()
-            .find_map(|name| Some((name, rest.strip_prefix('{')?.strip_prefix(name)?.strip_prefix('}')?)));
-        result += plain;
-        result += &match (letter, posix) {
-            ('w' | 'W', _) => class("word"),
-            ('d' | 'D', _) => class("digit"),
-            ('s' | 'S', _) => class("space"),
-            ('h' | 'H', _) => class("blank"),
-            ('<' | '>', _) => letter.to_string(),
-            ('p' | 'P', Some((name, after))) => {
-                rest = after;
-                class(&name.to_lowercase())
-            }
-            ('Q', _) => {
-                let (quoted, after) = rest.split_once(r"\E").unwrap_or((rest, ""));
-                rest = after;
-                fancy_regex::escape(quoted).into_owned()
-            }
-            _ => format!("\\{letter}"),
-        };
-    }
-    result + rest
-}
-
 /// Changes the names that match a pattern, and remembers the results.
 #[derive(Debug)]
 pub struct Rewrite {
     pattern: Pattern,
-    parts: Vec<Part>,
+    replacement: Replacement,
     results: HashMap<Text, Option<Text>>,
-}
-
-#[derive(Debug)]
-enum Part {
-    Letter(char),
-    Group(usize),
 }
 
 impl Rewrite {
@@ -110,10 +62,11 @@ impl Rewrite {
         if replacement.len() > NAME_BYTES_MAX {
             return fail(format!("a replacement has at most {NAME_BYTES_MAX} bytes"));
         }
-        let Some(parts) = parts(&pattern.part, replacement) else {
+        let names = Vec::from_iter(pattern.0.part.capture_names());
+        let Some(replacement) = Replacement::parse(replacement, &names, MissingGroup::Refused) else {
             return fail("each $ needs a group of the regular expression after it, and each \\ a character");
         };
-        Ok(Self { pattern, parts, results: HashMap::default() })
+        Ok(Self { pattern, replacement, results: HashMap::default() })
     }
 
     /// The result of Java's `replaceFirst`; `None` unless the whole name matches.
@@ -133,44 +86,15 @@ impl Rewrite {
     }
 
     fn replaced(&self, name: &str) -> Outcome<Option<Text>> {
-        let Some(groups) = self.pattern.part.captures(name).map_err(too_costly)? else { return Ok(None) };
+        let Some(groups) = self.pattern.0.part.captures(name).map_err(too_costly)? else { return Ok(None) };
         let found = groups.get(0).expect("group 0 is the match");
         let mut result = name[..found.start()].to_owned();
-        for part in &self.parts {
-            match part {
-                Part::Letter(letter) => result.push(*letter),
-                Part::Group(group) => result.extend(groups.get(*group).map(|group| group.as_str())),
-            }
+        for piece in self.replacement.pieces(|group| Some(groups.get(group)?.as_str())) {
+            result += piece;
             if result.len() > NAME_BYTES_MAX {
                 return fail(format!("the new name has more than {NAME_BYTES_MAX} bytes"));
             }
         }
         Ok(Some((result + &name[found.end()..]).into()))
     }
-}
-
-fn parts(regex: &Regex, replacement: &str) -> Option<Vec<Part>> {
-    let (mut parts, mut letters) = (Vec::new(), replacement.chars());
-    while let Some(letter) = letters.next() {
-        parts.push(match letter {
-            '\\' => Part::Letter(letters.next()?),
-            '$' => {
-                let (group, rest) = group(regex, letters.as_str())?;
-                letters = rest.chars();
-                Part::Group(group)
-            }
-            _ => Part::Letter(letter),
-        });
-    }
-    Some(parts)
-}
-
-/// A name in braces, or the longest number that is a group; and the text after it.
-fn group<'a>(regex: &Regex, text: &'a str) -> Option<(usize, &'a str)> {
-    if let Some(named) = text.strip_prefix('{') {
-        let (name, rest) = named.split_once('}')?;
-        return Some((regex.capture_names().position(|found| found == Some(name))?, rest));
-    }
-    let numbers = (1..8).map_while(|length| Some((text.get(..length)?.parse().ok()?, &text[length..])));
-    numbers.take_while(|(group, _)| *group < regex.captures_len()).last()
 }

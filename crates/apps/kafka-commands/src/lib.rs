@@ -16,6 +16,9 @@ mod connect;
 mod date_format;
 pub mod exception;
 pub mod java;
+#[cfg(test)]
+#[path = "../../../model/java-pattern/tests/java_verdicts.rs"]
+mod java_verdicts;
 mod json_file;
 mod metrics;
 mod offsets;

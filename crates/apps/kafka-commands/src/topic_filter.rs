@@ -2,6 +2,7 @@
 
 use client::admin::{Admin, TopicListing};
 use fancy_regex::Regex;
+use java_pattern::{Compiled, Options};
 
 use crate::connect;
 use crate::exception::{Outcome, failed};
@@ -18,9 +19,8 @@ impl TopicFilter {
 
     /// Every character is part of the pattern.
     pub(crate) fn verbatim(pattern: &str) -> Outcome<Self> {
-        // Within the brackets, `a)(b` would be valid.
-        match Regex::new(pattern).and_then(|_| Regex::new(&format!("^(?:{pattern})$"))) {
-            Ok(regex) => Ok(Self(regex)),
+        match Compiled::new(pattern, Options::BACKTRACKING, Regex::new) {
+            Ok(compiled) => Ok(Self(compiled.whole)),
             Err(_) => Err(failed(format!("{pattern} is an invalid regex."))),
         }
     }
@@ -57,6 +57,7 @@ pub(crate) async fn listed(admin: &Admin, internal: Internal) -> Outcome<Vec<Top
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::java_verdicts;
 
     #[test]
     fn patterns_may_look_around_and_end_for_every_name() {
@@ -65,5 +66,12 @@ mod tests {
         assert!(!allowed("(?!__).*(?<!-dlq)", "orders-dlq"));
         assert!(!allowed("(?!__).*", "__consumer_offsets"));
         assert!(!allowed(r"((?=a)a+)+\1b", &"a".repeat(249)));
+    }
+
+    #[test]
+    fn patterns_match_as_in_java() {
+        java_verdicts::check_whole(Options::BACKTRACKING, |pattern, text| {
+            Some(TopicFilter::verbatim(pattern).ok()?.allows(text))
+        });
     }
 }

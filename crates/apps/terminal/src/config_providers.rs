@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use config::{ConfigError, Properties};
-use regex::Regex;
+use java_pattern::LinearPattern;
 
 use crate::settings_error::SettingsError;
 
@@ -18,7 +18,7 @@ struct Provider {
     /// `allowed.paths`; `None`: every path.
     allowed_paths: Option<Vec<PathBuf>>,
     /// `allowlist.pattern`; `None`: every variable.
-    allowed_variables: Option<Regex>,
+    allowed_variables: Option<LinearPattern>,
 }
 
 #[derive(Clone, Copy)]
@@ -98,8 +98,8 @@ impl Provider {
         })?;
         let pattern_key = format!("{PROVIDERS}.{name}.param.allowlist.pattern");
         let pattern = get(&pattern_key).map(|pattern| {
-            let whole = Regex::new(&format!("^(?:{pattern})$"));
-            whole.map_err(|_| invalid(&pattern_key, pattern, "a regular expression".to_owned()))
+            LinearPattern::new(pattern)
+                .map_err(|reason| invalid(&pattern_key, pattern, format!("a regular expression ({reason})")))
         });
         let paths = get(&format!("{PROVIDERS}.{name}.param.allowed.paths"));
         Ok(Self {
@@ -119,7 +119,7 @@ impl Provider {
     ) -> Result<Option<String>, SettingsError> {
         let (path, name) = place.split_once(':').unwrap_or(("", place));
         if let Source::Environment = self.source {
-            let is_allowed = self.allowed_variables.as_ref().is_none_or(|allowed| allowed.is_match(name));
+            let is_allowed = self.allowed_variables.as_ref().is_none_or(|allowed| allowed.matches(name));
             let value = environment.get(&OsString::from(name)).filter(|_| is_allowed && path.is_empty());
             return Ok(value.map(|value| value.to_string_lossy().into_owned()));
         }
@@ -159,6 +159,10 @@ fn invalid(key: &str, value: &str, expected: String) -> SettingsError {
     let source = ConfigError::Invalid { key: key.to_owned(), value: value.to_owned(), expected };
     SettingsError::Config { origin: None, source }
 }
+
+#[cfg(test)]
+#[path = "../../../model/java-pattern/tests/java_verdicts.rs"]
+mod java_verdicts;
 
 #[cfg(test)]
 mod tests {
@@ -224,5 +228,15 @@ mod tests {
             "tiger${env:SECRET}"
         );
         assert!(resolved(&[("config.providers.env.class", "org.example.Provider")]).is_err());
+    }
+
+    #[test]
+    fn patterns_match_as_in_java() {
+        java_verdicts::check_whole(java_pattern::Options::LINEAR, |pattern, text| {
+            let properties = properties(&[("config.providers.env.param.allowlist.pattern", pattern)]);
+            let provider = Provider::new(&properties, "env").ok()?;
+            let environment = [(text.into(), "x".into())].into();
+            Some(provider.value("k", &format!(":{text}"), &environment).unwrap().is_some())
+        });
     }
 }

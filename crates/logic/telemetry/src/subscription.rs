@@ -1,7 +1,7 @@
 //! A subscription to the metrics of clients, as `kafka-client-metrics` makes it.
 
 use config::ClientMetricsSubscription;
-use security::mapping::JavaRegex;
+use java_pattern::LinearPattern;
 use types::Uuid;
 
 use crate::ClientTraits;
@@ -14,7 +14,7 @@ pub struct Subscription {
     pub(crate) metrics: Vec<String>,
     pub(crate) interval_ms: i32,
     /// By the name of a property. `None` for a pattern that cannot be used: no client matches it.
-    patterns: Vec<(String, Option<JavaRegex>)>,
+    patterns: Vec<(String, Option<LinearPattern>)>,
 }
 
 /// A pattern that Java has and this program does not: it needs a lookahead, a look-behind or a back reference.
@@ -31,7 +31,7 @@ impl Subscription {
     pub fn new(settings: ClientMetricsSubscription) -> (Self, Vec<UnusablePattern>) {
         let mut unusable = Vec::new();
         let patterns = settings.matches.into_iter().map(|(property, pattern)| {
-            let compiled = JavaRegex::new(&pattern).map_err(|error| {
+            let compiled = LinearPattern::new(&pattern).map_err(|error| {
                 let reason = error.to_string();
                 unusable.push(UnusablePattern { property: property.clone(), pattern, reason });
             });
@@ -47,10 +47,14 @@ impl Subscription {
     pub(crate) fn applies_to(&self, id: Uuid, client: &ClientTraits) -> bool {
         self.patterns.iter().all(|(property, pattern)| {
             let value = client.by_name(property, id);
-            value.zip(pattern.as_ref()).is_some_and(|(value, pattern)| pattern.is_whole(&value))
+            value.zip(pattern.as_ref()).is_some_and(|(value, pattern)| pattern.matches(&value))
         })
     }
 }
+
+#[cfg(test)]
+#[path = "../../../model/java-pattern/tests/java_verdicts.rs"]
+mod java_verdicts;
 
 #[cfg(test)]
 mod tests {
@@ -63,5 +67,16 @@ mod tests {
         let client = ClientTraits { client_id: Some("b".to_owned()), ..Default::default() };
         assert!(!subscription.applies_to(Uuid::ZERO, &client));
         assert!(unusable[0].to_string().starts_with("client_id=(?!a).* cannot be used"), "{unusable:?}");
+    }
+
+    #[test]
+    fn patterns_match_as_in_java() {
+        java_verdicts::check_whole(java_pattern::Options::LINEAR, |pattern, text| {
+            let mut settings = ClientMetricsSubscription::new(&Default::default());
+            settings.matches = [("client_id".to_owned(), pattern.to_owned())].into();
+            let (subscription, unusable) = Subscription::new(settings);
+            let client = ClientTraits { client_id: Some(text.to_owned()), ..Default::default() };
+            unusable.is_empty().then(|| subscription.applies_to(Uuid::ZERO, &client))
+        });
     }
 }

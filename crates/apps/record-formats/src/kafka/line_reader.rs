@@ -1,7 +1,7 @@
 //! The parts of a record in a line: headers, key and value.
 
 use config::Properties;
-use regex::Regex;
+use java_pattern::LinearPattern;
 
 use crate::kafka::java;
 
@@ -11,7 +11,7 @@ pub struct LineReader {
     after_headers: Option<String>,
     /// What follows the key; `None` if lines have none.
     after_key: Option<String>,
-    between_headers: Regex,
+    between_headers: LinearPattern,
     after_header_key: String,
     /// The text that stands for a part that is absent.
     null_marker: Option<String>,
@@ -45,7 +45,8 @@ impl LineReader {
         Ok(Self {
             after_headers: java::is_true(properties.get("parse.headers")).then(|| text(delimiter)),
             after_key: java::is_true(properties.get("parse.key")).then(|| text(key)),
-            between_headers: Regex::new(&text(between)).map_err(|error| error.to_string())?,
+            between_headers: LinearPattern::new(&text(between))
+                .map_err(|reason| format!("headers.separator is an invalid regex: {reason}"))?,
             after_header_key: text(header_key),
             null_marker: null.1.map(str::to_owned),
             ignores_errors: java::is_true(properties.get("ignore.error")),
@@ -66,9 +67,8 @@ impl LineReader {
         };
         let (headers, rest) = cut(line, &self.after_headers, "headers delimiter")?;
         let (key, value) = cut(rest, &self.after_key, "key separator")?;
-        let pairs = headers
-            .map(|text| java::without_empty_end(self.between_headers.split(text).collect()))
-            .unwrap_or_default();
+        let pairs =
+            headers.map(|text| java::without_empty_end(self.between_headers.split(text))).unwrap_or_default();
         let headers = pairs.into_iter().map(|pair| match pair.split_once(self.after_header_key.as_str()) {
             Some((key, _)) if self.unless_null(key).is_none() => Err(format!(
                 "Header keys should not be equal to the null marker '{key}' as they can't be null"
@@ -86,6 +86,10 @@ impl LineReader {
 }
 
 #[cfg(test)]
+#[path = "../../../../model/java-pattern/tests/java_verdicts.rs"]
+mod java_verdicts;
+
+#[cfg(test)]
 mod tests {
     use super::*;
 
@@ -98,5 +102,14 @@ mod tests {
             parts,
             Parts { headers: vec![("a", Some("1:2")), ("b", None)], key: None, value: Some("x=\ty") }
         );
+    }
+
+    #[test]
+    fn the_separator_of_headers_matches_as_in_java() {
+        java_verdicts::check_part(java_pattern::Options::LINEAR, |pattern, text| {
+            let mut properties = Properties::default();
+            properties.set("headers.separator", pattern);
+            Some(LineReader::new(&properties).ok()?.between_headers.occurs_in(text))
+        });
     }
 }

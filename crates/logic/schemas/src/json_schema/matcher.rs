@@ -54,7 +54,10 @@ impl Matcher {
 }
 
 fn searches(source: &str) -> Vec<(String, bool)> {
-    let Some(mut rest) = source.strip_prefix('^').filter(|rest| outermost(b'|', rest).is_none()) else {
+    let unquoted = java_pattern::unquoted(source);
+    let can_split =
+        |rest: &&str| matches!(rest.get(..3), Some("(?=" | "(?!")) && outermost(b'|', rest).is_none();
+    let Some(mut rest) = unquoted.strip_prefix('^').filter(can_split) else {
         return vec![(source.to_owned(), true)];
     };
     let mut searches = Vec::new();
@@ -83,4 +86,30 @@ fn outermost(wanted: u8, source: &str) -> Option<usize> {
         }
     }
     None
+}
+
+#[cfg(test)]
+#[path = "../../../../model/java-pattern/tests/java_verdicts.rs"]
+mod java_verdicts;
+
+#[cfg(test)]
+mod tests {
+    use super::java_verdicts;
+    use crate::Strictness;
+    use crate::json_schema::pattern::OPTIONS;
+    use crate::json_schema::{JsonCodec, JsonSchema};
+
+    #[test]
+    fn patterns_match_as_in_java() {
+        java_verdicts::check_part(OPTIONS, |pattern, text| {
+            let schema = serde_json::json!({ "pattern": pattern }).to_string();
+            JsonSchema::parse(&schema, &[], Strictness::Stored).expect("a stored schema always loads");
+            let codec = JsonCodec::new(&schema, &[]).expect("its records can be read");
+            JsonSchema::parse(&schema, &[], Strictness::New).ok()?;
+            match codec.encode(&serde_json::json!(text).to_string(), &mut Vec::new()) {
+                Ok(()) => Some(true),
+                Err(error) => error.to_string().starts_with("expected a match").then_some(false),
+            }
+        });
+    }
 }

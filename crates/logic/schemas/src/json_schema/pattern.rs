@@ -2,7 +2,11 @@
 //!
 //! A schema with those is still accepted: a comparison runs an expression only if a property is added or removed beside `patternProperties`.
 
+use java_pattern::{Engine, LineEnds, Options};
 use regex::{Regex, RegexBuilder};
+
+/// With Java's ends of lines, an expression such as `.{1,255}` would take more of the limits, which stored schemas have to stay within.
+pub const OPTIONS: Options = Options { engine: Engine::Linear, line_ends: LineEnds::Unix };
 
 const PATTERN_BYTES_MAX: usize = 1000;
 
@@ -28,7 +32,16 @@ impl Pattern {
         if source.len() > PATTERN_BYTES_MAX {
             return Err(0);
         }
-        let mut builder = RegexBuilder::new(&with_java_escapes(source));
+        // An expression that is too large gets no second reading, because budgets count only one.
+        let engine = |text: &str| match Self::smallest(text, sizes_kib) {
+            Err(0) => Err(0_usize),
+            sized => Ok(sized),
+        };
+        java_pattern::compile(source, OPTIONS, engine)?
+    }
+
+    fn smallest(translation: &str, sizes_kib: &[usize]) -> Result<Self, usize> {
+        let mut builder = RegexBuilder::new(translation);
         builder.nest_limit(32).dfa_size_limit(32 << 10);
         let mut exceeded_kib = 0;
         for &size_kib in sizes_kib {
@@ -50,25 +63,6 @@ impl Pattern {
     pub fn steps_to_compile(source: &str) -> usize {
         10_000 + 500 * source.len().min(PATTERN_BYTES_MAX)
     }
-}
-
-/// In Java, `\d`, `\s` and `\w` match only ASCII, and `\<` is no boundary of a word.
-fn with_java_escapes(source: &str) -> String {
-    let (mut result, mut characters) = (String::new(), source.chars());
-    while let Some(character) = characters.next() {
-        match if character == '\\' { characters.next() } else { None } {
-            None => result.push(character),
-            Some('d') => result.push_str("[[:digit:]]"),
-            Some('D') => result.push_str("[[:^digit:]]"),
-            Some('s') => result.push_str("[[:space:]]"),
-            Some('S') => result.push_str("[[:^space:]]"),
-            Some('w') => result.push_str("[[:word:]]"),
-            Some('W') => result.push_str("[[:^word:]]"),
-            Some(plain @ ('<' | '>')) => result.push(plain),
-            Some(other) => result.extend(['\\', other]),
-        }
-    }
-    result
 }
 
 /// Finds the usual mistakes without compiling: an unpaired bracket, a backslash at the end, a repetition at the start.

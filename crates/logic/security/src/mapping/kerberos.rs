@@ -1,8 +1,8 @@
 //! `sasl.kerberos.principal.to.local.rules`: `DEFAULT`, or `RULE:[PARTS:FORMAT](FILTER)s/PATTERN/REPLACEMENT/g/L`, in which everything
 //! after the brackets is optional. The first rule that applies decides, also if it fails.
 
-use super::java_regex::JavaRegex;
-use super::replacement::Replacement;
+use java_pattern::{LinearPattern, MissingGroup, Replacement};
+
 use crate::Principal;
 
 /// The rules of a listener.
@@ -30,14 +30,14 @@ enum Rule {
 struct Format {
     parts: usize,
     text: String,
-    filter: Option<JavaRegex>,
+    filter: Option<LinearPattern>,
     substitution: Option<Substitution>,
     case: fn(&str) -> String,
 }
 
 #[derive(Clone, Debug)]
 struct Substitution {
-    pattern: JavaRegex,
+    pattern: LinearPattern,
     /// A wrong one fails only the names in which the pattern is found.
     replacement: Option<Replacement>,
     repeats: bool,
@@ -71,7 +71,7 @@ impl KerberosMapping {
                 _ => continue,
             };
             let mut short = filled(&format.text, &values).ok_or_else(broken)?;
-            if format.filter.as_ref().is_some_and(|filter| !filter.is_whole(&short)) {
+            if format.filter.as_ref().is_some_and(|filter| !filter.matches(&short)) {
                 continue;
             }
             if let Some(substitution) = &format.substitution {
@@ -96,13 +96,13 @@ impl Rule {
         let (mut filter, mut substitution) = (None, None);
         if let Some(inside) = rest.strip_prefix('(') {
             let (pattern, after) = inside.split_once(')')?;
-            (filter, rest) = (Some(JavaRegex::new(pattern).ok()?), after);
+            (filter, rest) = (Some(LinearPattern::new(pattern).ok()?), after);
         }
         if let Some(inside) = rest.strip_prefix("s/") {
             let mut pieces = inside.splitn(3, '/');
-            let pattern = JavaRegex::new(pieces.next()?).ok()?;
-            let (replacement, after) =
-                (Replacement::parse_strictly(pieces.next()?, &pattern), pieces.next()?);
+            let pattern = LinearPattern::new(pieces.next()?).ok()?;
+            let replacement = pattern.replacement(pieces.next()?, MissingGroup::Refused);
+            let after = pieces.next()?;
             substitution = Some(Substitution { pattern, replacement, repeats: after.starts_with('g') });
             rest = after.strip_prefix('g').unwrap_or(after);
         }
@@ -118,15 +118,11 @@ impl Rule {
 
 impl Substitution {
     fn apply(&self, text: &str) -> Option<String> {
-        let mut is_found = false;
-        let result = self.pattern.replace_all(text, |captures, result| {
-            match &self.replacement {
-                Some(replacement) if self.repeats || !is_found => replacement.expand(captures, result),
-                _ => result.push_str(&captures[0]),
-            }
-            is_found = true;
-        });
-        (self.replacement.is_some() || !is_found).then_some(result)
+        let matches_max = if self.repeats { usize::MAX } else { 1 };
+        match &self.replacement {
+            Some(replacement) => Some(self.pattern.replace(text, replacement, matches_max)),
+            None => (!self.pattern.occurs_in(text)).then(|| text.to_owned()),
+        }
     }
 }
 
@@ -153,6 +149,7 @@ fn error(subject: &str, reason: &'static str) -> KerberosMappingError {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::mapping::java_verdicts;
 
     /// Created by `conformance/golden/security/KerberosNames.java`.
     #[test]
@@ -171,5 +168,13 @@ mod tests {
                 assert_eq!(mapping.principal(name).ok(), expected, "{name} with {}", row[0]);
             }
         }
+    }
+
+    #[test]
+    fn patterns_match_as_in_java() {
+        java_verdicts::check_part(java_pattern::Options::LINEAR, |pattern, text| {
+            let mapping = KerberosMapping::new(&[&format!("RULE:[1:$1]s/{pattern}/!/")], "A.COM").ok()?;
+            Some(mapping.principal(&format!("{text}@A.COM")).unwrap() != Principal::user(text.to_owned()))
+        });
     }
 }

@@ -2,14 +2,14 @@
 //! And the same for Kerberos names.
 
 mod group_field;
-mod java_regex;
+#[cfg(test)]
+#[path = "../../../../model/java-pattern/tests/java_verdicts.rs"]
+mod java_verdicts;
 mod kerberos;
-mod replacement;
 mod rules;
 mod subject;
 
 pub use group_field::GroupField;
-pub use java_regex::JavaRegex;
 pub use kerberos::{KerberosMapping, KerberosMappingError};
 pub use rules::{MappingError, NoMatchingRule, PrincipalMapping};
 pub use subject::{InvalidDer, distinguished_name, subject_of_certificate};

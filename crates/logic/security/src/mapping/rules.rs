@@ -3,8 +3,8 @@
 
 use std::str::FromStr;
 
-use super::java_regex::JavaRegex;
-use super::replacement::Replacement;
+use java_pattern::{LinearPattern, MissingGroup, Replacement};
+
 use crate::Principal;
 
 /// The rules of a listener.
@@ -31,7 +31,7 @@ pub struct NoMatchingRule {
 #[derive(Clone, Debug)]
 enum Rule {
     Default,
-    Replace { pattern: JavaRegex, replacement: Replacement, case: Case },
+    Replace { pattern: LinearPattern, replacement: Replacement, case: Case },
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -74,8 +74,8 @@ impl FromStr for PrincipalMapping {
                 let (pattern, after) = until_slash(rule).ok_or_else(|| error("its pattern has no end"))?;
                 let (replacement, after) =
                     until_slash(after).ok_or_else(|| error("its replacement has no end"))?;
-                let pattern = JavaRegex::new(pattern).map_err(|reason| error(&reason.to_string()))?;
-                let replacement = Replacement::parse(replacement, &pattern);
+                let pattern = LinearPattern::new(pattern).map_err(|reason| error(&reason.to_string()))?;
+                let replacement = pattern.replacement(replacement, MissingGroup::Text);
                 let replacement =
                     replacement.ok_or_else(|| error("its replacement names an unknown group"))?;
                 let (case, after) = match after.as_bytes().first() {
@@ -102,9 +102,7 @@ impl FromStr for PrincipalMapping {
 impl Rule {
     fn apply(&self, name: &str) -> Option<String> {
         let Self::Replace { pattern, replacement, case } = self else { return Some(name.to_owned()) };
-        let mapped = pattern
-            .is_whole(name)
-            .then(|| pattern.replace_all(name, |captures, result| replacement.expand(captures, result)))?;
+        let mapped = pattern.matches(name).then(|| pattern.replace(name, replacement, usize::MAX))?;
         Some(match case {
             Case::Same => mapped,
             Case::Lower => mapped.to_lowercase(),
@@ -127,6 +125,7 @@ fn until_slash(text: &str) -> Option<(&str, &str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::mapping::java_verdicts;
 
     #[test]
     fn names_are_mapped_as_by_kafka() {
@@ -156,5 +155,12 @@ mod tests {
     #[test]
     fn a_pattern_that_needs_much_memory_is_refused() {
         assert!("RULE:((a{1000}){1000}){1000}/x/".parse::<PrincipalMapping>().is_err());
+    }
+
+    #[test]
+    fn patterns_match_as_in_java() {
+        java_verdicts::check_whole(java_pattern::Options::LINEAR, |pattern, text| {
+            Some(format!("RULE:{pattern}/x/").parse::<PrincipalMapping>().ok()?.principal(text).is_ok())
+        });
     }
 }

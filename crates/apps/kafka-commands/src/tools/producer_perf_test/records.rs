@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use regex::Regex;
+use java_pattern::LinearPattern;
 
 use crate::exception::{Outcome, failed, illegal};
 use crate::random::Random;
@@ -83,9 +83,7 @@ fn of_file(path: &str, delimiter: &str) -> Outcome<Vec<String>> {
         return Err(illegal("File does not exist or empty file provided."));
     }
     let bytes = connect::read(path)?;
-    let text = String::from_utf8_lossy(&bytes);
-    let mut values: Vec<String> =
-        Regex::new(delimiter).map_err(failed)?.split(&text).map(str::to_owned).collect();
+    let mut values = split(&String::from_utf8_lossy(&bytes), delimiter)?;
     // Java's `Scanner` skips a delimiter at either end.
     values.pop_if(|last| last.is_empty());
     values.drain(..usize::from(values.first().is_some_and(String::is_empty)));
@@ -94,4 +92,21 @@ fn of_file(path: &str, delimiter: &str) -> Outcome<Vec<String>> {
         return Err(illegal("No payload file, record size or payload-monotonic option provided."));
     }
     Ok(values)
+}
+
+fn split(text: &str, delimiter: &str) -> Outcome<Vec<String>> {
+    let invalid = |reason| failed(format!("{delimiter} is an invalid regex: {reason}"));
+    Ok(LinearPattern::new(delimiter).map_err(invalid)?.split(text).into_iter().map(str::to_owned).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_delimiter_matches_as_in_java() {
+        crate::java_verdicts::check_part(java_pattern::Options::LINEAR, |pattern, text| {
+            Some(split(text, pattern).ok()?.len() > 1)
+        });
+    }
 }
