@@ -1,0 +1,38 @@
+//! The manifests that this repository's crates get.
+
+use super::*;
+
+fn workspace() -> Workspace {
+    Workspace::read(&root()).unwrap()
+}
+
+#[test]
+fn optional_and_build_dependencies_are_published_and_those_of_tests_are_not() {
+    let members = workspace().members;
+    assert!(members.contains_key("streams-registry"));
+    assert!(members.contains_key("protocol-generator"));
+    assert!(!members.contains_key("testkit"));
+}
+
+#[test]
+fn an_inner_crate_gets_a_prefix_and_an_exact_version_and_keeps_its_name_in_code() {
+    let workspace = workspace();
+    let manifest = manifests::of_member(&workspace, "state-store");
+    assert_eq!(manifest["package"]["name"].as_str(), Some("milena-internal-state-store"));
+    assert_eq!(manifest["lib"]["name"].as_str(), Some("state_store"));
+    let dependency = &manifests::of_root(&workspace)["workspace"]["dependencies"]["state-store"];
+    assert_eq!(dependency["package"], manifest["package"]["name"]);
+    assert_eq!(dependency["version"].as_str(), Some(concat!("=", env!("CARGO_PKG_VERSION"))));
+}
+
+#[test]
+fn tests_depend_on_our_crates_by_path_alone() {
+    let list = &manifests::of_member(&workspace(), "milena-streams")["dev-dependencies"];
+    let by_path = toml::toml! {
+        package = "milena-internal-embedded"
+        path = "../milena-internal-embedded"
+    };
+    assert_eq!(list["embedded"].as_table(), Some(&by_path));
+    assert_eq!(list.get("registry-service"), None);
+    assert_eq!(list["tokio"]["workspace"].as_bool(), Some(true));
+}
