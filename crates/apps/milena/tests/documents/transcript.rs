@@ -77,6 +77,7 @@ fn pattern(printed: &str, end: &str) -> Regex {
 static MASKS: LazyLock<Vec<(Regex, &str)>> = LazyLock::new(|| {
     [
         (r"127\.0\.0\.1:\d+", "ADDRESS"),
+        (r"\bmilena \d+\.\d+\.\d+", "milena VERSION"),
         (r"\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d[.\d]*Z?", "TIME"),
         (r"\b\d+(\.\d+)? ?(ms|s)\b", "DURATION"),
         (r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b", "UUID"),
