@@ -125,8 +125,11 @@ impl Peer {
         if self.is_excess {
             return Err(Refusal::Busy("connections"));
         }
+        // The answer to a probe is small, and its refusal would restart the node.
+        let is_probe = self.shared.settings.purpose == Purpose::Pages
+            && ["/livez", "/readyz"].iter().any(|end| request.uri().path().ends_with(end));
         // A response cannot be refused after its request has taken effect, so later requests are.
-        if self.shared.unsent.is_exceeded() {
+        if self.shared.unsent.is_exceeded() && !is_probe {
             return Err(Refusal::Busy("bytes in flight"));
         }
         if self.shared.settings.purpose == Purpose::Api

@@ -87,3 +87,11 @@ async fn a_dropped_server_answers_running_requests_and_breaks_blocking_streams()
     stopped.await.unwrap();
     assert_eq!(std::sync::Arc::strong_count(&app), 1, "nothing of the server is left");
 }
+
+#[tokio::test]
+async fn slow_readers_keep_no_probe_from_the_application() {
+    let server = pages(Limits { unsent_bytes_max: 100_000, ..Limits::default() });
+    let _slow = server.open(&head("GET /stream/flood", &[])).await;
+    while !server.ask("GET /greet/a", &[]).await.contains("bytes in flight") {}
+    check(&server.ask("GET /greet/livez", &[]).await, 200, &[]);
+}
