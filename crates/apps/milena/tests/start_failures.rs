@@ -10,10 +10,16 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::commands::ports;
 
 /// A test cannot fill the disk of the machine: `node::error_test` fills a simulated one. `supervised` has a start that takes long
-/// enough to be ended, `commands` a node whose controller nobody reaches, `quorum` records of a newer version, and
-/// `controller_node::inspection_test` topics with remote storage on a node without.
-const PROVOKED_ELSEWHERE: &[&str] =
-    &["no-space", "ended-at-once", "join-controllers", "metadata-too-new", "remote-records"];
+/// enough to be ended, `commands` a node whose controller nobody reaches and a stop without a store, `quorum` records of a newer
+/// version, and `controller_node::inspection_test` topics with remote storage on a node without.
+const PROVOKED_ELSEWHERE: &[&str] = &[
+    "no-space",
+    "ended-at-once",
+    "join-controllers",
+    "metadata-too-new",
+    "remote-records",
+    "unsaved-at-stop",
+];
 
 fn milena() -> Command {
     clean(Command::new(env!("CARGO_BIN_EXE_milena")))

@@ -31,6 +31,7 @@ pub(super) async fn with_topics(count: u64) -> Node {
             replicas: vec![1],
             isr: vec![1],
             leader: -1,
+            leader_epoch: 0,
             ..Default::default()
         };
         let decided = controller.handle.decide(move |_| Ok(Decision::atomic(vec![partition.into()], ())));

@@ -51,7 +51,7 @@ async fn metadata_before_and_behind_damage_is_kept_and_directories_tell_the_rest
     let image = controller.handle.image();
     assert_eq!(topics(&image), 6);
     assert!(image.features.metadata_version().is_some());
-    assert_eq!(controller.handle.quorum().epoch, LeaderEpoch(2), "the epoch goes on");
+    assert_eq!(controller.handle.quorum().epoch, LeaderEpoch(100_002), "beyond the epochs of lost records");
     assert!(controller.handle.quorum().log_end > Offset(6));
     create(&controller.handle, 9).await.expect("it goes on");
     stop(controller).await;

@@ -43,7 +43,7 @@ pub(super) fn wait_until(what: &str, is_reached: &dyn Fn() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(120);
     while !is_reached() {
         assert!(Instant::now() < deadline, "{what}");
-        std::thread::sleep(Duration::from_millis(20));
+        std::thread::yield_now();
     }
 }
 

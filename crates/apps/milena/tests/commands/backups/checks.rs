@@ -147,3 +147,24 @@ fn the_packs_of_another_cluster_are_erased_only_when_it_is_gone() {
     new.refused(&words(&erase), 1, &format!("delete milena/archive/{source}/t/"));
     assert_eq!(read(&new, "t"), lines(0..5));
 }
+
+#[test]
+fn a_stop_fails_if_the_store_does_not_take_the_last_records() {
+    let site = Site::new();
+    let node = saved(&site, LOCAL, &[ARCHIVE_ALL]);
+    // A file takes the place of the folder of packs.
+    let packs = site.path("bucket/milena/archive");
+    fs::rename(&packs, site.path("packs")).expect("moved");
+    wait_until("no pack can be written", &|| {
+        _ = fs::remove_dir_all(&packs);
+        fs::write(&packs, "").is_ok()
+    });
+    put(&node, "t", 5..6);
+    assert_eq!(node.stop(), Some(1));
+
+    fs::remove_file(&packs).and_then(|()| fs::rename(site.path("packs"), &packs)).expect("put back");
+    let node = site.start("old", &[ARCHIVE_ALL]);
+    node.done(&words(BACKUP));
+    site.await_saved(&node, 6);
+    assert_eq!(node.stop(), Some(0));
+}
