@@ -26,7 +26,7 @@ from harness.nodes import kafka
 ROOT = kafka.HERE.parent
 PAGE = ROOT / "docs/conformance.md"
 BENCHMARKS = ROOT / "docs/benchmarks.md"
-MEASURED = kafka.HERE / "measured.toml"
+MEASURED = kafka.HERE.parent / "docs/measured.toml"
 MEASURED_PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", BENCHMARKS, ROOT / "docs/reliability.md"]
 MARK = re.compile(r"(?m)^<!-- (\S+): written by conformance/report\.py -->$")
 SIGNS = {results.PASSED: "✓", results.FAILED: "**✗**", results.CANNOT: "–", None: "·"}

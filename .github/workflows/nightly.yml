@@ -18,16 +18,14 @@ defaults:
 jobs:
   packages:
     runs-on: ubuntu-24.04
-    container: rust:1.100-bookworm
     timeout-minutes: 150
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends busybox-static musl-tools
+      # The suite dist packages again, and needs the same BusyBox.
+      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends busybox-static musl-tools
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: |
-          git config --global --add safe.directory "$PWD"
-          cargo xtask dist
+      - run: cargo xtask dist
       - uses: actions/upload-artifact@v7
         with:
           name: dist
@@ -96,4 +94,5 @@ jobs:
         run: |
           sim() { target/simulation/sim "$((GITHUB_RUN_NUMBER * 10000))" ${{ matrix.mode }} "$@"; }
           sim --seeds ${{ matrix.seeds }} --keep-going
-          cmp <(sim --seeds 20 --trace) <(sim --seeds 20 --trace)
+          sim --seeds 20 --trace >trace
+          sim --seeds 20 --trace | cmp trace

@@ -22,10 +22,11 @@ class Selections(unittest.TestCase):
         numbers = re.search(r"part: \[(.*)]", nightly)[1].split(", ")
         self.assertCountEqual([name for it in numbers for name in selections.part(f"{it}/{count}")], set(selections.SUITES))
 
-    def test_each_module_with_cases_is_a_suite_or_is_run_by_one(self):
+    def test_each_module_with_cases_is_a_suite_or_a_part_of_one(self):
         of_suites = "".join(suites.file_of(name).read_text() for name in selections.SUITES)
+        imported = re.findall(r"\w+", " ".join(re.findall(r"(?m)^from suites\.\w+ import (.*)", of_suites)))
         modules = [file.stem for file in FOLDER.glob("*/*.py") if "\ndef run(" in file.read_text()]
-        self.assertEqual([name for name in modules if name not in selections.SUITES and f"{name}.run(" not in of_suites], [])
+        self.assertEqual([name for name in modules if name not in selections.SUITES and name not in imported], [])
 
     def test_the_selection_has_every_area(self):
         areas = lambda names: {suites.file_of(name).parent.name for name in names}

@@ -56,15 +56,17 @@ TOUR = {
 
 
 def run(world: Any) -> None:
-    for program in (PYTHON, JAVASCRIPT, GO):
+    # Debian's Go is too old for franz-go.
+    clients = {name: client for name, client in CLIENTS.items() if not (world.ci and name == "franz-go")}
+    for program in (PYTHON, JAVASCRIPT) if world.ci else (PYTHON, JAVASCRIPT, GO):
         program.build()
     if world.target == "milena":
         registry = Registry()
         with checks.titled("in a node"), brokers.Milena(overrides={"milena.registry.listener": registry.listener}) as node:
-            exchange(registry, node)
+            exchange(registry, node, clients)
             refusals(node)
     with checks.titled("beside Kafka"), world.Oracle() as node, Registry().alone({}, "-b", node.bootstrap) as registry:
-        exchange(registry, node)
+        exchange(registry, node, clients)
     for kind in dict.fromkeys([world.Node, world.Oracle]):
         with (
             checks.case(f"with {kind.name}: a login is forwarded with TLS, and ACLs apply"),
@@ -77,7 +79,7 @@ def perform(command: list[str], verb: str, registry: Registry, tasks: list[dict[
     return json.loads(processes.run([*command, verb, registry.url], json.dumps(tasks).encode(), seconds=120))
 
 
-def exchange(registry: Registry, node: brokers.Node) -> None:
+def exchange(registry: Registry, node: brokers.Node, clients: dict[str, Any]) -> None:
     with checks.case("the program of docs/schemas.md writes a record"):
         program = checks.search(r"(?s)```text\n(from confluent_kafka.*?)```", (brokers.ROOT / "docs/schemas.md").read_text())[1]
         program = program.replace("localhost:8081", registry.listener).replace("localhost:9092", node.bootstrap)
@@ -86,7 +88,7 @@ def exchange(registry: Registry, node: brokers.Node) -> None:
             (registry.call("GET", "/subjects"), node.end_offsets("orders", 1)), (["orders-value"], [1]), "subjects and offsets"
         )
     written = []
-    for name, (command, types) in CLIENTS.items():
+    for name, (command, types) in clients.items():
         with checks.case(f"{name} writes {', '.join(types)}"):
             value = {"id": 1 + len(written), "item": f"Füße of {name}"}
             tasks = [{"topic": f"{name}-{kind}", "type": kind, "schema": SCHEMAS[kind], "value": value} for kind in types]
@@ -95,14 +97,15 @@ def exchange(registry: Registry, node: brokers.Node) -> None:
             ]
     with checks.case("Milena's commands decode what all wrote, and encode it again"):
         written += [through_commands(registry, node, task) for task in written]
-    for name, (command, types) in CLIENTS.items():
+    for name, (command, types) in clients.items():
         with checks.case(f"{name} reads what all wrote"):
             tasks = [task for task in written if task["type"] in types]
             checks.equal(perform(command, "read", registry, tasks), [task["value"] for task in tasks], "the values")
     with checks.case("all clients got one id for the schema of Avro"):
         checks.equal(len({task["bytes"][:10] for task in written if task["type"] == "AVRO"}), 1, "different ids")
-    with checks.case("franz-go administers a subject"):
-        checks.equal(perform(GO.command(), "tour", registry, [{"topic": "tour"}]), [TOUR], "the results")
+    if "franz-go" in clients:
+        with checks.case("franz-go administers a subject"):
+            checks.equal(perform(GO.command(), "tour", registry, [{"topic": "tour"}]), [TOUR], "the results")
 
 
 def through_commands(registry: Registry, node: brokers.Node, task: dict[str, Any]) -> dict[str, Any]:
