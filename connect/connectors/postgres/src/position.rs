@@ -197,6 +197,17 @@ mod tests {
     }
 
     #[test]
+    fn each_row_of_a_copy_is_reported_although_they_share_an_lsn() {
+        let mut position = Position::default();
+        let mut mark = Mark { lsn: Lsn(5), number: -1 };
+        for (lsn, number) in [(5, 1), (5, 2), (5, 3), (9, 1), (9, 2)] {
+            mark = mark.followed_by(Lsn(lsn));
+            assert_eq!(mark.number, number);
+            assert!(position.advance(7, mark, "INSERT"), "{mark:?}");
+        }
+    }
+
+    #[test]
     fn an_offset_keeps_a_snapshot_and_unknown_members() {
         let progress =
             Progress { done: [3, 40].into(), order: "7 id".into(), row: vec!["a,b".into(), String::new()] };

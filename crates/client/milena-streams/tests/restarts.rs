@@ -1,5 +1,6 @@
 //! State comes back from the disk, and else from the changelog.
 
+use client::producer::{Producer, ProducerRecord};
 use milena_streams::*;
 
 use crate::fixture::{Fixture, InTime, Outcome, count, until, word_count};
@@ -24,6 +25,19 @@ async fn only_what_the_disk_lacks_is_restored() -> Outcome {
     assert_eq!(count_to(&fixture, "empty", 3).await?, 2);
     assert_eq!(count_to(&fixture, "one", 4).await?, 1);
     assert_eq!(fixture.results().await?, "a=4");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_tombstone_in_the_changelog_deletes_its_key() -> Outcome {
+    let fixture = Fixture::new().await?;
+    count_to(&fixture, "one", 1).await?;
+    let producer = Producer::builder(fixture.node.bootstrap()).build()?;
+    let tombstone = ProducerRecord { topic: "app-counts-changelog", key: Some(b"a"), ..Default::default() };
+    producer.send(tombstone).await?.wait().await?;
+    fixture.send("lines", &["a"]).await?;
+    fixture.connect(word_count(), "empty")?.exactly_once().run_to_end().in_time().await?;
+    assert_eq!(fixture.values().await?, "1 1");
     Ok(())
 }
 

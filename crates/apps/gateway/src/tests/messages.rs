@@ -43,6 +43,20 @@ async fn each_line_has_its_own_result_before_the_body_ends() {
 }
 
 #[tokio::test]
+async fn a_page_ends_behind_its_last_record_also_within_a_fetch() {
+    let (_node, server) = Server::with_node(&[]).await;
+    server
+        .play(
+            r#"
+        POST /topics/new/messages?lines=values < a⏎b⏎c => 200 {"offset":0} {"offset":1} {"offset":2}
+        GET /topics/new/messages?limit=1 => 200 {"value":"a"} {"next":"…,0:1"}
+        GET /topics/new/messages?from=1&limit=1 => 200 {"value":"b"} {"next":"…,0:2"}
+    "#,
+        )
+        .await;
+}
+
+#[tokio::test]
 async fn bad_requests_are_refused_with_their_reason() {
     let (_node, mut server) = Server::with_node(&[]).await;
     server.define("$LARGE", &"x".repeat(BODY_BYTES_MAX));
