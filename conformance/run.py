@@ -148,7 +148,7 @@ def main() -> int:
     parser.add_argument("--quick", action="store_true", help="small inputs, for a look while working")
     chosen = parser.add_mutually_exclusive_group()
     chosen.add_argument("--ci", action="store_true", help="what CI runs: cases that cannot fail by chance, with small inputs")
-    chosen.add_argument("--selection", action="store_true", help="suites from every area, with small inputs, in at most an hour")
+    chosen.add_argument("--selection", action="store_true", help="suites from every area, with small inputs")
     chosen.add_argument("--part", type=selections.part, default=SUITES, metavar="K/N", help="the Kth of N parts of all suites")
     parser.add_argument("--jobs", type=int, default=1, metavar="N", help="suites that run at the same time (default: 1)")
     parser.add_argument("--resume", action="store_true", help="leave out the suites that have passed with the same programs")

@@ -40,7 +40,7 @@ pub struct Options {
     /// What CI runs: cases that cannot fail by chance.
     #[arg(long)]
     ci: bool,
-    /// Suites from every area, with small inputs, in at most an hour.
+    /// Suites from every area, with small inputs.
     #[arg(long)]
     selection: bool,
     /// Test the released files: `cargo xtask dist` first, and its static programs in all suites (the suite dist needs
