@@ -12,21 +12,34 @@ import pathlib
 import re
 import shutil
 import tarfile
+import tomllib
 
 from harness import processes
 from harness.nodes import brokers, kafka
 
 # The commits that were released.
-COMMITS = ["53bd3a0", "71c85848", "7240ed5a"]
+COMMITS = ["53bd3a0", "71c85848", "7240ed5a", "dd95feba"]
 WAYS = ["path", "git"]
-# What programs may depend on: the packages of the libraries by both names, and those that released examples also use.
-PACKAGES = ["client", "embedded", "io", "milena-client", "milena-embedded", "record", "types"]
+# The packages that the manual has named.
+LIBRARIES = ["client", "embedded", "milena-client", "milena-embedded", "milena-streams", "redis-connectors", "registry-client"]
+# What programs may depend on: the libraries, and the packages that released examples also use.
+PACKAGES = [*LIBRARIES, "connector", "io", "record", "types"]
+FEATURES = {"milena-streams": ["registry"]}
+# What the examples need of other people's libraries, besides those of the client program.
+FOREIGN = [
+    'tempfile = "3"',
+    'tokio = { version = "1", features = ["signal", "time"] }',
+    'tracing-subscriber = { version = "0.3", default-features = false, features = ["fmt", "ansi"] }',
+]
 # The client program of the conformance suites, as it was released.
 PROGRAM = "conformance/clients/milena"
 # Which files of a release are programs of users, besides the blocks of its documents.
-EXAMPLES = re.compile(r"crates/(\w+/)?(client|embedded|milena-client|milena-embedded)/examples/\w+\.rs")
-# A program in a document.
-BLOCK = re.compile(r"^```rust\n(.*?)^```$", re.DOTALL | re.MULTILINE)
+EXAMPLES = re.compile(
+    r"(?P<folder>.*/(?P<library>(milena-)?(client|embedded)|milena-streams|registry-client|redis)/examples)"
+    r"/(?P<name>\w+)(/main)?\.rs"
+)
+# A program in a document, or some items of one.
+BLOCK = re.compile(r"^```rust( no_run)?\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 # In cargo's directory, so that `cargo clean` removes it. The profile keeps it small.
 PLACE = pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or brokers.ROOT / "target") / "released"
 PROFILE = {"CARGO_INCREMENTAL": "0", "CARGO_PROFILE_DEV_DEBUG": "false"}
@@ -51,65 +64,89 @@ class Programs:
         self.tree = PLACE / f"{commit}-{way}"
         # The source of each example by its name.
         self.examples: dict[str, pathlib.Path] = {}
+        # The examples from the documents that need no server, and end by themselves.
+        self.self_contained: list[str] = []
 
     def build(self) -> None:
-        """Takes the sources out of the repository, and builds all programs."""
+        """Builds all programs."""
+        command = ["cargo", "build", "--quiet", "--bins", "--examples", "--manifest-path", str(self.write())]
+        environment = {**os.environ, **PROFILE}
+        processes.run([*command, "--target-dir", str(PLACE / "build")], seconds=SECONDS_TO_BUILD, environment=environment)
+
+    def write(self) -> pathlib.Path:
+        """Takes the sources out of the repository, and returns their manifest."""
         shutil.rmtree(self.tree, ignore_errors=True)
         paths = git("ls-tree", "-r", "--name-only", self.commit).decode().splitlines()
-        examples = [path for path in paths if EXAMPLES.fullmatch(path)]
-        archive = git("archive", self.commit, PROGRAM, "docs", *examples)
+        examples = [found for path in paths if (found := EXAMPLES.fullmatch(path))]
+        archive = git("archive", self.commit, PROGRAM, "docs", *{found["folder"] for found in examples})
         with tarfile.open(fileobj=io.BytesIO(archive)) as sources:
             sources.extractall(self.tree, filter="data")
-        for path in examples:
-            file = self.tree / path
-            self.examples[f"{file.parts[-3]}-{file.stem}"] = file
+        # The files have the time of their commit, at which Cargo would take the build of another release as current.
+        for file in self.tree.rglob("*.rs"):
+            file.touch()
+        self.examples = {f"{found['library']}-{found['name']}": self.tree / found[0] for found in examples}
         self.add_pages()
-        self.add_caller()
+        self.add_callers()
         manifest = self.tree / PROGRAM / "Cargo.toml"
         manifest.write_text(self.manifest(manifest.read_text()))
         # The versions of other libraries that this checkout uses; those of its own packages are found anew.
         shutil.copy(brokers.ROOT / "Cargo.lock", manifest.parent)
-        command = ["cargo", "build", "--quiet", "--bins", "--examples", "--manifest-path", str(manifest)]
-        environment = {**os.environ, **PROFILE}
-        processes.run([*command, "--target-dir", str(PLACE / "build")], seconds=SECONDS_TO_BUILD, environment=environment)
+        return manifest
 
     def add_pages(self) -> None:
-        """Each program in the documents becomes an example, unless it is one."""
+        """Each block of Rust in the documents becomes an example, unless it is one."""
         known = {source.read_text() for source in self.examples.values()}
         (self.tree / "pages").mkdir()
         for page in sorted((self.tree / "docs").glob("*.md")):
-            for number, program in enumerate(BLOCK.findall(page.read_text()), 1):
-                if program not in known:
-                    name = f"{page.stem}-{number}"
-                    self.examples[name] = self.tree / "pages" / f"{name}.rs"
-                    self.examples[name].write_text(program)
+            for number, (no_run, program) in enumerate(BLOCK.findall(page.read_text()), 1):
+                if program in known:
+                    continue
+                if "fn main(" not in program:
+                    program = f"#![allow(dead_code)]\n{program}fn main() {{}}\n"
+                name = f"{page.stem}-{number}"
+                self.examples[name] = self.tree / "pages" / f"{name}.rs"
+                self.examples[name].write_text(program)
+                if not no_run:
+                    self.self_contained.append(name)
 
-    def add_caller(self) -> None:
-        """The examples of milena-client expect a broker at localhost:9092: another program calls them with its address."""
-        beside = self.examples.get("milena-client-bills")
-        if beside is not None:
-            self.examples["page"] = beside.with_name("page.rs")
-            shutil.copy(kafka.HERE / "released/page.rs", self.examples["page"])
+    def add_callers(self) -> None:
+        """Some examples expect servers at fixed ports: other programs call them with the addresses of a node."""
+        if bills := self.examples.get("milena-client-bills"):
+            # Later releases have the example `orders` under another name.
+            if orders := self.examples.get("milena-client-typed_orders"):
+                shutil.copy(orders, bills.with_name("orders.rs"))
+            self.add_caller("page", bills)
+        if orders := self.examples.get("registry-client-schema_orders"):
+            self.add_caller("schema_page", orders)
+
+    def add_caller(self, name: str, beside: pathlib.Path) -> None:
+        self.examples[name] = beside.with_stem(name)
+        shutil.copy(kafka.HERE / f"released/{name}.rs", self.examples[name])
 
     def manifest(self, released: str) -> str:
         """The released manifest of the client program with the packages of this checkout, and with the examples."""
-        where = self.places()
+        # `cargo add` writes the version of the release, which this checkout has to satisfy.
+        version = tomllib.loads(text(self.commit, "Cargo.toml"))["workspace"]["package"]["version"]
+        where = {
+            name: f'{name} = {{ {place}, version = "{version}", features = {json.dumps(FEATURES.get(name, []))} }}'
+            for name, place in self.places().items()
+        }
         inherited = re.sub(r'^([\w-]+) = \{ path = "[^"]*" \}$', lambda found: where[found[1]], released, flags=re.MULTILINE)
         others = [where[name] for name in PACKAGES if where[name] not in inherited]
-        lines = [inherited, "[dev-dependencies]", *others, 'tempfile = "3"']
+        lines = [inherited, "[dev-dependencies]", *others, *FOREIGN]
         for name, source in self.examples.items():
             lines += ["[[example]]", f'name = "{name}"', f"path = {json.dumps(str(source))}"]
         return "\n".join(lines) + "\n"
 
     def places(self) -> dict[str, str]:
-        """The line of a manifest for each package of this checkout."""
+        """Where each package of this checkout is, as a key of a manifest and its value."""
         if self.way == "git":
             address = json.dumps(brokers.ROOT.as_uri())
-            return {name: f"{name} = {{ git = {address} }}" for name in PACKAGES}
+            return dict.fromkeys(PACKAGES, f"git = {address}")
         command = ["cargo", "metadata", "--no-deps", "--format-version=1", f"--manifest-path={brokers.ROOT / 'Cargo.toml'}"]
         packages = json.loads(processes.run(command))["packages"]
         directories = {each["name"]: json.dumps(str(pathlib.Path(each["manifest_path"]).parent)) for each in packages}
-        return {name: f"{name} = {{ path = {directories[name]} }}" for name in PACKAGES}
+        return {name: f"path = {directories[name]}" for name in PACKAGES}
 
     @property
     def program(self) -> str:

@@ -1,7 +1,7 @@
 """What the released versions accept still works: programs that use the libraries, the command line, and settings.
 
 Every program is the released one, unchanged but for the place of the libraries. All are built with the libraries of this
-checkout, by their paths and by git, and run against a node of the program under test or with nodes of their own.
+checkout, by their paths and by git. Most also run, against a node of the program under test or with nodes of their own.
 """
 
 import scenarios
@@ -45,10 +45,13 @@ def examples(world, title: str, programs: released.Programs) -> None:
     with case(f"{title}: the example time_to_ready starts nodes"):
         printed = programs.run("embedded-time_to_ready", 3).splitlines()
         equal([line.partition(":")[0] for line in printed], TIMES, "what is measured")
-    for name in programs.examples:
-        if name.startswith("embedding-"):
-            with case(f"{title}: program {name.partition('-')[2]} of docs/embedding.md ends well"):
-                programs.run(name)
+    if "schema_page" in programs.examples:
+        with case(f"{title}: the example schema_orders writes and reads"), released_fields.with_registry(world) as (node, url):
+            programs.run("schema_page", node.bootstrap, url)
+    for name in programs.self_contained:
+        page, _, number = name.rpartition("-")
+        with case(f"{title}: program {number} of docs/{page}.md ends well"):
+            programs.run(name)
 
 
 TIMES = [f"in {place}, {event}" for place in ("memory", "a directory") for event in ("ready", "first answer", "stopped")]

@@ -11,6 +11,8 @@ from harness.nodes import brokers
 
 # Short names of verbs.
 ALIASES = {"list": "ls", "delete": "rm", "describe": "get"}
+# A verb for each shared option that `topic create` does not have.
+SHARED_BY = {"--connect": ["connector", "list"]}
 # Stands for any value. If the program dislikes it, it knows the option.
 ANY = "1"
 SIDE_BY_SIDE = 4
@@ -19,8 +21,11 @@ SIDE_BY_SIDE = 4
 def run(commit: str) -> None:
     verbs = released_words.verbs(commit)
     with case(f"{commit}: every verb and option is accepted"), ThreadPoolExecutor(SIDE_BY_SIDE) as side_by_side:
-        with_shared_options = Verb(["topic", "create"], released_words.shared_options(commit), [])
-        found = side_by_side.map(complaints, [*verbs, with_shared_options])
+        shared = [
+            Verb(SHARED_BY.get(option.spellings[-1], ["topic", "create"]), [option], [])
+            for option in released_words.shared_options(commit)
+        ]
+        found = side_by_side.map(complaints, [*verbs, *shared])
         equal([complaint for those in found for complaint in those], [], "what is refused")
     with case(f"{commit}: every setting is known, and takes effect if it did"):
         settings = released_words.settings(commit)

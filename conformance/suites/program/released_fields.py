@@ -4,10 +4,13 @@ released/fields.tsv lists commands, the fields that they printed in the first re
 added. A field of an inner object has the name of the outer field before it. Fields that depend on the moment are left out.
 """
 
+import contextlib
 import csv
 import json
 import os
 import subprocess
+from collections.abc import Iterator
+from typing import Any
 
 from harness import processes
 from harness.checks import case, equal, true
@@ -19,22 +22,45 @@ LIST = kafka.HERE / "released/fields.tsv"
 SETTINGS = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:ANONYMOUS",
+    "milena.audit.kinds": "admin",
+}
+# What the commands find in the folder FILES.
+FILES = {
+    "int.avsc": '"int"',
+    "long.avsc": '"long"',
+    "event.json": '{"specversion": "1.0", "id": "1", "source": "shop", "type": "order"}',
 }
 
 
 def run(world) -> None:
-    with case("every field of -o json is there"), world.Node(overrides=SETTINGS) as node, open(LIST, newline="") as rows:
-        fill(node)
+    with case("every field of -o json is there"), with_registry(world, SETTINGS) as (node, url), open(LIST, newline="") as rows:
+        fill(node, url)
         missing = {}
         for command, *fields in list(csv.reader(rows, delimiter="\t"))[1:]:
             # Some commands report a state by their exit code, too.
-            printed = ask(node, *command.replace("DATA", str(node.data)).split()).stdout.decode()
+            printed = ask(node, *words_of(command, node, url)).stdout.decode()
             if lost := set(" ".join(fields).split()) - names(objects(printed)):
                 missing[command] = lost
         equal(missing, {}, "missing fields by command")
 
 
-def fill(node) -> None:
+@contextlib.contextmanager
+def with_registry(world: Any, settings: dict[str, str] | None = None) -> Iterator[tuple[brokers.Node, str]]:
+    """A node whose schema registry answers, and the URL of that."""
+    listener = f"127.0.0.1:{processes.free_port()}"
+    url = f"http://{listener}"
+    with world.Node(overrides={**(settings or {}), "milena.registry.listener": listener}) as node:
+        listing = ["schema", "list", "--registry", url, "--bootstrap-server", node.bootstrap]
+        processes.wait_until(lambda: ask(node, *listing).returncode == 0, 120, "the registry answers")
+        yield node, url
+
+
+def words_of(command: str, node: brokers.Node, url: str) -> list[str]:
+    """A command of the list, with the places of this node."""
+    return command.replace("DATA", str(node.data)).replace("FILES", str(node.scratch)).replace("URL", url).split()
+
+
+def fill(node, url: str) -> None:
     """Gives the node something of each kind to tell about."""
     tell(node, "ctx", "set", "node", "--bootstrap-server", node.bootstrap)
     tell(node, "topic", "create", "orders", "bills", "--partitions", "1")
@@ -46,6 +72,12 @@ def fill(node) -> None:
     password.write_text("secret\n")
     tell(node, "user", "set", "ann", "--password-file", str(password))
     tell(node, "acl", "allow", "ann", "read", "--topic", "orders")
+    for name, text in FILES.items():
+        (node.scratch / name).write_text(text)
+    tell(node, "schema", "register", "sums-value", str(node.scratch / "int.avsc"), "--registry", url)
+    processes.wait_until(
+        lambda: b"orders" in ask(node, "audit", "--resource", "orders").stdout, 120, "the audit trail has the topic"
+    )
 
 
 def tell(node, *words: str) -> None:
