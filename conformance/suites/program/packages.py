@@ -1,4 +1,4 @@
-"""The three libraries can be published: Cargo packs the copy of `cargo xtask package`, and programs build from the packages.
+"""The libraries can be published: Cargo packs the copy of `cargo xtask package`, and programs build from the packages.
 
 The programs are the first examples of the manual. They find Milena's code only in the unpacked `.crate` files. With `--quick`,
 Cargo does not build each package alone, and only checks the programs. Nothing is uploaded.
@@ -19,7 +19,14 @@ from harness.nodes import brokers
 MILENA_ONLY = "tests the packages of Milena's libraries"
 
 # The page of the manual for each library.
-PAGES = {"milena-client": "client.md", "milena-embedded": "embedding.md", "milena-streams": "streams.md"}
+PAGES = {
+    "milena-client": "client.md",
+    "milena-embedded": "embedding.md",
+    "milena-registry-client": "schema-commands.md",
+    "milena-streams": "streams.md",
+}
+# What a page tells its reader to add, besides its library and Tokio.
+ALSO_NEEDED = {"milena-registry-client": ['milena-client = "*"', 'serde = { version = "1", features = ["derive"] }']}
 PREFIX = "milena-internal-"
 TARGET = pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or brokers.ROOT / "target").resolve()
 PLACE = TARGET / "packages-suite"
@@ -102,7 +109,8 @@ def write_programs(packages: dict[str, Package]) -> None:
         (program / "src").mkdir(parents=True)
         example = search(r"(?ms)^```rust[^\n]*\n(.*?)^```$", (brokers.ROOT / "docs" / page).read_text())[1]
         (program / "src/main.rs").write_text(example)
-        (program / "Cargo.toml").write_text(PROGRAM_MANIFEST.format(library=library, version=packages[library]["version"]))
+        manifest = PROGRAM_MANIFEST.format(library=library, version=packages[library]["version"])
+        (program / "Cargo.toml").write_text(manifest + "\n".join(ALSO_NEEDED.get(library, [])))
     places = [f"{name}.path = {json.dumps(str(directory_of(package)))}" for name, package in packages.items()]
     write_workspace(PROGRAMS, list(PAGES), ["[patch.crates-io]", *places])
     # With the tested versions of other libraries, no new release of one can fail the suite.

@@ -17,8 +17,8 @@ use anyhow::{Context, ensure};
 use crate::command::{root, target_directory};
 use workspace::Workspace;
 
-/// The packages on which programs depend.
-const LIBRARIES: [&str; 3] = ["milena-client", "milena-embedded", "milena-streams"];
+/// The packages on which programs depend, by their names in the repository.
+const LIBRARIES: [&str; 4] = ["milena-client", "milena-embedded", "milena-streams", "registry-client"];
 
 /// The options of `cargo xtask package`.
 #[derive(clap::Args)]
@@ -58,7 +58,11 @@ fn write_copy(root: &Path, out: &Path) -> anyhow::Result<()> {
 
 /// The name of a crate's package in a registry, and of its directory in the copy.
 fn published_name(name: &str) -> String {
-    if LIBRARIES.contains(&name) { name.to_owned() } else { format!("milena-internal-{name}") }
+    if LIBRARIES.contains(&name) {
+        format!("milena-{}", name.trim_start_matches("milena-"))
+    } else {
+        format!("milena-internal-{name}")
+    }
 }
 
 fn read(path: &Path) -> anyhow::Result<String> {

@@ -26,6 +26,14 @@ fn an_inner_crate_gets_a_prefix_and_an_exact_version_and_keeps_its_name_in_code(
 }
 
 #[test]
+fn a_library_has_the_name_of_the_project_once_and_keeps_its_name_in_code() {
+    let manifest = manifests::of_member(&workspace(), "registry-client");
+    assert_eq!(manifest["package"]["name"].as_str(), Some("milena-registry-client"));
+    assert_eq!(manifest["lib"]["name"].as_str(), Some("registry_client"));
+    assert_eq!(published_name("milena-client"), "milena-client");
+}
+
+#[test]
 fn tests_depend_on_our_crates_by_path_alone() {
     let list = &manifests::of_member(&workspace(), "milena-streams")["dev-dependencies"];
     let by_path = toml::toml! {
