@@ -3,7 +3,7 @@
 
     report.py [--measured | SUITE...]
 
-README.md, CONTRIBUTING.md, docs/benchmarks.md and docs/reliability.md get their tables from measured.toml. docs/conformance.md
+README.md, CONTRIBUTING.md, and docs/{benchmarks,reliability,scaling}.md get their tables from measured.toml. docs/conformance.md
 gets the results in target/conformance/milena.json and oracle.json, which run.py writes: those of the named suites, or all. Every
 other cell of that page stays as it is.
 
@@ -27,7 +27,13 @@ ROOT = kafka.HERE.parent
 PAGE = ROOT / "docs/conformance.md"
 BENCHMARKS = ROOT / "docs/benchmarks.md"
 MEASURED = kafka.HERE.parent / "docs/measured.toml"
-MEASURED_PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", BENCHMARKS, ROOT / "docs/reliability.md"]
+MEASURED_PAGES = [
+    ROOT / "README.md",
+    ROOT / "CONTRIBUTING.md",
+    BENCHMARKS,
+    ROOT / "docs/reliability.md",
+    ROOT / "docs/scaling.md",
+]
 MARK = re.compile(r"(?m)^<!-- (\S+): written by conformance/report\.py -->$")
 SIGNS = {results.PASSED: "✓", results.FAILED: "**✗**", results.CANNOT: "–", None: "·"}
 TARGETS = ("milena", "oracle")
