@@ -72,9 +72,9 @@ def binary() -> str:
 
 
 def example(name: str) -> pathlib.Path:
-    """An example of a connector: the file in `examples` beside the worker, or else a debug build."""
-    beside = pathlib.Path(binary()).parent / "examples" / name
-    return beside if beside.exists() else built("--package", "*-connectors", "--example", name) / "debug/examples" / name
+    """The debug build of an example of a connector, which is brought up to date."""
+    # With the whole workspace, libraries have the same features as in `cargo test --workspace`, whose build is thus reused.
+    return built("--workspace", "--example", name) / "debug/examples" / name
 
 
 def built(*options: str) -> pathlib.Path:
