@@ -50,7 +50,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: milena
-          image: milena:0.1.0
+          image: milena:0.1.1
           args: [start]
           env:
             - name: POD_NAME
@@ -122,7 +122,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: milena
-          image: milena:0.1.0
+          image: milena:0.1.1
           # Later starts on the same volume do not join again.
           args: [start, --join, "kafka-0.kafka:9092", --data-dir, /var/lib/kafka/data/node]
           env:

@@ -5,6 +5,7 @@ import pathlib
 import shutil
 import sys
 import threading
+import tomllib
 from collections.abc import Callable
 
 from harness import processes
@@ -15,6 +16,7 @@ from harness.security import client_logins
 SOURCES = kafka.HERE / "clients"
 CACHE = kafka.CACHES / "milena-clients"
 SECONDS = 120
+OWN_VERSION = tomllib.loads((kafka.HERE.parent / "Cargo.toml").read_text())["workspace"]["package"]["version"]
 
 
 def build_if_changed(sources: pathlib.Path, built: pathlib.Path, make: Callable[[], None]) -> None:
@@ -222,7 +224,7 @@ CLIENTS = [
             "errors of alter_config": "the library does not report them",
         },
     ),
-    Own("milena", "0.1.0"),
+    Own("milena", OWN_VERSION),
     Node(
         "kafkajs",
         "2.2.4",

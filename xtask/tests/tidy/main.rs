@@ -27,4 +27,5 @@ mod sleeps;
 mod taste;
 mod test_targets;
 mod tree;
+mod versions;
 mod why_codes;
