@@ -3,7 +3,6 @@
 //! Only the table knows which subjects a request touches, and a route cannot wait while it reads the table. So an unknown right
 //! counts as denied and is noted. The service then asks the brokers, discards the result, and runs the route again.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,7 +10,7 @@ use client::admin::acls::AclOperation;
 use connection::logins::Login;
 use registry::{Content, Registry, RegistryError, Subject};
 use tokio::time::Instant;
-use types::Mutex;
+use types::{Mutex, SortedMap, SortedSet};
 
 use crate::error::Error;
 
@@ -26,7 +25,7 @@ const NAMES_PER_REQUEST: usize = 1000;
 const CLUSTER: &str = "";
 
 /// For each topic, a bit for each allowed operation.
-type Operations = BTreeMap<String, u32>;
+type Operations = SortedMap<String, u32>;
 
 /// The rights of one request.
 pub(crate) struct Rights {
@@ -39,7 +38,7 @@ pub(crate) struct Rights {
 #[derive(Default)]
 struct Asked {
     known: Operations,
-    unknown: BTreeSet<String>,
+    unknown: SortedSet<String>,
 }
 
 #[derive(Default)]

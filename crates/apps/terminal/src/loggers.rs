@@ -4,11 +4,10 @@
 //! logger inherits its level from the next shorter name, and finally from `root`. A level that the start set for a module
 //! (`info,net=debug`) applies until its logger is set.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use config::{LogLevel, Loggers, ROOT_LOGGER};
-use types::{ColdCollect, Mutex};
+use types::{Mutex, SortedMap};
 
 /// Each logger, and the modules that it controls, which [`current_names`] completes. Loggers without modules exist only to be inherited from.
 const LOGGERS: LoggerTable = &[
@@ -87,7 +86,7 @@ pub struct LogFilter {
     refilter: Refilter,
     loggers: LoggerTable,
     /// The loggers whose level was set since then.
-    own: Mutex<BTreeMap<String, LogLevel>>,
+    own: Mutex<SortedMap<String, LogLevel>>,
 }
 
 impl LogFilter {
@@ -103,7 +102,7 @@ impl LogFilter {
 
     /// The effective level of a logger: its own level, or that of the next shorter name with one; otherwise the start's level for
     /// its first module; otherwise that of `root`.
-    fn effective(&self, own: &BTreeMap<String, LogLevel>, name: &str) -> LogLevel {
+    fn effective(&self, own: &SortedMap<String, LogLevel>, name: &str) -> LogLevel {
         let above = std::iter::successors(Some(name), |name| Some(name.rsplit_once('.')?.0));
         let inherited = above.filter(|name| *name != ROOT_LOGGER).find_map(|name| own.get(name).copied());
         let at_start = || {
@@ -118,7 +117,7 @@ impl LogFilter {
     }
 
     /// The filter of the start, overridden by the levels of the loggers.
-    fn filter(&self, own: &BTreeMap<String, LogLevel>) -> String {
+    fn filter(&self, own: &SortedMap<String, LogLevel>) -> String {
         let root = self.effective(own, ROOT_LOGGER);
         let mut filter = format!("{},{}", self.start, directive(root));
         for (name, parts) in self.loggers {
@@ -130,10 +129,10 @@ impl LogFilter {
 }
 
 impl Loggers for LogFilter {
-    fn levels(&self) -> BTreeMap<String, LogLevel> {
+    fn levels(&self) -> SortedMap<String, LogLevel> {
         let own = self.own.lock();
         let names = self.loggers.iter().map(|(name, _)| *name).chain([ROOT_LOGGER]);
-        names.map(|name| (name.to_owned(), self.effective(&own, name))).cold_collect()
+        names.map(|name| (name.to_owned(), self.effective(&own, name))).collect()
     }
 
     fn set(&self, changes: &[(String, Option<LogLevel>)]) {
@@ -323,7 +322,7 @@ mod tests {
     }
 
     /// The source files of each crate, by its name in the log.
-    fn sources() -> BTreeMap<String, PathBuf> {
+    fn sources() -> SortedMap<String, PathBuf> {
         let entries = |directory: PathBuf| std::fs::read_dir(directory).into_iter().flatten().flatten();
         let folders = entries(Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."));
         let crates = folders.flat_map(|folder| entries(folder.path()));

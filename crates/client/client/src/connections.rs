@@ -1,6 +1,5 @@
 //! The connections of a client: one to each broker, opened on first use.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, MutexGuard, Weak};
 use std::time::Duration;
@@ -8,7 +7,7 @@ use std::time::Duration;
 use io::TaskSet;
 use net::client::ExpectedBroker;
 use tokio::time::{Instant, sleep_until};
-use types::Mutex;
+use types::{Mutex, SortedMap};
 
 use crate::broker_connection::BrokerConnection;
 use crate::config::ClientConfig;
@@ -17,7 +16,7 @@ use crate::error::ClientError;
 /// The connections, by address (`host:port`).
 #[derive(Default)]
 pub(crate) struct Connections {
-    slots: Mutex<BTreeMap<String, Arc<Slot>>>,
+    slots: Mutex<SortedMap<String, Arc<Slot>>>,
 }
 
 #[derive(Default)]
@@ -95,7 +94,7 @@ impl Connections {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Slot>>> {
+    fn lock(&self) -> MutexGuard<'_, SortedMap<String, Arc<Slot>>> {
         self.slots.lock()
     }
 }

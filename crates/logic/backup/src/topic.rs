@@ -3,7 +3,7 @@
 use config::{NodeKey, Properties, StorageMode, TopicOverrides};
 use metadata::{ConfigResource, DISKLESS_FEATURE, MetadataImage, TIERING_FEATURE};
 use protocol::private_messages::catalog::CatalogTopic;
-use types::{ColdCollect, Uuid};
+use types::Uuid;
 
 const POLICY: &str = "cleanup.policy";
 
@@ -32,7 +32,7 @@ pub fn is_same_or_copy(source: Uuid, id: Uuid) -> bool {
 
 /// The settings that a topic had.
 pub fn settings_of(topic: &CatalogTopic) -> TopicOverrides {
-    topic.settings.iter().map(|it| (it.name.clone(), it.value.clone())).cold_collect()
+    topic.settings.iter().map(|it| (it.name.clone(), it.value.clone())).collect()
 }
 
 /// The settings with which a topic is restored.

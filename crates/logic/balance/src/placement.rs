@@ -10,10 +10,8 @@
 //!   brokers that already lead a partition, and racks in which all unfenced brokers do. Kafka differs: it skips nothing, so with 3 racks of
 //!   3 brokers, the same 3 brokers lead all 9 partitions between two shuffles.
 
-use std::collections::BTreeMap;
-
 use metadata::refusals;
-use types::{ColdSort, NodeId};
+use types::{ColdSort, NodeId, SortedMap};
 
 /// A source of random numbers.
 pub type Random<'a> = &'a mut dyn FnMut() -> u64;
@@ -143,7 +141,7 @@ struct Racks {
 
 impl Racks {
     fn new(brokers: &[UsableBroker], random: Random<'_>) -> Self {
-        let mut by_name: BTreeMap<Option<&str>, Rack> = BTreeMap::new();
+        let mut by_name: SortedMap<Option<&str>, Rack> = SortedMap::new();
         for broker in brokers {
             let rack = by_name.entry(broker.rack.as_deref()).or_default();
             let turn = if broker.fenced { &mut rack.fenced } else { &mut rack.unfenced };
@@ -263,7 +261,7 @@ mod tests {
                 assert!(brokers.iter().all(|broker| led(broker.id) == 2), "{sizes:?}: {placed:?}");
                 let racks = |replicas: &Vec<NodeId>| {
                     let racks = replicas.iter().map(|id| &brokers[id.0 as usize].rack);
-                    racks.collect::<std::collections::BTreeSet<_>>().len()
+                    racks.collect::<types::SortedSet<_>>().len()
                 };
                 assert!(placed.iter().all(|replicas| racks(replicas) == factor as usize), "{placed:?}");
             }

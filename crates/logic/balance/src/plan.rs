@@ -1,8 +1,6 @@
 //! Computes plans: lists of moves that even out the load or drain brokers.
 
-use std::collections::BTreeMap;
-
-use types::{ColdSort, NodeId, TopicPartition};
+use types::{ColdSort, NodeId, SortedMap, TopicPartition};
 
 use crate::layout::Layout;
 use crate::measures::{Load, Measure, TOLERANCE};
@@ -26,7 +24,7 @@ pub struct Plan {
     /// The partitions that do not move, but whose preferred leader has to be elected, because another broker leads them.
     pub elections: Vec<TopicPartition>,
     /// The load of each broker before and after the moves and elections.
-    pub loads: BTreeMap<NodeId, (Load, Load)>,
+    pub loads: SortedMap<NodeId, (Load, Load)>,
     /// Whether the plan spreads a partition over more racks.
     mends_racks: bool,
     /// The largest distance of a broker's load from the mean before the moves: 0.3 is 30 % above or below the mean. Only distances that the

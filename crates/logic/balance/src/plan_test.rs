@@ -1,9 +1,7 @@
 //! Tests of plans, for random loads and for small fixed clusters.
 
-use std::collections::BTreeSet;
-
 use types::load::Rates;
-use types::{NodeId, TopicPartition};
+use types::{NodeId, SortedSet, TopicPartition};
 
 use crate::*;
 
@@ -67,7 +65,7 @@ fn apply(cluster: &mut ClusterLoad, plan: &Plan) {
     for partition in &mut cluster.partitions {
         if let Ok(at) = plan.moves.binary_search_by(|it| it.partition.cmp(&partition.name)) {
             let Move { from, to, .. } = &plan.moves[at];
-            assert_eq!((from, to.iter().collect::<BTreeSet<_>>().len()), (&partition.replicas, from.len()));
+            assert_eq!((from, to.iter().collect::<SortedSet<_>>().len()), (&partition.replicas, from.len()));
             partition.replicas.clone_from(to);
         }
     }
@@ -93,7 +91,7 @@ fn check_balanced(mut cluster: ClusterLoad, racks: i32, seed: u64) {
         );
     }
     for partition in cluster.partitions.iter().filter(|_| racks > 0) {
-        let used: BTreeSet<_> = partition.replicas.iter().map(|id| id.0 % racks).collect();
+        let used: SortedSet<_> = partition.replicas.iter().map(|id| id.0 % racks).collect();
         assert_eq!(used.len(), partition.replicas.len(), "seed {seed}: {partition:?}");
     }
     assert_eq!(even_out(&cluster).moves, [], "seed {seed}: the second run");
@@ -122,7 +120,7 @@ fn a_new_broker_gets_its_share_with_no_more_copies_than_it_takes() {
 #[test]
 fn uneven_leaders_are_mended_without_a_copy() {
     let plan = even_out(&cluster(3, 0, &[&[0, 1, 2][..]; 3]));
-    assert_eq!(ids(&plan).iter().map(|to| to[0]).collect::<BTreeSet<_>>(), [1, 2].into());
+    assert_eq!(ids(&plan).iter().map(|to| to[0]).collect::<SortedSet<_>>(), [1, 2].into());
     assert_eq!(plan.moves.iter().flat_map(Move::adding).count(), 0);
 }
 
@@ -154,7 +152,7 @@ fn a_drain_moves_only_the_replicas_of_its_brokers_and_keeps_the_racks() {
         let plan = drain(&cluster, &leaving).expect("there are brokers enough");
         for Move { from, to, .. } in &plan.moves {
             assert!(from.iter().all(|id| to.contains(id) != leaving.contains(id)), "{from:?} to {to:?}");
-            assert_eq!(to.iter().map(|id| id.0 % 3).collect::<BTreeSet<_>>().len(), to.len());
+            assert_eq!(to.iter().map(|id| id.0 % 3).collect::<SortedSet<_>>().len(), to.len());
         }
         assert!(leaving.iter().all(|id| plan.loads[id].1[Measure::Replicas] == 0.0));
     }

@@ -1,6 +1,5 @@
 //! The state that decisions read.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +8,7 @@ use metadata::{
     ConfigResource, ImageLoader, LeaderRecoveryState, MetadataImage, MetadataRecord, MetadataVersion,
     ReplayError, TopicImage,
 };
-use types::{ColdCollect, NodeId, Offset};
+use types::{NodeId, Offset, SortedMap};
 
 use crate::brokers::BrokerSessions;
 use crate::token_index::TokenIndex;
@@ -43,7 +42,7 @@ pub struct Controller {
     loader: ImageLoader,
     pub(crate) sessions: BrokerSessions,
     /// Offset of each broker's latest RegisterBrokerRecord: a broker that has read it knows its registration.
-    pub(crate) registered_at: BTreeMap<NodeId, Offset>,
+    pub(crate) registered_at: SortedMap<NodeId, Offset>,
     pub(crate) token_index: TokenIndex,
     unclean_elections: u64,
 }
@@ -53,8 +52,7 @@ impl Controller {
     pub fn new(settings: ControllerSettings, loader: ImageLoader) -> Self {
         // A broker that has read a snapshot knows the registrations in it.
         let loaded = loader.latest().provenance.offset;
-        let registered_at =
-            loader.latest().cluster.brokers().map(|broker| (broker.id, loaded)).cold_collect();
+        let registered_at = loader.latest().cluster.brokers().map(|broker| (broker.id, loaded)).collect();
         let token_index = TokenIndex::of(loader.latest(), &settings.properties);
         Self {
             settings,

@@ -1,10 +1,9 @@
 //! AlterUserScramCredentials: users who authenticate with a password (KIP-554).
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use metadata::MetadataRecord;
 use protocol::records::remove_user_scram_credential_record::RemoveUserScramCredentialRecord;
 use security::sasl::{ITERATIONS_CREATED, ScramMechanism};
+use types::{SortedMap, SortedSet};
 
 use crate::batch_records::BatchRecords;
 use crate::scram::credential_record;
@@ -31,7 +30,7 @@ pub struct SaltedPassword {
 }
 
 /// What became of each user.
-pub type ScramOutcome = BTreeMap<String, Result<(), ControllerError>>;
+pub type ScramOutcome = SortedMap<String, Result<(), ControllerError>>;
 
 impl Controller {
     /// Sets and removes credentials. The changes of a user take effect all or none.
@@ -48,8 +47,8 @@ impl Controller {
             });
         }
         let mut outcomes = ScramOutcome::new();
-        let mut named = BTreeSet::new();
-        let mut of_users: BTreeMap<&str, Vec<MetadataRecord>> = BTreeMap::new();
+        let mut named = SortedSet::new();
+        let mut of_users: SortedMap<&str, Vec<MetadataRecord>> = SortedMap::new();
         for alteration in alterations {
             let outcome = outcomes.entry(alteration.user.clone()).or_insert(Ok(()));
             if outcome.is_err() {

@@ -1,9 +1,8 @@
 //! ListGroups, for one shard.
 
 use std::borrow::Borrow;
-use std::collections::BTreeSet;
 
-use types::ColdCollect;
+use types::SortedSet;
 
 use crate::ListedGroup;
 use crate::groups::AnyGroup;
@@ -25,8 +24,8 @@ const TYPES: [&str; 4] = ["classic", "consumer", "share", "streams"];
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupFilter {
     /// `None` lets all pass.
-    states: Option<BTreeSet<&'static str>>,
-    types: Option<BTreeSet<&'static str>>,
+    states: Option<SortedSet<&'static str>>,
+    types: Option<SortedSet<&'static str>>,
 }
 
 impl GroupFilter {
@@ -41,13 +40,13 @@ impl GroupFilter {
     }
 }
 
-fn known(words: &[String], names: &[&'static str]) -> Option<BTreeSet<&'static str>> {
+fn known(words: &[String], names: &[&'static str]) -> Option<SortedSet<&'static str>> {
     let known = |word: &String| {
         // Kafka's brokers know this state by the first name, and its clients send the second.
         let word = if word.trim().eq_ignore_ascii_case("not_ready") { "NotReady" } else { word.trim() };
         names.iter().copied().find(|name| name.eq_ignore_ascii_case(word))
     };
-    (!words.is_empty()).then(|| words.iter().filter_map(known).cold_collect())
+    (!words.is_empty()).then(|| words.iter().filter_map(known).collect())
 }
 
 /// The groups that pass, by id. `groups` are all that exist, as committed or with uncommitted changes.
@@ -81,7 +80,7 @@ mod tests {
     fn words_that_name_nothing_are_not_kept_and_match_nothing() {
         let words: Vec<String> = (0..1_000).map(|number| format!("state {number}")).collect();
         let filter = GroupFilter::new(&words, &[]);
-        assert_eq!((filter.states, filter.types), (Some(BTreeSet::new()), None));
+        assert_eq!((filter.states, filter.types), (Some(SortedSet::new()), None));
         let filter = GroupFilter::new(&[" stable".to_owned()], &["Classic".to_owned()]);
         assert_eq!((filter.states, filter.types), (Some(["Stable"].into()), Some(["classic"].into())));
     }

@@ -1,8 +1,6 @@
 //! The feature levels that this program supports.
 
-use std::collections::BTreeMap;
-
-use types::ColdCollect;
+use types::SortedMap;
 
 use crate::{MetadataImage, VersionRange};
 
@@ -27,8 +25,8 @@ const SUPPORTED: &[(&str, VersionRange)] = &[
 ];
 
 /// The levels that a node of this program registers with.
-pub fn supported_features() -> BTreeMap<String, VersionRange> {
-    SUPPORTED.iter().map(|(name, range)| ((*name).to_owned(), *range)).cold_collect()
+pub fn supported_features() -> SortedMap<String, VersionRange> {
+    SUPPORTED.iter().map(|(name, range)| ((*name).to_owned(), *range)).collect()
 }
 
 /// The feature by which a broker's registration says that the broker has no remote storage. Its only level is 0, which every controller

@@ -1,9 +1,7 @@
 //! Which nodes apply ACLs for groups of users. Their registrations tell, by features whose only level is 0.
 
-use std::collections::BTreeMap;
-
 use security::GroupSource;
-use types::NodeId;
+use types::{NodeId, SortedMap};
 
 use crate::{ClusterImage, VersionRange};
 
@@ -47,7 +45,7 @@ impl ClusterImage {
         Some(format!("{nodes} would ignore an ACL for a group: upgrade or unregister such nodes first"))
     }
 
-    fn features_of_nodes(&self) -> impl Iterator<Item = (&str, NodeId, &BTreeMap<String, VersionRange>)> {
+    fn features_of_nodes(&self) -> impl Iterator<Item = (&str, NodeId, &SortedMap<String, VersionRange>)> {
         let brokers = self.brokers().map(|it| ("broker", it.id, &it.supported_features));
         brokers.chain(self.controllers().map(|it| ("controller", it.id, &it.supported_features)))
     }

@@ -1,8 +1,6 @@
 //! The state that results from the control records of the metadata log: voter sets and versions, by offset.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use types::{ColdCollect, NodeId, Offset};
+use types::{NodeId, Offset, SortedMap, SortedSet};
 
 use crate::{ControlRecord, KRaftVersion, VoterSet};
 
@@ -14,11 +12,11 @@ pub struct ControlRecordsState {
     static_voters: VoterSet,
     /// Voter sets by the offset of their record; those of a snapshot have the last offset that it contains, −1 for the
     /// snapshot that formatting creates.
-    voters: BTreeMap<Offset, VoterSet>,
+    voters: SortedMap<Offset, VoterSet>,
     /// Versions by the offset of their record.
-    kraft_versions: BTreeMap<Offset, KRaftVersion>,
+    kraft_versions: SortedMap<Offset, KRaftVersion>,
     /// The voters that each leader knew, by the offset of the record that opens its epoch.
-    known_to_leaders: BTreeMap<Offset, BTreeSet<NodeId>>,
+    known_to_leaders: SortedMap<Offset, SortedSet<NodeId>>,
 }
 
 /// A `kraft.version` in the log that this node does not support.
@@ -55,7 +53,7 @@ impl ControlRecordsState {
                 self.kraft_versions.insert(offset, version);
             }
             ControlRecord::LeaderChange(record) => {
-                let voters = record.voters.iter().map(|voter| NodeId(voter.voter_id)).cold_collect();
+                let voters = record.voters.iter().map(|voter| NodeId(voter.voter_id)).collect();
                 self.known_to_leaders.insert(offset, voters);
             }
             ControlRecord::SnapshotHeader(_) | ControlRecord::SnapshotFooter(_) => {}
@@ -126,7 +124,7 @@ impl ControlRecordsState {
 }
 
 /// Drops entries before `offset`, except the last of them, which is still valid at `offset`.
-fn forget_before<T>(history: &mut BTreeMap<Offset, T>, offset: Offset) {
+fn forget_before<T>(history: &mut SortedMap<Offset, T>, offset: Offset) {
     if let Some(in_force) = history.range(..=offset).next_back().map(|(known, _)| *known) {
         *history = history.split_off(&in_force);
     }

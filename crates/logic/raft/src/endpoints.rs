@@ -1,8 +1,6 @@
 //! The endpoints of a voter.
 
-use std::collections::BTreeMap;
-
-use types::ColdCollect;
+use types::SortedMap;
 
 /// A host and port.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -24,7 +22,7 @@ impl std::fmt::Display for Endpoint {
 
 /// A voter's endpoints by the name of the controller listener.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Endpoints(BTreeMap<String, Endpoint>);
+pub struct Endpoints(SortedMap<String, Endpoint>);
 
 impl Endpoints {
     /// One endpoint on one listener.
@@ -55,6 +53,6 @@ impl Endpoints {
 
 impl FromIterator<(String, Endpoint)> for Endpoints {
     fn from_iter<I: IntoIterator<Item = (String, Endpoint)>>(endpoints: I) -> Self {
-        Self(endpoints.into_iter().cold_collect())
+        Self(endpoints.into_iter().collect())
     }
 }

@@ -1,8 +1,6 @@
 //! The votes of one election.
 
-use std::collections::BTreeMap;
-
-use types::{ColdCollect, NodeId};
+use types::{NodeId, SortedMap};
 
 use crate::VoterSet;
 
@@ -10,7 +8,7 @@ use crate::VoterSet;
 #[derive(Clone, Debug)]
 pub(crate) struct EpochElection {
     /// `None` until the voter has answered.
-    votes: BTreeMap<NodeId, Option<Vote>>,
+    votes: SortedMap<NodeId, Option<Vote>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,7 +20,7 @@ pub(crate) enum Vote {
 impl EpochElection {
     /// An election among these voters in which nobody has voted.
     pub(crate) fn new(voters: &VoterSet) -> Self {
-        Self { votes: voters.ids().map(|id| (id, None)).cold_collect() }
+        Self { votes: voters.ids().map(|id| (id, None)).collect() }
     }
 
     /// Records a vote; `false` if the node is not a voter.

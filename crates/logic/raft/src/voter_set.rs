@@ -1,10 +1,9 @@
 //! The voters of the metadata quorum.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use protocol::records::voters_record::{self, VotersRecord};
-use types::{ColdCollect, NodeId};
+use types::{NodeId, SortedMap};
 
 use crate::{Endpoint, Endpoints, ReplicaKey};
 
@@ -21,7 +20,7 @@ pub struct VoterNode {
 
 /// The voters by node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct VoterSet(BTreeMap<NodeId, VoterNode>);
+pub struct VoterSet(SortedMap<NodeId, VoterNode>);
 
 impl VoterSet {
     /// The voters that `controller.quorum.voters` lists, each with its endpoint on the first controller listener.
@@ -121,7 +120,7 @@ impl fmt::Display for VoterSet {
 
 impl FromIterator<VoterNode> for VoterSet {
     fn from_iter<I: IntoIterator<Item = VoterNode>>(voters: I) -> Self {
-        Self(voters.into_iter().map(|voter| (voter.key.id, voter)).cold_collect())
+        Self(voters.into_iter().map(|voter| (voter.key.id, voter)).collect())
     }
 }
 

@@ -1,8 +1,6 @@
 //! The requests to a shard of the share coordinator, and the replies.
 
-use std::collections::BTreeSet;
-
-use types::{ErrorCode, LeaderEpoch, Offset, Uuid};
+use types::{ErrorCode, LeaderEpoch, Offset, SortedSet, Uuid};
 
 use crate::{SharePartitionKey, ShareState};
 
@@ -46,7 +44,7 @@ pub struct ReadSummary;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Maintain {
     /// Topics that no longer exist.
-    pub deleted_topics: BTreeSet<Uuid>,
+    pub deleted_topics: SortedSet<Uuid>,
 }
 
 /// The answer to [`Maintain`].

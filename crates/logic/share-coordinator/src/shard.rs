@@ -2,12 +2,10 @@
 
 mod progress;
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use coordinator::{
     CoordinatorRecord, MalformedRecord, Now, Shard, Step, Token, Uncommitted, Written, fit_into_batch,
 };
-use types::{ColdCollect, LeaderEpoch, Offset, ProducerEpoch, ProducerId, Uuid};
+use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, SortedMap, SortedSet, Uuid};
 
 use crate::record::{Snapshot, StateRecord};
 use crate::state::combine;
@@ -43,7 +41,7 @@ struct Entry {
 #[derive(Debug)]
 pub struct ShareShard {
     settings: ShareSettings,
-    entries: BTreeMap<SharePartitionKey, Entry>,
+    entries: SortedMap<SharePartitionKey, Entry>,
     previous: Uncommitted<(SharePartitionKey, Option<Entry>)>,
     /// The end of the log.
     end: Offset,
@@ -61,14 +59,14 @@ struct Call<'a> {
 impl ShareShard {
     /// An empty shard.
     pub fn new(settings: ShareSettings) -> Self {
-        let entries = BTreeMap::new();
+        let entries = SortedMap::new();
         let previous = Uncommitted::default();
         Self { settings, entries, previous, end: Offset(0), has_grown: false, batch_bytes_max: usize::MAX }
     }
 
     /// The topics for which the shard has state.
-    pub fn topics(&self) -> BTreeSet<Uuid> {
-        self.entries.keys().map(|key| key.partition.topic_id).cold_collect()
+    pub fn topics(&self) -> SortedSet<Uuid> {
+        self.entries.keys().map(|key| key.partition.topic_id).collect()
     }
 
     fn initialize(

@@ -3,11 +3,10 @@
 //! The answers are those of Kafka's ClientMetricsManager, with a receiver of metrics configured. Times are milliseconds since an
 //! origin that the caller chooses.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use types::Uuid;
 use types::java_order::hash_of_id;
+use types::{SortedMap, Uuid};
 
 use crate::java_order::{place_in_map, sort_as_grown_set};
 use crate::{ClientTraits, Subscription};
@@ -88,12 +87,12 @@ pub enum Refusal {
 #[derive(Debug)]
 pub struct Instances<C> {
     settings: TelemetrySettings,
-    subscriptions: BTreeMap<String, Subscription>,
+    subscriptions: SortedMap<String, Subscription>,
     /// Increases with every change of `subscriptions`.
     version: u64,
-    instances: BTreeMap<Uuid, Instance<C>>,
+    instances: SortedMap<Uuid, Instance<C>>,
     /// The ids of `instances` by their last use.
-    by_use: BTreeMap<u64, Uuid>,
+    by_use: SortedMap<u64, Uuid>,
     uses: u64,
 }
 
@@ -118,10 +117,10 @@ impl<C: Connection> Instances<C> {
     pub fn new(settings: TelemetrySettings) -> Self {
         Self {
             settings,
-            subscriptions: BTreeMap::new(),
+            subscriptions: SortedMap::new(),
             version: 0,
-            instances: BTreeMap::new(),
-            by_use: BTreeMap::new(),
+            instances: SortedMap::new(),
+            by_use: SortedMap::new(),
             uses: 0,
         }
     }

@@ -1,8 +1,6 @@
 //! How a leader replaces a segment that the store has lost.
 
-use std::collections::BTreeSet;
-
-use types::{Offset, Uuid};
+use types::{Offset, SortedSet, Uuid};
 
 use crate::lineage::Lineage;
 use crate::segment::RemoteSegment;
@@ -22,7 +20,7 @@ impl Lineage<'_> {
     pub fn repair(
         &self,
         lost: &RemoteSegment,
-        missing: &BTreeSet<Uuid>,
+        missing: &SortedSet<Uuid>,
         log_start: Offset,
         local_start: Offset,
     ) -> Option<Repair> {

@@ -1,10 +1,8 @@
 //! ListTransactions, for one shard (KIP-664, KIP-994). The caller applies patterns of ids (KIP-1152,
 //! [`crate::IdPattern`]) to the result, because matching may take time, and must not block other requests.
 
-use std::collections::BTreeSet;
-
 use coordinator::Now;
-use types::ProducerId;
+use types::{ProducerId, SortedSet};
 
 use crate::{Transaction, TransactionShard, TransactionState};
 
@@ -17,7 +15,7 @@ pub struct ListTransactions {
     /// In one of the states.
     pub states: StateFilter,
     /// Of one of the producers.
-    pub producer_ids: BTreeSet<ProducerId>,
+    pub producer_ids: SortedSet<ProducerId>,
     /// Whose transaction began more than so many milliseconds ago; a negative value accepts all. As in Kafka, those
     /// that never began one are accepted, too.
     pub longer_than_ms: i64,
@@ -27,9 +25,9 @@ pub struct ListTransactions {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StateFilter {
     /// `None` if the request has no names.
-    wanted: Option<BTreeSet<TransactionState>>,
+    wanted: Option<SortedSet<TransactionState>>,
     /// Unknown names.
-    unknown: BTreeSet<String>,
+    unknown: SortedSet<String>,
 }
 
 impl StateFilter {
@@ -48,7 +46,7 @@ impl StateFilter {
     }
 
     /// The unknown names.
-    pub fn into_unknown(self) -> BTreeSet<String> {
+    pub fn into_unknown(self) -> SortedSet<String> {
         self.unknown
     }
 

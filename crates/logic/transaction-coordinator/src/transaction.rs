@@ -1,9 +1,7 @@
 //! The stored state of a transactional id, and its transitions: each is a function from one state to the next.
 
-use std::collections::BTreeSet;
-
 use coordinator::Now;
-use types::{ColdCollect, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
+use types::{ProducerEpoch, ProducerId, SortedSet, TopicPartition, TransactionVersion};
 
 use crate::{Decision, TransactionError, TransactionState};
 
@@ -45,7 +43,7 @@ pub struct Transaction {
     /// The transaction timeout; `i32::MAX` if an external coordinator decides (KIP-939).
     pub timeout_ms: i32,
     /// The partitions of the transaction, until it is complete.
-    pub partitions: BTreeSet<TopicPartition>,
+    pub partitions: SortedSet<TopicPartition>,
     /// When the transaction began, also after its end; −1 if there was none. Milliseconds since 1970.
     pub started_at_ms: i64,
     /// When its last record was written. Milliseconds since 1970.
@@ -64,7 +62,7 @@ impl Transaction {
             next_producer_id: ProducerId::NONE,
             last_epoch: ProducerEpoch::NONE,
             timeout_ms,
-            partitions: BTreeSet::new(),
+            partitions: SortedSet::new(),
             started_at_ms: -1,
             updated_at_ms: now.clock_ms,
             client_version: TransactionVersion::V0,
@@ -100,7 +98,7 @@ impl Transaction {
     }
 
     /// The next state, with these partitions.
-    fn changed(&self, state: TransactionState, partitions: BTreeSet<TopicPartition>, now: Now) -> Self {
+    fn changed(&self, state: TransactionState, partitions: SortedSet<TopicPartition>, now: Now) -> Self {
         Self {
             state,
             producer: self.producer,
@@ -121,7 +119,7 @@ impl Transaction {
             last_epoch,
             timeout_ms,
             started_at_ms: -1,
-            ..self.changed(TransactionState::Empty, BTreeSet::new(), now)
+            ..self.changed(TransactionState::Empty, SortedSet::new(), now)
         }
     }
 
@@ -163,11 +161,11 @@ impl Transaction {
     /// Adds partitions; the first ones begin the transaction.
     pub(crate) fn with_partitions(
         &self,
-        partitions: &BTreeSet<TopicPartition>,
+        partitions: &SortedSet<TopicPartition>,
         client_version: TransactionVersion,
         now: Now,
     ) -> Self {
-        let all = self.partitions.union(partitions).cloned().cold_collect();
+        let all = self.partitions.union(partitions).cloned().collect();
         let mut next = self.changed(TransactionState::Ongoing, all, now);
         if self.state.is_idle() {
             next.started_at_ms = now.clock_ms;
@@ -251,7 +249,7 @@ impl Transaction {
             TransactionState::PrepareCommit => TransactionState::CompleteCommit,
             _ => TransactionState::CompleteAbort,
         };
-        let mut complete = self.changed(state, BTreeSet::new(), now);
+        let mut complete = self.changed(state, SortedSet::new(), now);
         complete.producer = self.producer_when_complete();
         complete.next_producer_id = ProducerId::NONE;
         complete

@@ -1,11 +1,10 @@
 //! The transactional ids of one shard, with indexes by deadline and by missing markers, and the committed states of
 //! those with uncommitted changes.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use coordinator::{Now, Token, Uncommitted};
-use types::{Offset, TopicPartition};
+use types::{Offset, SortedMap, SortedSet, TopicPartition};
 
 use crate::{Transaction, TransactionState};
 
@@ -15,11 +14,11 @@ pub(crate) type TransactionalId = Arc<str>;
 /// The transactional ids of one shard.
 #[derive(Debug, Default)]
 pub(crate) struct Transactions {
-    by_id: BTreeMap<TransactionalId, Entry>,
+    by_id: SortedMap<TransactionalId, Entry>,
     /// Open transactions with a timeout, by deadline; in `uptime_ms`.
-    deadlines: BTreeSet<(i64, TransactionalId)>,
+    deadlines: SortedSet<(i64, TransactionalId)>,
     /// Decided transactions that were not handed out to the driver.
-    to_hand_out: BTreeSet<TransactionalId>,
+    to_hand_out: SortedSet<TransactionalId>,
     /// The earlier state of changed transactional ids; `None` if the id was new.
     befores: Uncommitted<(TransactionalId, Option<Entry>)>,
 }
@@ -52,7 +51,7 @@ pub(crate) enum Progress {
         /// The token with which its markers were handed out.
         handed_out: Option<Token>,
         /// The partitions without a marker.
-        unwritten: BTreeSet<TopicPartition>,
+        unwritten: SortedSet<TopicPartition>,
     },
 }
 
@@ -183,7 +182,7 @@ impl Transactions {
 
     /// All of them, as committed, in order.
     pub(crate) fn iter_committed(&self) -> impl Iterator<Item = (&str, &Transaction)> {
-        let mut committed: BTreeMap<&str, Option<&Entry>> = BTreeMap::new();
+        let mut committed: SortedMap<&str, Option<&Entry>> = SortedMap::new();
         for (id, before) in self.befores.iter() {
             committed.entry(id).or_insert(before.as_ref());
         }

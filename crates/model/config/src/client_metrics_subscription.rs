@@ -1,8 +1,6 @@
 //! What a subscription to clients' metrics (KIP-714) asks for, with the defaults of the keys that it does not set.
 
-use std::collections::BTreeMap;
-
-use types::ColdCollect;
+use types::SortedMap;
 
 use crate::client_metrics_keys::{ClientMetricsKey, INTERVAL, MATCH, METRICS};
 use crate::node_key::Value;
@@ -15,13 +13,13 @@ pub struct ClientMetricsSubscription {
     /// The time between two reports of a client.
     pub interval_ms: i32,
     /// Patterns of Java, by the property of clients that each of them has to match. Empty: all clients match.
-    pub matches: BTreeMap<String, String>,
+    pub matches: SortedMap<String, String>,
 }
 
 impl ClientMetricsSubscription {
     /// The subscription with these settings. Values that their keys do not take are passed over: the controller has refused them, so
     /// they come from other programs.
-    pub fn new(settings: &BTreeMap<String, String>) -> Self {
+    pub fn new(settings: &SortedMap<String, String>) -> Self {
         let value = |name: &str| {
             let key = &ClientMetricsKey::find(name)?.key;
             let own = settings.get(name).and_then(|text| key.parse(text).ok());
@@ -42,7 +40,7 @@ impl ClientMetricsSubscription {
         Self {
             metrics: list(METRICS),
             interval_ms,
-            matches: list(MATCH).into_iter().filter_map(pair).cold_collect(),
+            matches: list(MATCH).into_iter().filter_map(pair).collect(),
         }
     }
 }

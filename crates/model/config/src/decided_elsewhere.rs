@@ -51,7 +51,8 @@ impl BrokerLayers<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
+
+    use types::SortedMap;
 
     use super::*;
     use crate::properties::Properties;
@@ -63,7 +64,7 @@ mod tests {
         let mut properties = Properties::default();
         written.iter().for_each(|(key, value)| properties.set(*key, *value));
         let dynamic = dynamic.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-        let none = BTreeMap::new();
+        let none = SortedMap::new();
         let layers =
             BrokerLayers { properties: &properties, dynamic_default: &dynamic, dynamic_broker: &none };
         let found: Vec<_> = layers.decided_elsewhere(roles).into_iter().map(|it| it.key).collect();

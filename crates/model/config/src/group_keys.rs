@@ -1,9 +1,8 @@
 //! Every group key of Apache Kafka 4.4.0: the broker key that gives its default, and the broker keys that bound it.
 
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use types::ColdCollect;
+use types::SortedMap;
 
 use crate::node_error::ConfigError;
 use crate::node_key::KeyType::{self, *};
@@ -161,8 +160,8 @@ impl GroupKey {
 
     /// The key of this name.
     pub fn find(name: &str) -> Option<&'static GroupKey> {
-        static BY_NAME: LazyLock<BTreeMap<&str, &GroupKey>> =
-            LazyLock::new(|| GroupKey::all().iter().map(|key| (key.key.name, key)).cold_collect());
+        static BY_NAME: LazyLock<SortedMap<&str, &GroupKey>> =
+            LazyLock::new(|| GroupKey::all().iter().map(|key| (key.key.name, key)).collect());
         BY_NAME.get(name).copied()
     }
 

@@ -20,7 +20,6 @@ mod group_layers;
 mod http_service_config;
 mod image_files;
 mod internal_topics;
-mod java_pattern;
 mod java_values;
 mod key_kips;
 mod key_measure;

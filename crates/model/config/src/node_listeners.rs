@@ -1,9 +1,8 @@
 //! Listeners: where a node accepts connections, and what it tells others about that.
 
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::collections::BTreeMap;
 
-use types::{NodeId, SecurityProtocol};
+use types::{NodeId, SecurityProtocol, SortedMap};
 
 use crate::node_error::ConfigError;
 use crate::node_values::NodeValues;
@@ -60,7 +59,7 @@ pub(crate) struct ListenerSettings {
     pub(crate) advertised: Vec<Endpoint>,
     pub(crate) controller_names: Vec<String>,
     pub(crate) inter_broker_name: String,
-    pub(crate) protocols: BTreeMap<String, SecurityProtocol>,
+    pub(crate) protocols: SortedMap<String, SecurityProtocol>,
 }
 
 impl ListenerSettings {
@@ -87,10 +86,10 @@ fn protocols(
     values: &NodeValues,
     roles: Roles,
     controller_names: &[String],
-) -> Result<BTreeMap<String, SecurityProtocol>, ConfigError> {
+) -> Result<SortedMap<String, SecurityProtocol>, ConfigError> {
     const KEY: &str = "listener.security.protocol.map";
     let text = values.text(KEY).unwrap_or_default();
-    let mut map = BTreeMap::new();
+    let mut map = SortedMap::new();
     let invalid = |expected: &str| ConfigError::Invalid {
         key: KEY.to_owned(),
         value: text.clone(),
@@ -120,7 +119,7 @@ fn protocols(
 /// settings have to say what it needs.
 fn protect_unlisted_controller(
     name: &str,
-    protocols: &mut BTreeMap<String, SecurityProtocol>,
+    protocols: &mut SortedMap<String, SecurityProtocol>,
 ) -> Result<(), ConfigError> {
     if protocols.values().all(|protocol| *protocol == SecurityProtocol::Plaintext) {
         protocols.entry(name.to_owned()).or_insert(SecurityProtocol::Plaintext);
@@ -130,7 +129,7 @@ fn protect_unlisted_controller(
 
 fn listeners(
     values: &NodeValues,
-    protocols: &BTreeMap<String, SecurityProtocol>,
+    protocols: &SortedMap<String, SecurityProtocol>,
 ) -> Result<Vec<Listener>, ConfigError> {
     const KEY: &str = "listeners";
     let mut listeners: Vec<Listener> = Vec::new();
@@ -161,7 +160,7 @@ fn listeners(
 fn advertised(
     values: &NodeValues,
     roles: Roles,
-    protocols: &BTreeMap<String, SecurityProtocol>,
+    protocols: &SortedMap<String, SecurityProtocol>,
     listeners: &[Listener],
     controller_names: &[String],
     host_name: &str,
@@ -232,7 +231,7 @@ fn why_unreachable(host: &str) -> Option<&'static str> {
 fn inter_broker_name(
     values: &NodeValues,
     roles: Roles,
-    protocols: &BTreeMap<String, SecurityProtocol>,
+    protocols: &SortedMap<String, SecurityProtocol>,
     advertised: &[Endpoint],
     controller_names: &[String],
 ) -> Result<String, ConfigError> {
@@ -293,7 +292,7 @@ fn check_protocol(
     key: &'static str,
     entry: &str,
     name: &str,
-    protocols: &BTreeMap<String, SecurityProtocol>,
+    protocols: &SortedMap<String, SecurityProtocol>,
 ) -> Result<(), ConfigError> {
     if protocols.contains_key(name) {
         return Ok(());

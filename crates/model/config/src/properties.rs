@@ -1,13 +1,13 @@
 //! The syntax of `server.properties`: Java's `.properties`.
 
-use std::collections::BTreeMap;
+use types::SortedMap;
 
 use crate::node_error::ConfigError;
 use crate::node_key::NodeKey;
 
 /// Keys and values as they were written, before any of them is checked; the last of a repeated key counts.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Properties(BTreeMap<String, String>);
+pub struct Properties(SortedMap<String, String>);
 
 impl Properties {
     /// The properties in the bytes of a file (ISO 8859-1 and `\u` escapes, as Java reads them).

@@ -76,7 +76,8 @@ impl BrokerLayers<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
+
+    use types::SortedMap;
 
     use super::*;
     use crate::Properties;
@@ -94,7 +95,7 @@ mod tests {
 
     #[test]
     fn the_rate_of_one_broker_counts_before_that_of_all() {
-        let set = |pairs: &[(&str, &str)]| -> BTreeMap<String, String> {
+        let set = |pairs: &[(&str, &str)]| -> SortedMap<String, String> {
             pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
         };
         let all = set(&[
@@ -104,7 +105,7 @@ mod tests {
         let own = set(&[("leader.replication.throttled.rate", "30")]);
         let mut properties = Properties::default();
         properties.set("follower.replication.throttled.rate".to_owned(), "1".to_owned());
-        let (none, properties) = (BTreeMap::new(), &properties);
+        let (none, properties) = (SortedMap::new(), &properties);
         let rates = |dynamic_default, dynamic_broker| {
             BrokerLayers { properties, dynamic_default, dynamic_broker }.replication_rates()
         };

@@ -1,9 +1,8 @@
 //! One topic key as data: what it takes, what it means, and which broker keys give it its default.
 
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use types::ColdCollect;
+use types::SortedMap;
 
 use crate::node_error::ConfigError;
 use crate::node_key::{KeyType, NodeKey, Support, Valid, Value};
@@ -57,8 +56,8 @@ impl TopicKey {
 
     /// The key of this name, also if Kafka does not have it.
     pub fn find(name: &str) -> Option<&'static TopicKey> {
-        static BY_NAME: LazyLock<BTreeMap<&str, &TopicKey>> =
-            LazyLock::new(|| TopicKey::accepted().map(|key| (key.name(), key)).cold_collect());
+        static BY_NAME: LazyLock<SortedMap<&str, &TopicKey>> =
+            LazyLock::new(|| TopicKey::accepted().map(|key| (key.name(), key)).collect());
         BY_NAME.get(name).copied()
     }
 
@@ -159,4 +158,4 @@ pub(crate) const fn topic_key(
 }
 
 /// A topic's own settings, as they were set.
-pub type TopicOverrides = BTreeMap<String, String>;
+pub type TopicOverrides = SortedMap<String, String>;

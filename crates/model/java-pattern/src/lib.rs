@@ -16,9 +16,11 @@ mod options;
 mod reader;
 mod replacement;
 mod translate;
+mod validity;
 
 pub use compile::{Compiled, compile};
 pub use linear::{LinearPattern, PatternError};
 pub use options::{Engine, LineEnds, Options};
 pub use reader::unquoted;
 pub use replacement::{MissingGroup, Replacement};
+pub use validity::is_valid_in_java;

@@ -21,6 +21,7 @@ mod recent;
 pub mod rfc3339;
 mod samples;
 mod security_protocol;
+pub mod sorted;
 pub mod spelling;
 mod subject;
 mod topic;
@@ -40,6 +41,7 @@ pub use numbers::{
 pub use recent::Recent;
 pub use samples::{Sample, SampleWindows, Samples};
 pub use security_protocol::SecurityProtocol;
+pub use sorted::{SortedMap, SortedSet};
 pub use subject::topic_of_subject;
 pub use topic::{REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, TopicName, TopicPartition};
 pub use transaction_version::TransactionVersion;

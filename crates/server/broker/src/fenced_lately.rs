@@ -1,11 +1,10 @@
 //! The brokers that were fenced in the last second: clients may not have heard of it.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use metadata::MetadataImage;
 use tokio::time::Instant;
-use types::{Mutex, NodeId};
+use types::{Mutex, NodeId, SortedMap};
 
 /// How long a broker counts as fenced lately.
 const LATELY: Duration = Duration::from_secs(1);
@@ -13,7 +12,7 @@ const LATELY: Duration = Duration::from_secs(1);
 /// When brokers were fenced.
 #[derive(Debug, Default)]
 pub(crate) struct FencedLately {
-    since: Mutex<BTreeMap<NodeId, Instant>>,
+    since: Mutex<SortedMap<NodeId, Instant>>,
 }
 
 impl FencedLately {

@@ -4,14 +4,13 @@
 //! serve them with one commit of its journal; what comes meanwhile waits for the next round. A disk that hangs holds up its own directory
 //! alone. Without records there is nothing to do.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use io::TaskSet;
 use tokio::sync::{Notify, watch};
 use tokio::time::sleep;
-use types::Mutex;
+use types::{Mutex, SortedMap, SortedSet};
 
 use crate::partition::Partition;
 use crate::replica_fetcher::ReplicaFetcherManager;
@@ -54,7 +53,7 @@ impl LogSyncs {
 pub async fn run(fetchers: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver<bool>) {
     let partitions = fetchers.partitions().clone();
     // By data directory: partitions that wait, and directories with a round under way.
-    let (mut waiting, mut busy) = (BTreeMap::<_, Vec<Arc<Partition>>>::new(), BTreeSet::new());
+    let (mut waiting, mut busy) = (SortedMap::<_, Vec<Arc<Partition>>>::new(), SortedSet::new());
     let mut rounds = TaskSet::new();
     loop {
         tokio::select! {
@@ -69,7 +68,7 @@ pub async fn run(fetchers: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver
             }
         }
         let (free, held) =
-            waiting.into_iter().partition::<BTreeMap<_, _>, _>(|(directory, _)| !busy.contains(directory));
+            waiting.into_iter().partition::<SortedMap<_, _>, _>(|(directory, _)| !busy.contains(directory));
         waiting = held;
         for (directory, due) in free {
             busy.insert(directory);

@@ -1,9 +1,7 @@
 //! The loggers of a node, which clients can list and configure (KIP-412).
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use config::{ConfigChange, ConfigOperation, ConfigSource, DescribedConfig};
-use types::ColdCollect;
+use types::{SortedMap, SortedSet};
 
 pub use config::{LogLevel, Loggers, ROOT_LOGGER};
 
@@ -72,11 +70,11 @@ pub fn alter(
 }
 
 fn accepted(
-    levels: &BTreeMap<String, LogLevel>,
+    levels: &SortedMap<String, LogLevel>,
     changes: &[ConfigChange],
 ) -> Result<Vec<(String, Option<LogLevel>)>, LoggerError> {
     let invalid = |reason| Err(LoggerError::Invalid { reason });
-    let names: BTreeSet<_> = changes.iter().map(|change| &change.name).cold_collect();
+    let names: SortedSet<_> = changes.iter().map(|change| &change.name).collect();
     if names.len() != changes.len() {
         return invalid("a logger is changed more than once");
     }
@@ -114,7 +112,7 @@ mod tests {
     use super::*;
 
     fn check(changes: &[(&str, ConfigOperation, Option<&str>)], fine: bool) {
-        let levels = BTreeMap::from([
+        let levels = SortedMap::from([
             ("root".to_owned(), LogLevel::Info),
             ("kafka.server".to_owned(), LogLevel::Info),
         ]);

@@ -1,13 +1,12 @@
 //! The other brokers of the cluster, called on the listener for brokers.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use metadata::MetadataImage;
 use net::client::{ApiConnection, ApiConnectionSettings, CallError};
 use protocol::{Request, load_tags};
 use types::load::BrokerLoad;
-use types::{Mutex, NodeId};
+use types::{Mutex, NodeId, SortedMap};
 
 /// Connections to other brokers, opened when they are needed; all calls to a broker share one.
 #[derive(Debug)]
@@ -15,7 +14,7 @@ pub struct Peers {
     settings: ApiConnectionSettings,
     /// `inter.broker.listener.name`.
     listener: String,
-    connections: Mutex<BTreeMap<NodeId, Arc<ApiConnection>>>,
+    connections: Mutex<SortedMap<NodeId, Arc<ApiConnection>>>,
 }
 
 impl Peers {

@@ -1,6 +1,5 @@
 //! The interface of the controller: cheap to clone, one method for each request.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -28,7 +27,7 @@ use quorum::{FollowerService, KRaftVersion, QuorumActivity, QuorumInfo, UpgradeR
 use quota::Client;
 use security::acl::{Acl, AclFilter};
 use tokio::sync::{mpsc, oneshot, watch};
-use types::{BrokerEpoch, ErrorCode, NodeId, TopicPartition};
+use types::{BrokerEpoch, ErrorCode, NodeId, SortedSet, TopicPartition};
 
 use crate::broker_contacts::HeartbeatConnection;
 use crate::controller_driver::{ControllerContext, Message};
@@ -352,7 +351,7 @@ impl ControllerHandle {
     pub async fn alter_client_quotas(
         &self,
         alterations: Vec<QuotaAlteration>,
-        unresolvable: BTreeSet<String>,
+        unresolvable: SortedSet<String>,
         validate_only: bool,
     ) -> Result<QuotaOutcome, CallError> {
         self.decide(move |context| {

@@ -4,8 +4,6 @@
 //! DESCRIBE on the token, and with DESCRIBE_TOKENS on its owner. Errors: DELEGATION_TOKEN_REQUEST_NOT_ALLOWED,
 //! DELEGATION_TOKEN_AUTH_DISABLED.
 
-use std::collections::BTreeSet;
-
 use config::Properties;
 use metadata::MetadataImage;
 use net::Request;
@@ -15,7 +13,7 @@ use protocol::messages::describe_delegation_token_response::{
 };
 use protocol::records::delegation_token_record::DelegationTokenRecord;
 use security::TokenSecret;
-use types::{ColdCollect, ErrorCode};
+use types::{ErrorCode, SortedSet};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::common::token_requests::{self, REQUESTER_SINCE};
@@ -40,8 +38,8 @@ pub(crate) fn handle(
             return exchange::answer(&request.header, &response);
         }
     };
-    let asked: Option<BTreeSet<String>> = body.owners.map(|owners| {
-        owners.iter().map(|it| format!("{}:{}", it.principal_type, it.principal_name)).cold_collect()
+    let asked: Option<SortedSet<String>> = body.owners.map(|owners| {
+        owners.iter().map(|it| format!("{}:{}", it.principal_type, it.principal_name)).collect()
     });
     authorizer.note_list(request);
     let principal = client.principal().to_string();

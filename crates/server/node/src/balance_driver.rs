@@ -2,7 +2,6 @@
 //!
 //! It does nothing while `milena.balance.enable` is false, or another controller is active: Milena's has its own, Apache Kafka's none.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +12,7 @@ use io::TaskSet;
 use metadata::{ConfigResource, MetadataImage};
 use tokio::time::{Instant, sleep};
 use types::load::BrokerLoad;
-use types::{NodeId, TopicPartition};
+use types::{NodeId, SortedMap, TopicPartition};
 
 use crate::Environment;
 use crate::broker_options::peers;
@@ -120,14 +119,14 @@ impl BalanceDriver {
     }
 
     /// What the active brokers answer on `inter.broker.listener.name`.
-    async fn reports(&self, image: &Arc<MetadataImage>) -> BTreeMap<NodeId, BrokerLoad> {
+    async fn reports(&self, image: &Arc<MetadataImage>) -> SortedMap<NodeId, BrokerLoad> {
         let unknown = |reason: &dyn std::fmt::Display| {
             tracing::warn!(%reason, "balancing: the load of a broker is not known; its partitions may count by their number alone");
         };
         let link = self.security.link_to_brokers(&self.config, &self.environment);
         let advice = "a controller asks brokers at its own inter.broker.listener.name";
         let Ok(link) = link.inspect_err(|error| unknown(&format!("{error}; {advice}"))) else {
-            return BTreeMap::new();
+            return SortedMap::new();
         };
         let peers: Arc<Peers> = Arc::new(peers(&self.config, &self.environment, &link));
         let mut calls = TaskSet::new();
@@ -135,7 +134,7 @@ impl BalanceDriver {
             let (peers, image) = (peers.clone(), image.clone());
             calls.spawn(async move { (id, peers.load(&image, id).await) });
         }
-        let mut reports = BTreeMap::new();
+        let mut reports = SortedMap::new();
         for (id, answer) in calls.join_all().await {
             match answer {
                 Ok(Some(load)) => _ = reports.insert(id, load),

@@ -7,7 +7,6 @@ use quorum::{
     Endpoint, Endpoints, FetchLimits, FollowerTimeouts, LocalReplica, QuorumOptions, QuorumTimeouts,
     ReplicaKey, VoterSet,
 };
-use types::ColdCollect;
 
 use crate::Environment;
 use crate::broker_options::{client_quota_windows, endpoint as endpoint_of, millis, sample_windows};
@@ -91,7 +90,7 @@ pub(crate) fn controller_options(
                 .map(|(name, endpoint)| {
                     (name.to_owned(), endpoint_of(config, name, &endpoint.host, endpoint.port))
                 })
-                .cold_collect(),
+                .collect(),
             features,
         },
         broker_listener: config.inter_broker_listener_name.clone(),

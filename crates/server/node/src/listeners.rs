@@ -1,6 +1,5 @@
 //! The sockets of a node: bound first, because what is advertised may depend on the port, served once there is a node.
 
-use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::net::{IpAddr, ToSocketAddrs};
 use std::sync::Arc;
@@ -13,7 +12,7 @@ use net::server::{
     BindError, ConnectionLimits, FirstRequestLimits, Listener, ListenerSettings, Server, ServerSettings,
 };
 use tokio::sync::watch;
-use types::ColdCollect;
+use types::SortedMap;
 
 use crate::broker_options::client_quota_windows;
 use crate::directories::KnownPort;
@@ -250,25 +249,25 @@ fn connection_limits(config: &NodeConfig, side: Side, descriptors: Descriptors) 
         max_connections_per_ip: limit(connections.max_connections_per_ip),
         max_connections_per_ip_overrides: overrides
             .flat_map(|(host, value)| by_address(host, limit(*value)))
-            .cold_collect(),
+            .collect(),
         max_connections_per_listener: (config.listeners.iter())
             .map(|listener| (listener.name.clone(), limit(listener.max_connections).min(places)))
-            .cold_collect(),
+            .collect(),
         max_creation_rate: rate(connections.max_connection_creation_rate),
         max_creation_rate_per_listener: (config.listeners.iter())
             .map(|listener| (listener.name.clone(), rate(listener.max_connection_creation_rate)))
-            .cold_collect(),
+            .collect(),
         inter_broker_listener: Some(config.inter_broker_listener_name.clone()),
     }
 }
 
 /// The addresses of a host in `max.connections.per.ip.overrides`; one that cannot be resolved is logged and ignored.
-fn by_address(host: &str, limit: usize) -> BTreeMap<IpAddr, usize> {
+fn by_address(host: &str, limit: usize) -> SortedMap<IpAddr, usize> {
     match (host, 0).to_socket_addrs() {
-        Ok(addresses) => addresses.map(|address| (address.ip(), limit)).cold_collect(),
+        Ok(addresses) => addresses.map(|address| (address.ip(), limit)).collect(),
         Err(error) => {
             tracing::warn!(host, %error, "max.connections.per.ip.overrides names a host without address");
-            BTreeMap::new()
+            SortedMap::new()
         }
     }
 }

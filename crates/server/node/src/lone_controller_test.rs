@@ -1,6 +1,5 @@
 //! A controller alone, and a broker on another node that follows it.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
@@ -23,7 +22,7 @@ use protocol::messages::metadata_request::MetadataRequest;
 use protocol::messages::metadata_response::MetadataResponse;
 use tokio::io::duplex;
 use tokio::task::AbortHandle;
-use types::{Mutex, NodeId};
+use types::{Mutex, NodeId, SortedSet};
 
 use crate::assembly::{Progress, Silent};
 use crate::directories::forget_directory;
@@ -227,7 +226,7 @@ async fn clients_are_sent_to_each_live_broker_for_administration() {
     let other = [("node.id", "2")];
     let _other = start_broker_with(&SimulatedDisk::default(), &network, &cluster_id, &other).await;
     let broker = start_broker(&SimulatedDisk::default(), &network, &cluster_id).await;
-    let mut named = BTreeSet::new();
+    let mut named = SortedSet::new();
     // The random numbers of a simulated node are always the same.
     for _ in 0..20 {
         let request = MetadataRequest { topics: Some(Vec::new()), ..Default::default() };

@@ -1,6 +1,5 @@
 //! A network between nodes of one process, for tests.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, MutexGuard};
 
 use net::Service;
@@ -8,7 +7,7 @@ use net::client::Connector;
 use net::server::{Server, ServerSettings};
 use tokio::io::{DuplexStream, duplex};
 use tokio::task::AbortHandle;
-use types::{Mutex, NodeId};
+use types::{Mutex, NodeId, SortedMap, SortedSet};
 
 /// Listeners by address, and the connections to them.
 #[derive(Clone, Default)]
@@ -16,9 +15,9 @@ pub(crate) struct Network(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
-    listeners: BTreeMap<String, (NodeId, Accept)>,
+    listeners: SortedMap<String, (NodeId, Accept)>,
     /// Nodes that reach nobody, and that nobody reaches.
-    cut: BTreeSet<NodeId>,
+    cut: SortedSet<NodeId>,
     connections: Vec<([NodeId; 2], AbortHandle)>,
 }
 

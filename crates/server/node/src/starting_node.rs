@@ -14,7 +14,7 @@ use metadata::{MetadataImage, NO_REMOTE_STORAGE, SCHEMA_VALIDATION, VersionRange
 use quorum::QuorumActivity;
 use remote_storage::RemoteSegments;
 use storage::log_dirs::LogDirs;
-use types::{BrokerEpoch, ColdCollect, ErrorCode, NodeId};
+use types::{BrokerEpoch, ErrorCode, NodeId};
 
 use crate::balance_driver::BalanceDriver;
 use crate::broker_options::{broker_settings, endpoint, log_settings, millis, peers, remote_segments};
@@ -198,7 +198,7 @@ fn registration(
             .map(|listener| {
                 (listener.name.clone(), endpoint(config, &listener.name, &listener.host, listener.port))
             })
-            .cold_collect(),
+            .collect(),
         features,
         rack: config.rack.clone(),
         directories: log_dirs.online_ids(),

@@ -1,6 +1,5 @@
 //! Reads the metadata log batch by batch, on a thread that may block.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, MutexGuard};
 
@@ -10,7 +9,7 @@ use raft::snapshot::{SnapshotFileName, SnapshotFileState};
 use raft::{OffsetAndEpoch, ReplicaLog};
 use record::Batches;
 use storage::{Log, ReadRequest, ReadUpTo};
-use types::{LeaderEpoch, Mutex, Offset};
+use types::{LeaderEpoch, Mutex, Offset, SortedSet};
 
 use crate::metadata_batch::{MetadataBatch, MetadataBatchError};
 use crate::metadata_log::MetadataLogError;
@@ -26,7 +25,7 @@ pub struct MetadataReader {
     disk: Disk,
     directory: PathBuf,
     /// Complete snapshots at or after the log's start.
-    snapshots: Arc<Mutex<BTreeSet<OffsetAndEpoch>>>,
+    snapshots: Arc<Mutex<SortedSet<OffsetAndEpoch>>>,
 }
 
 impl MetadataReader {
@@ -34,7 +33,7 @@ impl MetadataReader {
         log: Arc<Log>,
         disk: Disk,
         directory: PathBuf,
-        snapshots: BTreeSet<OffsetAndEpoch>,
+        snapshots: SortedSet<OffsetAndEpoch>,
     ) -> Self {
         Self { log, disk, directory, snapshots: Arc::new(Mutex::new(snapshots)) }
     }
@@ -45,7 +44,7 @@ impl MetadataReader {
     }
 
     /// The snapshots, locked.
-    pub(crate) fn snapshots(&self) -> MutexGuard<'_, BTreeSet<OffsetAndEpoch>> {
+    pub(crate) fn snapshots(&self) -> MutexGuard<'_, SortedSet<OffsetAndEpoch>> {
         self.snapshots.lock()
     }
 

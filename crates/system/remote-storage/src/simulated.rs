@@ -1,6 +1,5 @@
 //! A store on a simulated disk, with the faults that a test sets.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::{Arc, MutexGuard};
@@ -10,7 +9,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use io::disk::SimulatedDisk;
 use io::{Blocking, Clock, Disk, Entropy};
-use types::Mutex;
+use types::{Mutex, SortedMap};
 
 use crate::directory::Directory;
 use crate::{Cause, Key, ObjectStore, Page, StoreError, Upload};
@@ -53,7 +52,7 @@ pub struct SimulatedStore {
     objects: Arc<dyn ObjectStore>,
     clock: Clock,
     entropy: Entropy,
-    faults: Arc<Mutex<BTreeMap<Operation, Fault>>>,
+    faults: Arc<Mutex<SortedMap<Operation, Fault>>>,
 }
 
 struct SimulatedUpload(SimulatedStore, Box<dyn Upload>);
@@ -86,7 +85,7 @@ impl SimulatedStore {
         };
     }
 
-    fn faults(&self) -> MutexGuard<'_, BTreeMap<Operation, Fault>> {
+    fn faults(&self) -> MutexGuard<'_, SortedMap<Operation, Fault>> {
         self.faults.lock()
     }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use types::{ColdCollect, Offset};
+use types::Offset;
 
 use crate::{Log, LogError, failed_syncs};
 
@@ -90,7 +90,7 @@ impl Log {
             state.snapshots.mark_synced(*snapshot);
         }
         if !unsynced.is_empty() {
-            let bases = view.segments.iter().map(|segment| segment.base_offset).cold_collect();
+            let bases = view.segments.iter().map(|segment| segment.base_offset).collect();
             state.snapshots.remove_strays(&bases, STRAYS_KEPT)?;
         }
         self.settings.flushed_bytes.0.fetch_add(covered_bytes, Ordering::Relaxed);

@@ -3,8 +3,8 @@
 //! A file is written at the start of a segment, at a clean stop and after recovery. Files that are not at the start of
 //! a segment are leftovers, of which only one above all segments is kept.
 
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use types::SortedMap;
+
 use std::io::{self, IoSlice};
 use std::path::PathBuf;
 
@@ -12,7 +12,7 @@ use ::io::disk::OpenMode;
 use record::checksum::crc32c;
 use replication::ProducerState;
 use replication::producer_state::{BatchMetadata, ProducerEntry};
-use types::{ColdCollect, Offset, ProducerEpoch, ProducerId};
+use types::{Offset, ProducerEpoch, ProducerId, SortedSet};
 
 use crate::LogError;
 use crate::files::{DELETED, FileKind, LogDirectory};
@@ -96,7 +96,7 @@ fn decode_entry(entry: &[u8; ENTRY]) -> Option<ProducerEntry> {
 pub(crate) struct ProducerSnapshots {
     directory: LogDirectory,
     /// The files by offset, and whether their content is durable.
-    files: BTreeMap<Offset, Durability>,
+    files: SortedMap<Offset, Durability>,
     /// Offset of the newest snapshot from which the state was loaded, or to which it was saved.
     last_offset: Offset,
 }
@@ -109,7 +109,7 @@ enum Durability {
 
 impl ProducerSnapshots {
     pub(crate) fn new(directory: LogDirectory, files: impl IntoIterator<Item = Offset>) -> Self {
-        let files = files.into_iter().map(|offset| (offset, Durability::Synced)).cold_collect();
+        let files = files.into_iter().map(|offset| (offset, Durability::Synced)).collect();
         Self { directory, files, last_offset: Offset(0) }
     }
 
@@ -117,8 +117,8 @@ impl ProducerSnapshots {
         self.files.last_key_value().map(|(offset, _)| *offset)
     }
 
-    pub(crate) fn offsets(&self) -> BTreeSet<Offset> {
-        self.files.keys().copied().cold_collect()
+    pub(crate) fn offsets(&self) -> SortedSet<Offset> {
+        self.files.keys().copied().collect()
     }
 
     /// Records that snapshots up to `offset` need not be written.
@@ -208,7 +208,11 @@ impl ProducerSnapshots {
     }
 
     /// Removes snapshots that are not at the start of a segment, except the newest `kept` above all of them.
-    pub(crate) fn remove_strays(&mut self, segments: &BTreeSet<Offset>, kept: usize) -> Result<(), LogError> {
+    pub(crate) fn remove_strays(
+        &mut self,
+        segments: &SortedSet<Offset>,
+        kept: usize,
+    ) -> Result<(), LogError> {
         let mut strays: Vec<Offset> =
             self.files.keys().copied().filter(|offset| !segments.contains(offset)).collect();
         for _ in 0..kept {

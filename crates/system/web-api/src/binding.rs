@@ -1,10 +1,9 @@
 //! The sockets for a host name.
 
-use std::collections::BTreeSet;
 use std::io::{self, ErrorKind};
 use std::net::{TcpListener, ToSocketAddrs};
 
-use types::ColdCollect;
+use types::SortedSet;
 
 /// Listens at each address of the host that belongs to this machine, with one port. For port 0 the system chooses it.
 ///
@@ -12,7 +11,7 @@ use types::ColdCollect;
 /// The name is unknown, the port is taken at one of the addresses, or no address can be used.
 pub fn bind_all(host: &str, mut port: u16) -> io::Result<Vec<TcpListener>> {
     let (mut sockets, mut last) = (Vec::new(), io::Error::from(ErrorKind::AddrNotAvailable));
-    for address in (host, 0).to_socket_addrs()?.cold_collect::<BTreeSet<_>>() {
+    for address in (host, 0).to_socket_addrs()?.collect::<SortedSet<_>>() {
         match TcpListener::bind((address.ip(), port)) {
             Ok(socket) => {
                 port = socket.local_addr()?.port();

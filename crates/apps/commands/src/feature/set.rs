@@ -49,7 +49,7 @@ pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), F
     };
     let update = |level: &i16| FeatureUpdate { level: *level, direction };
     let mut levels: BTreeMap<String, i16> = match arguments.release_version {
-        Some(version) => metadata::release_levels(version),
+        Some(version) => metadata::release_levels(version).into_iter().cold_collect(),
         None => arguments.levels.iter().cloned().cold_collect(),
     };
     if arguments.release_version.is_some() && !arguments.downgrade {

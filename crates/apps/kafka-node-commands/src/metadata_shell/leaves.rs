@@ -1,6 +1,5 @@
 //! The parts of an image as Kafka's classes print them.
 
-use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use kafka_commands::print::joined;
@@ -10,7 +9,7 @@ use metadata::{
 };
 use security::acl::Acl;
 use terminal::output::words;
-use types::ColdSort;
+use types::{ColdSort, SortedMap};
 
 pub(super) fn broker(it: &BrokerRegistration) -> String {
     // Java compares the halves of an id as signed numbers.
@@ -45,7 +44,7 @@ pub(super) fn controller(it: &ControllerRegistration) -> String {
 }
 
 /// The listeners and features of a node.
-fn offers(listeners: &BTreeMap<String, Endpoint>, features: &BTreeMap<String, VersionRange>) -> String {
+fn offers(listeners: &SortedMap<String, Endpoint>, features: &SortedMap<String, VersionRange>) -> String {
     let listeners = listeners.iter().map(|(name, Endpoint { host, port, security_protocol })| {
         format!(
             "Endpoint(listenerName='{name}', securityProtocol={}, host='{host}', port={port})",

@@ -8,7 +8,7 @@ use config::{ClientMetricsKey, GroupKey, TopicKey};
 use kafka_commands::print::joined;
 use kafka_commands::{KAFKA_VERSION, java};
 use metadata::{ClientQuotaEntity, ConfigResourceType, MetadataImage, PartitionImage, TopicImage};
-use types::{ColdCollect, ColdSort};
+use types::ColdSort;
 
 use super::leaves;
 
@@ -144,7 +144,7 @@ fn configs(image: &MetadataImage) -> Node {
 fn quotas(image: &MetadataImage) -> Node {
     directory(image.client_quotas.iter().map(|(entity, _)| {
         let named: ClientQuotaEntity =
-            entity.clone().into_iter().filter(|(_, name)| name.is_some()).cold_collect();
+            entity.clone().into_iter().filter(|(_, name)| name.is_some()).collect();
         let parts = named.iter().map(|(kind, name)| {
             let name = name
                 .as_deref()

@@ -1,10 +1,8 @@
 //! The routes below `/config`, `/mode` and `/contexts`. Their scope is a subject, a context, or the whole registry. No alias is followed.
 
-use std::collections::BTreeSet;
-
 use client::admin::acls::AclOperation::{AlterConfigs, Describe};
 use registry::{ConfigUpdate, Deleted, Fallback, Mode, Reach, Registry, Subject, ToJson};
-use types::ColdCollect;
+use types::SortedSet;
 
 use super::{Decided, decided, without_content};
 use crate::call::{Answer, Call};
@@ -46,10 +44,10 @@ pub(super) fn contexts(call: &Call, registry: &Registry) -> Answer {
     let mut names = registry.contexts(call.query.text("contextPrefix"));
     if !call.rights.allows(AlterConfigs, &Subject::default()) {
         let subjects = registry.subjects(&Subject::new(":*:"), Deleted::Included).into_iter();
-        let seen: BTreeSet<_> = subjects
+        let seen: SortedSet<_> = subjects
             .filter(|it| it.context_name() != "." && call.rights.sees(it))
             .map(Subject::context_name)
-            .cold_collect();
+            .collect();
         names.retain(|name| *name == "." || seen.contains(name));
     }
     call.list(names)

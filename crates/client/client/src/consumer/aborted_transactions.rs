@@ -4,17 +4,15 @@
 //! the first offset of each. From this offset, the batches of the producer are skipped until its abort
 //! marker.
 
-use std::collections::BTreeSet;
-
 use record::{ControlRecordType, Limits, RecordBatch, RecordError, control_batch};
-use types::{Offset, ProducerId};
+use types::{Offset, ProducerId, SortedSet};
 
 /// The aborted transactions in one fetched range.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AbortedTransactions {
     /// Transactions that begin later, sorted by first offset in descending order.
     upcoming: Vec<(Offset, ProducerId)>,
-    open: BTreeSet<ProducerId>,
+    open: SortedSet<ProducerId>,
 }
 
 impl AbortedTransactions {
@@ -22,7 +20,7 @@ impl AbortedTransactions {
     pub(crate) fn new(transactions: impl IntoIterator<Item = (ProducerId, Offset)>) -> Self {
         let mut upcoming: Vec<_> = transactions.into_iter().map(|(id, first)| (first, id)).collect();
         upcoming.sort_unstable_by(|left, right| right.cmp(left));
-        Self { upcoming, open: BTreeSet::new() }
+        Self { upcoming, open: SortedSet::new() }
     }
 
     /// Whether the records of `batch` must be skipped, because they are aborted or markers. Batches must be

@@ -20,7 +20,7 @@ impl Consumer {
         &self,
         topics: impl IntoIterator<Item = T>,
     ) -> Result<(), ClientError> {
-        let topics: BTreeSet<TopicName> = topics.into_iter().map(Into::into).cold_collect();
+        let topics = topics.into_iter().map(Into::into).collect();
         self.changed(|consumer| consumer.shared.machine().subscribe(topics))
     }
 
@@ -123,7 +123,7 @@ impl Consumer {
 
     /// The topics of the current subscription.
     pub fn subscription(&self) -> BTreeSet<TopicName> {
-        self.shared.machine().subscribed_topics()
+        self.shared.machine().subscribed_topics().into_iter().cold_collect()
     }
 
     /// The partitions that are currently assigned.

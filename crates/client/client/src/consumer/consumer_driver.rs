@@ -1,7 +1,6 @@
 //! The task of a consumer. It executes the effects of the [state machine](super::machine) and passes their
 //! results to it.
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard};
 
 use io::TaskSet;
@@ -10,7 +9,7 @@ use protocol::messages::list_offsets_request::ListOffsetsRequest;
 use protocol::messages::offset_for_leader_epoch_request::OffsetForLeaderEpochRequest;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
-use types::{ColdCollect, Mutex, NodeId, TopicName, TopicPartition, Uuid};
+use types::{Mutex, NodeId, SortedMap, TopicName, TopicPartition, Uuid};
 
 use crate::call::Call;
 use crate::consumer::assignor::{Offered, OfferedTopic};
@@ -189,7 +188,7 @@ async fn call_node<R: Call>(
 }
 
 /// The new leaders that a Fetch response names for partitions which the broker no longer leads.
-fn hints(answer: &FetchResponse, names: &BTreeMap<Uuid, TopicName>) -> LeaderHints {
+fn hints(answer: &FetchResponse, names: &SortedMap<Uuid, TopicName>) -> LeaderHints {
     let mut hints = LeaderHints::default();
     hints.of_fetch(&answer.node_endpoints);
     for topic in &answer.responses {
@@ -233,7 +232,7 @@ async fn group_topics(
         let known = metadata.topics.get(topic)?;
         Some((topic.clone(), OfferedTopic::from(&**known)))
     });
-    Ok(offered.cold_collect())
+    Ok(offered.collect())
 }
 
 /// Handles a task that ended without a result. No task is aborted while its consumer exists, so it has

@@ -5,8 +5,6 @@
 //! it got them (KIP-792), 3 the rack (KIP-881). For newer versions, a member reads only the fields that it
 //! knows.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
 use protocol::records::consumer_protocol_assignment::{
     ConsumerProtocolAssignment, TopicPartition as AssignedTopic,
@@ -15,7 +13,7 @@ use protocol::records::consumer_protocol_subscription::{
     ConsumerProtocolSubscription, TopicPartition as OwnedTopic,
 };
 use protocol::{DecodeError, Reader, Writer};
-use types::{ColdCollect, TopicName, TopicPartition};
+use types::{SortedMap, TopicName, TopicPartition};
 
 use crate::consumer::assignor::MemberSubscription;
 
@@ -55,7 +53,7 @@ pub(crate) fn decode_subscription(bytes: Bytes) -> Result<MemberSubscription, De
     });
     Ok(MemberSubscription {
         instance_id: None,
-        topics: message.topics.into_iter().map(TopicName::from).cold_collect(),
+        topics: message.topics.into_iter().map(TopicName::from).collect(),
         owned: owned.collect(),
         generation: Some(message.generation_id).filter(|_| version >= 2 && message.generation_id >= 0),
         user_data: message.user_data.map(|bytes| bytes.to_vec()),
@@ -102,8 +100,8 @@ pub(crate) fn assignment_message(bytes: Bytes) -> Result<ConsumerProtocolAssignm
     ConsumerProtocolAssignment::decode(&mut reader, version)
 }
 
-fn by_topic(partitions: &[TopicPartition]) -> BTreeMap<String, Vec<i32>> {
-    let mut topics: BTreeMap<String, Vec<i32>> = BTreeMap::new();
+fn by_topic(partitions: &[TopicPartition]) -> SortedMap<String, Vec<i32>> {
+    let mut topics: SortedMap<String, Vec<i32>> = SortedMap::new();
     for partition in partitions {
         topics.entry(partition.topic.to_string()).or_default().push(partition.partition.0);
     }

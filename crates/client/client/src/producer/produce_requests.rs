@@ -1,11 +1,9 @@
 //! The Produce requests in flight, and the queue and task of each broker, which sends them.
 
-use std::collections::BTreeMap;
-
 use io::TaskSet;
 use tokio::sync::mpsc;
 use tokio::time::{Duration, Instant};
-use types::{NodeId, TopicPartition};
+use types::{NodeId, SortedMap, TopicPartition};
 
 use crate::error::ClientError;
 use crate::network_client::NetworkClient;
@@ -18,7 +16,7 @@ use crate::producer::produce_call::{Answers, Terms};
 pub(super) struct ProduceRequests {
     client: NetworkClient,
     in_flight: InFlightRequests,
-    queues: BTreeMap<NodeId, BrokerQueue>,
+    queues: SortedMap<NodeId, BrokerQueue>,
     /// The task of each broker.
     tasks: TaskSet<()>,
     answers: mpsc::UnboundedReceiver<Produced>,
@@ -50,7 +48,7 @@ impl ProduceRequests {
         Self {
             client,
             in_flight: InFlightRequests::default(),
-            queues: BTreeMap::new(),
+            queues: SortedMap::new(),
             tasks: TaskSet::new(),
             answers,
             answered,

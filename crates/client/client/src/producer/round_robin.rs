@@ -1,8 +1,6 @@
 //! Kafka's RoundRobinPartitioner: each record goes to the next partition. Keys are ignored.
 
-use std::collections::BTreeMap;
-
-use types::{Mutex, PartitionIndex, TopicName};
+use types::{Mutex, PartitionIndex, SortedMap, TopicName};
 
 use crate::metadata::TopicMetadata;
 use crate::producer::{Partitioner, ProducerRecord};
@@ -11,7 +9,7 @@ use crate::producer::{Partitioner, ProducerRecord};
 #[derive(Debug, Default)]
 pub(crate) struct RoundRobin {
     /// The number of records so far, by topic.
-    records: Mutex<BTreeMap<TopicName, usize>>,
+    records: Mutex<SortedMap<TopicName, usize>>,
 }
 
 impl Partitioner for RoundRobin {

@@ -5,11 +5,10 @@
 //! have their numbers already. It then gets a new producer id, with which the numbers of all partitions start
 //! at 0.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
-use types::{ProducerEpoch, ProducerId, Sequence, TopicPartition};
+use types::{ProducerEpoch, ProducerId, Sequence, SortedMap, TopicPartition};
 
 use crate::producer::batch::ProducerState;
 
@@ -22,11 +21,11 @@ const KNOWN: Duration = Duration::from_secs(300);
 #[derive(Debug, Default)]
 pub(crate) struct Sequences {
     producer: Option<(ProducerId, ProducerEpoch)>,
-    next: BTreeMap<TopicPartition, Sequence>,
+    next: SortedMap<TopicPartition, Sequence>,
     /// The sequence number after the last acknowledged record, which the broker expects next.
-    expected: BTreeMap<TopicPartition, Sequence>,
+    expected: SortedMap<TopicPartition, Sequence>,
     /// The last acknowledged records, including those with an earlier producer id.
-    acknowledged: BTreeMap<TopicPartition, Acknowledged>,
+    acknowledged: SortedMap<TopicPartition, Acknowledged>,
 }
 
 #[derive(Clone, Copy, Debug)]

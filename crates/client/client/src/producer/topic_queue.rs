@@ -1,11 +1,11 @@
 //! The batches of one topic that wait to be sent, and the choice of a partition for its next record.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use record::{Compression, HEADER_SIZE};
 use tokio::time::Instant;
-use types::{NodeId, PartitionIndex, TopicPartition};
+use types::{NodeId, PartitionIndex, SortedMap, TopicPartition};
 
 use crate::error::ClientError;
 use crate::metadata::{PartitionMetadata, TopicMetadata};
@@ -20,12 +20,12 @@ pub(super) struct TopicQueue {
     topic: Arc<TopicMetadata>,
     version: u64,
     sticky: StickyPartition,
-    partitions: BTreeMap<PartitionIndex, PartitionQueue>,
+    partitions: SortedMap<PartitionIndex, PartitionQueue>,
 }
 
 impl TopicQueue {
     pub(super) fn new(topic: Arc<TopicMetadata>, version: u64) -> Self {
-        Self { topic, version, sticky: StickyPartition::default(), partitions: BTreeMap::new() }
+        Self { topic, version, sticky: StickyPartition::default(), partitions: SortedMap::new() }
     }
 
     pub(super) const fn version(&self) -> u64 {
@@ -98,7 +98,7 @@ impl TopicQueue {
 /// due for longer than this time.
 fn choose(
     topic: &TopicMetadata,
-    queues: &BTreeMap<PartitionIndex, PartitionQueue>,
+    queues: &SortedMap<PartitionIndex, PartitionQueue>,
     config: &ProducerConfig,
     entropy: &io::Entropy,
 ) -> PartitionIndex {

@@ -25,13 +25,12 @@ mod member_driver;
 mod records;
 mod session_driver;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use io::TaskSet;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, timeout};
-use types::{ColdCollect, NodeId, TopicName, TopicPartition, Uuid};
+use types::{NodeId, SortedMap, TopicName, TopicPartition, Uuid};
 
 use crate::admin::Outcomes;
 use crate::error::ClientError;
@@ -55,7 +54,7 @@ pub struct ShareConsumer {
     subscription: watch::Sender<Subscription>,
     tasks: TaskSet<()>,
     machine: ShareMachine,
-    sessions: BTreeMap<NodeId, mpsc::UnboundedSender<Command>>,
+    sessions: SortedMap<NodeId, mpsc::UnboundedSender<Command>>,
     reporter: mpsc::UnboundedSender<Report>,
     reports: mpsc::UnboundedReceiver<Report>,
 }
@@ -79,7 +78,7 @@ impl ShareConsumer {
         let (mut tasks, running) = (TaskSet::new(), member.clone());
         tasks.spawn(async move { running.run(subscribed).await });
         let machine = ShareMachine::new(member.config.clone());
-        Self { member, subscription, tasks, machine, sessions: BTreeMap::new(), reporter, reports }
+        Self { member, subscription, tasks, machine, sessions: SortedMap::new(), reporter, reports }
     }
 
     /// The settings of this consumer.
@@ -89,7 +88,7 @@ impl ShareConsumer {
 
     /// Replaces the topics that this member reads. With none, it leaves its group.
     pub fn subscribe<T: Into<TopicName>>(&mut self, topics: impl IntoIterator<Item = T>) {
-        self.subscription.send_replace(topics.into_iter().map(Into::into).cold_collect());
+        self.subscription.send_replace(topics.into_iter().map(Into::into).collect());
         self.member.is_stale.notify_one();
     }
 

@@ -1,10 +1,8 @@
 //! The checks of dynamic broker settings.
 
-use std::collections::BTreeMap;
-
 use config::{BrokerLayers, CORDONED_LOG_DIRS, GroupLayers};
 use metadata::ConfigResource;
-use types::ColdCollect;
+use types::SortedMap;
 
 use super::incremental_alter::{MIN_INSYNC_REPLICAS, invalid_request};
 use super::{ConfigChange, ConfigOperation};
@@ -27,7 +25,7 @@ impl Controller {
         &self,
         resource: &ConfigResource,
         changes: &[ConfigChange],
-        after: &BTreeMap<String, String>,
+        after: &SortedMap<String, String>,
     ) -> Result<(), ControllerError> {
         let of_all = resource.name.is_empty();
         let before = self.broker_layers(resource);
@@ -40,7 +38,7 @@ impl Controller {
             let (name, value) = after.get_key_value(&change.name)?;
             Some((name.as_str(), value.as_str()))
         });
-        layers.validate(&set.cold_collect(), &before.effective(), of_all)?;
+        layers.validate(&set.collect(), &before.effective(), of_all)?;
         if changes.iter().any(|change| change.name == CORDONED_LOG_DIRS)
             && !self.metadata_version().has_cordoned_log_dirs()
         {
@@ -65,7 +63,7 @@ impl Controller {
     }
 
     /// With eligible leader replicas all brokers must agree on the minimum.
-    fn check_min_isr(&self, of_all: bool, after: &BTreeMap<String, String>) -> Result<(), ControllerError> {
+    fn check_min_isr(&self, of_all: bool, after: &SortedMap<String, String>) -> Result<(), ControllerError> {
         let forbidden = match of_all {
             true if after.contains_key(MIN_INSYNC_REPLICAS) => return Ok(()),
             true => "with eligible leader replicas, the cluster must keep a min.insync.replicas",

@@ -1,11 +1,10 @@
 //! ElectLeaders: a client requests elections (KIP-183, KIP-460).
 
 use std::cell::LazyCell;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use metadata::{MetadataRecord, TopicImage};
-use types::PartitionIndex;
+use types::{PartitionIndex, SortedMap};
 
 use super::Election;
 use super::changed::TopicRules;
@@ -45,7 +44,7 @@ impl Controller {
         topics: Option<&[TopicPartitions]>,
     ) -> Decision<ElectionOutcome> {
         // By partition, because the request may contain one twice.
-        let mut records = BTreeMap::new();
+        let mut records = SortedMap::new();
         let mut elect = |topic: &TopicImage, partitions: &[PartitionIndex]| -> Vec<_> {
             let rules = LazyCell::new(|| self.topic_rules(topic));
             let elected = partitions.iter().map(|index| {

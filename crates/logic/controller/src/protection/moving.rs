@@ -2,23 +2,21 @@
 //!
 //! Otherwise a cluster that shrinks from five brokers to three has partitions with one replica, which take no `acks=all`.
 
-use std::collections::BTreeMap;
-
 use balance::placement::UsableBroker;
 use metadata::{MetadataRecord, PartitionImage};
-use types::{ColdCollect, NodeId};
+use types::{NodeId, SortedMap};
 
 use crate::Controller;
 
 /// The brokers that may get replicas, and how many each has.
-type Load = BTreeMap<NodeId, usize>;
+type Load = SortedMap<NodeId, usize>;
 
 impl Controller {
     /// Reassigns the replicas of brokers that are not registered any more. Partitions without a leader stay as they are: their only records
     /// may be on such a broker, which may come back.
     pub(super) fn replicas_of_lost_brokers(&self) -> Vec<MetadataRecord> {
         let usable = self.usable_brokers(i16::MAX);
-        let mut load: Load = usable.iter().map(|broker| (broker.id, 0)).cold_collect();
+        let mut load: Load = usable.iter().map(|broker| (broker.id, 0)).collect();
         let partitions = || self.image().topics.iter().flat_map(|topic| topic.partitions.values());
         for replica in partitions().flat_map(|partition| &partition.replicas) {
             load.entry(*replica).and_modify(|count| *count += 1);

@@ -3,7 +3,7 @@
 //!
 //! The parser goes through the text once and keeps a stack of open groups, so that no text makes it recurse.
 
-use std::collections::BTreeSet;
+use types::SortedSet;
 
 use super::char_set::{CharSet, ascii_range};
 use super::{Alphabet, PatternError, unicode_classes};
@@ -40,7 +40,7 @@ struct Parser<'a> {
     alphabet: Alphabet,
     flags: Flags,
     groups: Vec<Group>,
-    names: BTreeSet<&'a str>,
+    names: SortedSet<&'a str>,
     atom: Option<Atom>,
     written: String,
 }
@@ -52,7 +52,7 @@ pub(super) fn translate(pattern: &str, alphabet: Alphabet) -> Result<String, Pat
         alphabet,
         flags: Flags::default(),
         groups: Vec::new(),
-        names: BTreeSet::new(),
+        names: SortedSet::new(),
         atom: None,
         written: String::new(),
     };

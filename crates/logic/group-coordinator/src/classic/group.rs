@@ -1,9 +1,7 @@
 //! The state of one classic group: its members, their parked requests, and what they have in common.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use coordinator::{CoordinatorRecord, Token};
-use types::TopicName;
+use types::{SortedMap, SortedSet, TopicName};
 
 use super::member::{Member, MemberMetadata};
 use super::rebalance::InitialDelay;
@@ -51,19 +49,19 @@ pub struct ClassicGroup {
     pub(super) generation: i32,
     pub(super) leader: Option<MemberId>,
     /// Boxed: the first node of a map reserves space for eleven, and most groups have one.
-    pub(super) members: BTreeMap<MemberId, Box<Member>>,
+    pub(super) members: SortedMap<MemberId, Box<Member>>,
     /// By `group.instance.id`.
-    pub(super) static_members: BTreeMap<String, MemberId>,
+    pub(super) static_members: SortedMap<String, MemberId>,
     /// Clients that received a member id and must join with it before their alarm expires.
-    pub(super) pending_joins: BTreeMap<MemberId, Alarm>,
+    pub(super) pending_joins: SortedMap<MemberId, Alarm>,
     /// Members that joined the generation and have not sent SyncGroup.
-    pub(super) pending_syncs: BTreeSet<MemberId>,
+    pub(super) pending_syncs: SortedSet<MemberId>,
     /// How many members have a JoinGroup parked.
     pub(super) awaiting_join: usize,
     /// How many members support each protocol.
-    pub(super) supporters: BTreeMap<String, usize>,
+    pub(super) supporters: SortedMap<String, usize>,
     /// Topics to which consumers subscribe; `None` if not known.
-    pub(super) subscribed_topics: Option<BTreeSet<TopicName>>,
+    pub(super) subscribed_topics: Option<SortedSet<TopicName>>,
     /// The first rebalance after the group was empty.
     pub(super) initial_delay: Option<InitialDelay>,
     pub(super) join_alarm: Alarm,
@@ -81,12 +79,12 @@ impl ClassicGroup {
             protocol_name: None,
             generation: 0,
             leader: None,
-            members: BTreeMap::new(),
-            static_members: BTreeMap::new(),
-            pending_joins: BTreeMap::new(),
-            pending_syncs: BTreeSet::new(),
+            members: SortedMap::new(),
+            static_members: SortedMap::new(),
+            pending_joins: SortedMap::new(),
+            pending_syncs: SortedSet::new(),
             awaiting_join: 0,
-            supporters: BTreeMap::new(),
+            supporters: SortedMap::new(),
             subscribed_topics: None,
             initial_delay: None,
             join_alarm: Alarm::default(),
@@ -243,7 +241,7 @@ impl ClassicGroup {
 
     /// The protocol that most members prefer, among those that all support; if several are equal, the first by name.
     pub(super) fn select_protocol(&self) -> Option<String> {
-        let mut votes = BTreeMap::<&str, usize>::new();
+        let mut votes = SortedMap::<&str, usize>::new();
         for member in self.members() {
             if let Some(name) = member.vote(&self.supporters, self.members.len()) {
                 *votes.entry(name).or_default() += 1;
@@ -300,7 +298,7 @@ impl ClassicGroup {
 }
 
 /// Counts one more member with these protocols.
-fn count(supporters: &mut BTreeMap<String, usize>, protocols: &[Protocol]) {
+fn count(supporters: &mut SortedMap<String, usize>, protocols: &[Protocol]) {
     for name in Protocol::names(protocols) {
         match supporters.get_mut(name) {
             Some(count) => *count += 1,
@@ -312,7 +310,7 @@ fn count(supporters: &mut BTreeMap<String, usize>, protocols: &[Protocol]) {
 }
 
 /// Counts one member fewer with these protocols.
-pub(super) fn discount(supporters: &mut BTreeMap<String, usize>, protocols: &[Protocol]) {
+pub(super) fn discount(supporters: &mut SortedMap<String, usize>, protocols: &[Protocol]) {
     for name in Protocol::names(protocols) {
         if let Some(count) = supporters.get_mut(name) {
             *count -= 1;

@@ -1,7 +1,5 @@
 //! The transitions of a group: a rebalance begins, its members join, it completes.
 
-use types::ColdCollect;
-
 use super::member::Member;
 use super::{ClassicGroup, ClassicState, EventContext, Joined};
 use crate::GroupError;
@@ -160,7 +158,7 @@ impl ClassicGroup {
             restart_session(&self.id, member, context);
         }
         self.awaiting_join = 0;
-        self.pending_syncs = self.members.keys().cloned().cold_collect();
+        self.pending_syncs = self.members.keys().cloned().collect();
         let at_ms = context.after_ms(self.rebalance_timeout_ms());
         context.timers.set(&mut self.sync_alarm, at_ms, || TimerKey::Sync(self.id.clone()));
     }

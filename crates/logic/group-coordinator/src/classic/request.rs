@@ -1,9 +1,7 @@
 //! Requests and replies of the classic protocol, as domain types.
 
-use std::collections::BTreeSet;
-
 use bytes::Bytes;
-use types::ColdCollect;
+use types::SortedSet;
 
 use crate::GroupError;
 
@@ -18,8 +16,8 @@ pub struct Protocol {
 
 impl Protocol {
     /// Their names, each once.
-    pub(crate) fn names(protocols: &[Self]) -> BTreeSet<&str> {
-        protocols.iter().map(|protocol| protocol.name.as_str()).cold_collect()
+    pub(crate) fn names(protocols: &[Self]) -> SortedSet<&str> {
+        protocols.iter().map(|protocol| protocol.name.as_str()).collect()
     }
 }
 

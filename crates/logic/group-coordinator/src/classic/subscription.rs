@@ -1,11 +1,9 @@
 //! The topics to which a group of consumers subscribes, for OffsetDelete and the expiry of offsets.
 
-use std::collections::BTreeSet;
-
 use bytes::Bytes;
 use protocol::Reader;
 use protocol::records::consumer_protocol_subscription::ConsumerProtocolSubscription;
-use types::TopicName;
+use types::{SortedSet, TopicName};
 
 use super::ClassicGroup;
 
@@ -27,15 +25,15 @@ impl ClassicGroup {
     }
 
     /// The topics of all members, if they are consumers with the standard format of subscriptions.
-    pub(super) fn read_subscriptions(&self) -> Option<BTreeSet<TopicName>> {
+    pub(super) fn read_subscriptions(&self) -> Option<SortedSet<TopicName>> {
         if !self.uses_consumer_protocol() {
             return None;
         }
         if self.members.is_empty() {
-            return Some(BTreeSet::new());
+            return Some(SortedSet::new());
         }
         let protocol_name = self.protocol_name.as_deref()?;
-        let mut topics = BTreeSet::<TopicName>::new();
+        let mut topics = SortedSet::<TopicName>::new();
         for member in self.members() {
             for topic in read_topics(member.metadata(protocol_name))? {
                 if !topics.contains(topic.as_str()) {

@@ -1,9 +1,7 @@
 //! A consumer group as one of the groups of a shard.
 
-use std::collections::BTreeSet;
-
 use coordinator::{Now, Token};
-use types::TopicName;
+use types::{SortedSet, TopicName};
 
 use super::ConsumerGroup;
 use super::leave::GroupAfterLeave;
@@ -43,7 +41,7 @@ impl Group for ConsumerGroup {
         self.alarm(slot, key, context)
     }
 
-    fn topics_changed(&mut self, changed: &BTreeSet<TopicName>) {
+    fn topics_changed(&mut self, changed: &SortedSet<TopicName>) {
         self.topics_changed(changed);
     }
 

@@ -1,12 +1,10 @@
 //! Subscriptions and assignments of consumers with the classic protocol.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
 use protocol::records::consumer_protocol_assignment::{self, ConsumerProtocolAssignment};
 use protocol::records::consumer_protocol_subscription::{self, ConsumerProtocolSubscription};
 use protocol::{Reader, Writer};
-use types::{ColdCollect, ColdSort, PartitionIndex, TopicName};
+use types::{ColdSort, PartitionIndex, SortedMap, TopicName};
 
 use crate::assignors::{Assignment, TopicAssignment};
 use crate::cluster::ClusterView;
@@ -87,7 +85,7 @@ fn versioned(bytes: &Bytes) -> Option<(i16, Reader)> {
 /// Topics that do not exist are omitted; if a topic occurs twice, the last one is used.
 fn by_id(topics: impl Iterator<Item = (String, Vec<i32>)>, cluster: &ClusterView) -> Assignment {
     let known = topics.filter_map(|(name, partitions)| Some((cluster.topic(&name)?.id, partitions)));
-    let topics: BTreeMap<_, Vec<i32>> = known.cold_collect();
+    let topics: SortedMap<_, Vec<i32>> = known.collect();
     let topics = topics.into_iter().map(|(topic_id, mut partitions)| {
         partitions.sort_unstable();
         partitions.dedup();

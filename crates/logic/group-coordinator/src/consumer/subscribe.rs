@@ -1,9 +1,8 @@
 //! The effects of a changed subscription on the group.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use types::ColdCollect;
+use types::SortedSet;
 
 use super::draft::Draft;
 use super::group::MetadataRefresh;
@@ -28,7 +27,7 @@ pub(super) struct SubscriptionChange {
     /// afterwards.
     pub(super) raises_epoch: bool,
     /// Patterns to resolve.
-    pub(super) resolve: Option<BTreeSet<Arc<str>>>,
+    pub(super) resolve: Option<SortedSet<Arc<str>>>,
 }
 
 impl ConsumerGroup {
@@ -80,7 +79,7 @@ impl ConsumerGroup {
         metadata: &MemberMetadata,
         has_unknown: bool,
         context: &EventContext<'_>,
-    ) -> Option<BTreeSet<Arc<str>>> {
+    ) -> Option<SortedSet<Arc<str>>> {
         if !has_unknown && self.subscriptions.regexes().len() == 0 {
             return None;
         }
@@ -97,7 +96,7 @@ impl ConsumerGroup {
         }
         let mut after = self.subscriptions.clone();
         after.change(Some(before), Some(metadata));
-        let regexes: BTreeSet<Arc<str>> = after.regexes().cloned().cold_collect();
+        let regexes: SortedSet<Arc<str>> = after.regexes().cloned().collect();
         let interval_ms = context.settings.consumer.regex_refresh_interval_ms;
         let is_old = last.is_none_or(|last| now_ms > last.at_ms.saturating_add(interval_ms));
         let is_due = has_unknown
@@ -165,7 +164,7 @@ impl ConsumerGroup {
     }
 
     /// Topics have changed: if the group subscribes to one of them, it checks them with the next heartbeat.
-    pub(crate) fn topics_changed(&mut self, changed: &BTreeSet<types::TopicName>) {
+    pub(crate) fn topics_changed(&mut self, changed: &SortedSet<types::TopicName>) {
         if changed.iter().any(|topic| self.subscriptions.has_topic(topic)) {
             self.metadata_refresh = MetadataRefresh::Due;
         }

@@ -1,16 +1,15 @@
 //! The subscriptions of a group's members: topics by name, and by pattern.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::TopicName;
+use types::{SortedMap, SortedSet, TopicName};
 
 use super::member::MemberMetadata;
 
 /// The topics that match a pattern.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ResolvedRegex {
-    pub(crate) topics: BTreeSet<TopicName>,
+    pub(crate) topics: SortedSet<TopicName>,
     /// The version of the view of the cluster that was used.
     pub(crate) version: i64,
     /// When it was resolved, wall clock.
@@ -29,11 +28,11 @@ pub(crate) struct SubscriberCount {
 /// All subscriptions of a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Subscriptions {
-    topics: BTreeMap<TopicName, SubscriberCount>,
+    topics: SortedMap<TopicName, SubscriberCount>,
     /// How many members have each pattern.
-    regexes: BTreeMap<Arc<str>, usize>,
+    regexes: SortedMap<Arc<str>, usize>,
     /// The resolved patterns.
-    resolved: BTreeMap<Arc<str>, ResolvedRegex>,
+    resolved: SortedMap<Arc<str>, ResolvedRegex>,
 }
 
 impl Subscriptions {
@@ -114,7 +113,7 @@ impl Subscriptions {
     }
 
     /// All resolved patterns.
-    pub(crate) fn all_resolved(&self) -> &BTreeMap<Arc<str>, ResolvedRegex> {
+    pub(crate) fn all_resolved(&self) -> &SortedMap<Arc<str>, ResolvedRegex> {
         &self.resolved
     }
 

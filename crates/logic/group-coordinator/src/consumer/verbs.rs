@@ -1,9 +1,7 @@
 //! Entry points of the consumer protocol's requests, for all groups of a shard.
 
-use std::collections::BTreeSet;
-
 use coordinator::{Now, Token};
-use types::TopicName;
+use types::{SortedSet, TopicName};
 
 use super::classic_join::ClassicJoinOutcome;
 use super::draft::Draft;
@@ -136,7 +134,7 @@ impl Groups {
     pub(crate) fn cluster_changed(
         &mut self,
         cluster: ClusterView,
-        changed: &BTreeSet<TopicName>,
+        changed: &SortedSet<TopicName>,
         has_new_topics: bool,
     ) {
         self.topics.changed(cluster, changed, has_new_topics);

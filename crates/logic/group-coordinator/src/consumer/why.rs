@@ -1,9 +1,7 @@
 //! Why a consumer group is not stable: the jobs and members that it waits for.
 
-use std::collections::BTreeMap;
-
 use coordinator::Now;
-use types::{ColdCollect, ColdSort, PartitionIndex, TopicPartition, Uuid};
+use types::{ColdSort, PartitionIndex, SortedMap, TopicPartition, Uuid};
 use waits::{GroupWait, LastCommit, WaitingMember};
 
 use super::group::{JobInProgress, MemberEntry};
@@ -80,7 +78,7 @@ impl ConsumerGroup {
     fn wait_of(
         &self,
         entry: &MemberEntry,
-        owners: &BTreeMap<(Uuid, PartitionIndex), &str>,
+        owners: &SortedMap<(Uuid, PartitionIndex), &str>,
         cluster: &ClusterView,
         now: Now,
     ) -> Option<GroupWait> {
@@ -119,7 +117,7 @@ impl ConsumerGroup {
     }
 
     /// The owner of each partition, including owners that still have to revoke it.
-    fn owners(&self) -> BTreeMap<(Uuid, PartitionIndex), &str> {
+    fn owners(&self) -> SortedMap<(Uuid, PartitionIndex), &str> {
         let of_member = |entry: &'_ MemberEntry| {
             let current = &entry.member.current;
             let owned = current.assigned.iter().chain(&current.revoking);
@@ -130,7 +128,7 @@ impl ConsumerGroup {
             .members
             .values()
             .flat_map(|entry| of_member(entry).into_iter().map(|partition| (partition, &*entry.member.id)));
-        all.cold_collect()
+        all.collect()
     }
 }
 

@@ -1,9 +1,7 @@
 //! Offsets before uncommitted changes.
 
-use std::collections::BTreeMap;
-
 use hashbrown::HashMap;
-use types::{Offset, ProducerId, TopicName, TopicPartition};
+use types::{Offset, ProducerId, SortedMap, TopicName, TopicPartition};
 
 use super::delete::DeletedTopic;
 use super::{OffsetAndMetadata, Offsets, Partitions};
@@ -17,9 +15,9 @@ pub(super) enum Previous {
     /// The same, of an undecided transaction.
     Pending(ProducerId, GroupId, TopicPartition, Option<OffsetAndMetadata>),
     /// All pending offsets of a producer's transaction.
-    Transaction(ProducerId, BTreeMap<GroupId, Partitions>),
+    Transaction(ProducerId, SortedMap<GroupId, Partitions>),
     /// Deleted topics whose offsets were not all deleted.
-    DeletedTopics(BTreeMap<TopicName, Vec<DeletedTopic>>),
+    DeletedTopics(SortedMap<TopicName, Vec<DeletedTopic>>),
 }
 
 /// Offsets of a group as committed, for partitions that have changed since.

@@ -9,7 +9,6 @@
 //! | 14 | group, member | the member's epoch and partitions |
 //! | 15 | group | the partitions with state in the share coordinator |
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -26,7 +25,7 @@ use protocol::records::share_group_target_assignment_member_value::{
     ShareGroupTargetAssignmentMemberValue, TopicPartition,
 };
 use protocol::records::share_group_target_assignment_metadata_value::ShareGroupTargetAssignmentMetadataValue;
-use types::{ColdCollect, PartitionIndex, TopicIdPartition, TopicName, Uuid};
+use types::{PartitionIndex, SortedSet, TopicIdPartition, TopicName, Uuid};
 
 use super::{GroupEpoch, decode, encode, encode_key, versioned};
 use crate::consumer::TargetEpoch;
@@ -130,7 +129,7 @@ fn read_metadata(value: &Bytes) -> Result<ShareMetadata, MalformedRecord> {
         rack_id,
         client_id,
         client_host,
-        topics: subscribed_topic_names.into_iter().map(TopicName::from).cold_collect(),
+        topics: subscribed_topic_names.into_iter().map(TopicName::from).collect(),
     })
 }
 
@@ -221,8 +220,8 @@ fn read_state(value: &Bytes) -> Result<StatePartitions, MalformedRecord> {
     Ok(StatePartitions {
         initializing: partitions(&value.initializing_topics)?,
         initialized: partitions(&value.initialized_topics)?,
-        deleting: value.deleting_topics.iter().map(|it| it.topic_id).cold_collect(),
-        names: named.map(|(id, name)| (id, TopicName::from(&**name))).cold_collect(),
+        deleting: value.deleting_topics.iter().map(|it| it.topic_id).collect(),
+        names: named.map(|(id, name)| (id, TopicName::from(&**name))).collect(),
     })
 }
 
@@ -234,7 +233,7 @@ fn listed<T>(partitions: &Partitions, of_topic: impl Fn(Uuid, Vec<i32>) -> T) ->
 }
 
 fn collected<'a>(topics: impl Iterator<Item = (Uuid, &'a Vec<i32>)>) -> Result<Partitions, MalformedRecord> {
-    let (mut seen, mut partitions) = (BTreeSet::new(), Partitions::new());
+    let (mut seen, mut partitions) = (SortedSet::new(), Partitions::new());
     for (topic_id, indexes) in topics {
         if !seen.insert(topic_id) {
             return Err(MalformedRecord {

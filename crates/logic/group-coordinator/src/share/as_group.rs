@@ -1,9 +1,7 @@
 //! A share group as one of the groups of a shard.
 
-use std::collections::BTreeSet;
-
 use coordinator::Now;
-use types::TopicName;
+use types::{SortedSet, TopicName};
 use waits::{GroupWait, WaitingMember};
 
 use super::ShareGroup;
@@ -83,7 +81,7 @@ impl Group for ShareGroup {
         GroupAfterLeave::Continues
     }
 
-    fn topics_changed(&mut self, changed: &BTreeSet<TopicName>) {
+    fn topics_changed(&mut self, changed: &SortedSet<TopicName>) {
         self.is_refresh_due |= changed.iter().any(|topic| self.is_subscribed_to(topic));
     }
 

@@ -5,10 +5,9 @@
 //! 3. The member gets its target.
 //! 4. If partitions have no state yet, the caller is asked to initialize it.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use types::{ColdCollect, Uuid};
+use types::{SortedSet, Uuid};
 
 use super::assignor::{self, Reader};
 use super::group::{Member, topics_of};
@@ -110,7 +109,7 @@ impl ShareGroup {
         let begins = !missing.is_empty() && context.now.uptime_ms >= self.changing_until_ms;
         // A call of an earlier attempt may still arrive: the higher epoch keeps it from replacing state that is in use by then.
         let is_repeated = begins && !missing.is_disjoint(&self.state.initializing);
-        let ids = topics.iter().map(|topic| topic.id).cold_collect();
+        let ids = topics.iter().map(|topic| topic.id).collect();
         if is_resubscribed
             || is_repeated
             || metadata_hash != self.epoch.metadata_hash
@@ -125,8 +124,8 @@ impl ShareGroup {
     }
 
     /// Whether the current target assignment lacks partitions with state of these topics.
-    fn has_unassigned(&self, topics: &BTreeSet<Uuid>) -> bool {
-        let assigned: BTreeSet<_> = self.targets.values().flat_map(|target| target.iter()).cold_collect();
+    fn has_unassigned(&self, topics: &SortedSet<Uuid>) -> bool {
+        let assigned: SortedSet<_> = self.targets.values().flat_map(|target| target.iter()).collect();
         let mut wanted = self.state.initialized.iter().filter(|it| topics.contains(&it.topic_id));
         self.target_epoch.epoch >= self.epoch.epoch && wanted.any(|it| !assigned.contains(it))
     }
@@ -165,7 +164,7 @@ impl ShareGroup {
         let current = ShareAssignment {
             epoch,
             previous_epoch: if before.epoch == epoch { before.previous_epoch } else { before.epoch },
-            partitions: Arc::new(target.filter(|it| topics.contains(&it.topic_id)).copied().cold_collect()),
+            partitions: Arc::new(target.filter(|it| topics.contains(&it.topic_id)).copied().collect()),
         };
         if current != *before {
             self.write([ShareRecord::Current(id.clone(), Some(current.clone()))], context);
@@ -195,6 +194,6 @@ impl ShareGroup {
 }
 
 /// The existing topics to which a member subscribes.
-fn ids_of(metadata: &ShareMetadata, cluster: &ClusterView) -> BTreeSet<Uuid> {
-    metadata.topics.iter().filter_map(|name| cluster.topic(name)).map(|topic| topic.id).cold_collect()
+fn ids_of(metadata: &ShareMetadata, cluster: &ClusterView) -> SortedSet<Uuid> {
+    metadata.topics.iter().filter_map(|name| cluster.topic(name)).map(|topic| topic.id).collect()
 }

@@ -1,13 +1,11 @@
 //! Requests to share groups, their answers, and their settings.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use types::{Offset, TopicIdPartition, TopicName, Uuid};
+use types::{Offset, SortedMap, SortedSet, TopicIdPartition, TopicName, Uuid};
 
 use crate::consumer::NamedPartitions;
 
 /// Partitions, in the order of their topics' ids.
-pub type Partitions = BTreeSet<TopicIdPartition>;
+pub type Partitions = SortedSet<TopicIdPartition>;
 
 /// The settings of one share group. Times are in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +45,7 @@ pub struct ShareHeartbeat {
     /// `client.rack`.
     pub rack_id: Option<String>,
     /// The topics that it reads.
-    pub subscribed_topics: Option<BTreeSet<TopicName>>,
+    pub subscribed_topics: Option<SortedSet<TopicName>>,
     /// The client's id, as its request header says.
     pub client_id: String,
     /// The client's address, in Kafka's form `/127.0.0.1`.
@@ -73,7 +71,7 @@ pub struct StateInitialization {
     /// Fences the writers of earlier state.
     pub state_epoch: i32,
     /// Where each partition starts; −1 for `share.auto.offset.reset`.
-    pub start_offsets: BTreeMap<TopicIdPartition, Offset>,
+    pub start_offsets: SortedMap<TopicIdPartition, Offset>,
 }
 
 /// AlterShareGroupOffsets, for partitions that exist. It creates the group if there is none.
@@ -82,7 +80,7 @@ pub struct AlterShareOffsets {
     /// The group.
     pub group_id: String,
     /// Where each partition is to start.
-    pub start_offsets: BTreeMap<TopicIdPartition, Offset>,
+    pub start_offsets: SortedMap<TopicIdPartition, Offset>,
 }
 
 /// DeleteShareGroupOffsets, and the first step of DeleteGroups. The caller has to delete the state of the partitions in the answer.
@@ -92,7 +90,7 @@ pub struct DeleteShareOffsets {
     /// The group.
     pub group_id: String,
     /// `None` for all.
-    pub topics: Option<BTreeSet<Uuid>>,
+    pub topics: Option<SortedSet<Uuid>>,
 }
 
 /// The calls of the share coordinator that a group has asked for have ended.
@@ -103,7 +101,7 @@ pub struct StateChanged {
     /// Partitions whose state is initialized.
     pub initialized: Partitions,
     /// Topics whose state is deleted.
-    pub deleted: BTreeSet<Uuid>,
+    pub deleted: SortedSet<Uuid>,
 }
 
 /// Asks which partitions of the group with this id have state.
@@ -136,6 +134,6 @@ pub struct ShareMemberDescription {
     pub member_epoch: i32,
     pub client_id: String,
     pub client_host: String,
-    pub subscribed_topics: BTreeSet<TopicName>,
+    pub subscribed_topics: SortedSet<TopicName>,
     pub assignment: Vec<NamedPartitions>,
 }

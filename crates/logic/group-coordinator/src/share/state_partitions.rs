@@ -3,10 +3,9 @@
 //! A change has three steps: the group writes its intention, the caller calls the share coordinator, and the group writes the result.
 //! So the log names every partition that may have state. While a caller is at work, heartbeats begin no initialization.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::{ColdCollect, Offset, PartitionIndex, TopicIdPartition, Uuid};
+use types::{Offset, PartitionIndex, SortedMap, SortedSet, TopicIdPartition, Uuid};
 
 use super::{Partitions, ShareGroup, StateChanged, StateInitialization, StatePartitions};
 use crate::classic::EventContext;
@@ -16,23 +15,20 @@ use crate::records::ShareRecord;
 impl StatePartitions {
     /// The partitions of these topics that are not initialized.
     pub(super) fn missing(&self, topics: &[Topic]) -> Partitions {
-        topics.iter().flat_map(partitions_of).filter(|it| !self.initialized.contains(it)).cold_collect()
+        topics.iter().flat_map(partitions_of).filter(|it| !self.initialized.contains(it)).collect()
     }
 
     /// A partition that was added to a topic which the group reads starts at its first record.
-    pub(super) fn start_offsets(&self, missing: Partitions) -> BTreeMap<TopicIdPartition, Offset> {
-        let read: BTreeSet<Uuid> = self.initialized.iter().map(|it| it.topic_id).cold_collect();
-        missing
-            .into_iter()
-            .map(|it| (it, Offset(if read.contains(&it.topic_id) { 0 } else { -1 })))
-            .cold_collect()
+    pub(super) fn start_offsets(&self, missing: Partitions) -> SortedMap<TopicIdPartition, Offset> {
+        let read: SortedSet<Uuid> = self.initialized.iter().map(|it| it.topic_id).collect();
+        missing.into_iter().map(|it| (it, Offset(if read.contains(&it.topic_id) { 0 } else { -1 }))).collect()
     }
 
     /// The existing topics that may have state. That of a deleted topic is removed by the share coordinator itself.
     fn topics(&self, cluster: &ClusterView) -> Vec<Topic> {
         let partitions = self.initializing.iter().chain(&self.initialized);
-        let ids: BTreeSet<Uuid> =
-            partitions.map(|it| it.topic_id).chain(self.deleting.iter().copied()).cold_collect();
+        let ids: SortedSet<Uuid> =
+            partitions.map(|it| it.topic_id).chain(self.deleting.iter().copied()).collect();
         ids.into_iter().filter_map(|id| cluster.topic(&cluster.topic_name(id)?)).collect()
     }
 }
@@ -45,7 +41,7 @@ impl ShareGroup {
 
     pub(super) fn begin_initialization(
         &mut self,
-        start_offsets: BTreeMap<TopicIdPartition, Offset>,
+        start_offsets: SortedMap<TopicIdPartition, Offset>,
         context: &mut EventContext<'_>,
     ) -> StateInitialization {
         self.begin_change(context, |state| {
@@ -60,7 +56,7 @@ impl ShareGroup {
     /// Returns the partitions whose state has to be deleted; `asked` is `None` for all topics.
     pub(super) fn begin_deletion(
         &mut self,
-        asked: Option<&BTreeSet<Uuid>>,
+        asked: Option<&SortedSet<Uuid>>,
         context: &mut EventContext<'_>,
     ) -> Partitions {
         let mut topics = self.state.topics(context.topics.cluster());
@@ -70,7 +66,7 @@ impl ShareGroup {
             state.initializing.retain(|it| !state.deleting.contains(&it.topic_id));
             state.initialized.retain(|it| !state.deleting.contains(&it.topic_id));
         });
-        topics.iter().flat_map(partitions_of).cold_collect()
+        topics.iter().flat_map(partitions_of).collect()
     }
 
     pub(super) fn end_change(&mut self, changed: &StateChanged, context: &mut EventContext<'_>) {
@@ -91,11 +87,8 @@ impl ShareGroup {
     fn change(&mut self, context: &mut EventContext<'_>, change: impl FnOnce(&mut StatePartitions)) {
         let mut state = (*self.state).clone();
         change(&mut state);
-        state.names = state
-            .topics(context.topics.cluster())
-            .into_iter()
-            .map(|topic| (topic.id, topic.name))
-            .cold_collect();
+        state.names =
+            state.topics(context.topics.cluster()).into_iter().map(|topic| (topic.id, topic.name)).collect();
         state.initializing.retain(|it| state.names.contains_key(&it.topic_id));
         state.initialized.retain(|it| state.names.contains_key(&it.topic_id));
         state.deleting.retain(|topic| state.names.contains_key(topic));

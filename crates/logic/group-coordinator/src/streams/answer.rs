@@ -1,10 +1,9 @@
 //! The second half of handling a heartbeat: moves the member one step towards its target assignment, and builds the response.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use coordinator::Token;
-use types::{ColdCollect, TopicName};
+use types::{SortedMap, TopicName};
 use waits::{TopicsFault, UnfitTopics};
 
 use super::layout::Layout;
@@ -57,7 +56,7 @@ impl StreamsGroup {
             acceptable_recovery_lag: Some(settings.acceptable_recovery_lag),
             statuses: self.statuses(heartbeat, &settings),
             tasks: (has_changed || may_not_know)
-                .then(|| self.assignment_of(id).assigned.keys().cloned().cold_collect()),
+                .then(|| self.assignment_of(id).assigned.keys().cloned().collect()),
             wants_description: can_describe && self.description.ask(context.now.uptime_ms),
             endpoints_epoch: self.endpoints_epoch,
             endpoints: (request.endpoints_epoch != self.endpoints_epoch).then(|| self.endpoints(layout)),
@@ -129,7 +128,7 @@ impl StreamsGroup {
         let of_member = |(id, member): (&MemberId, &Arc<StreamsMember>)| {
             let endpoint = member.endpoint.clone()?;
             let [active, standby] = [true, false].map(|is_active| {
-                let mut topics = BTreeMap::<TopicName, Vec<i32>>::new();
+                let mut topics = SortedMap::<TopicName, Vec<i32>>::new();
                 for (_, task) in
                     self.assignment_of(id).assigned.keys().filter(|it| (it.0 == Role::Active) == is_active)
                 {

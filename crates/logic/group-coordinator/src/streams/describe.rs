@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use types::ColdCollect;
 
 use super::layout::Layout;
 use super::{StreamsGroup, StreamsMember, TaskOffsets, Tasks, Topology};
@@ -73,7 +72,7 @@ impl StreamsGroup {
                 member: member.clone(),
                 offsets: session.offsets,
                 end_offsets: session.end_offsets,
-                assignment: current.assigned.keys().cloned().cold_collect(),
+                assignment: current.assigned.keys().cloned().collect(),
                 target: self.target_of(id),
             }
         });

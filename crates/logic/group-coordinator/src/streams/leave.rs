@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use types::ColdCollect;
-
 use super::member::Session;
 use super::{HeldTasks, StreamsGroup, StreamsHeartbeat, StreamsHeartbeatAnswer, TaskAssignment};
 use crate::GroupError;
@@ -28,7 +26,7 @@ impl StreamsGroup {
             // Each active task records the member epoch in which it was assigned, and an offset commit with an older epoch is refused. A
             // static member starts again from epoch 0 when it rejoins. The tasks' epochs are therefore reset to 0 too, so that the member
             // can commit offsets for its tasks as soon as it has rejoined.
-            let assigned = before.assigned.keys().map(|it| (it.clone(), 0)).cold_collect();
+            let assigned = before.assigned.keys().map(|it| (it.clone(), 0)).collect();
             let away =
                 TaskAssignment { epoch: LEAVE_STATIC_EPOCH, assigned, revoking: HeldTasks::new(), ..*before };
             self.write(StreamsRecord::Current(id.clone(), Some(Arc::new(away))), context);

@@ -1,8 +1,6 @@
 //! The settings of a streams group.
 
-use std::collections::BTreeMap;
-
-use types::ColdCollect;
+use types::SortedMap;
 
 /// The effective settings of a streams group. A setting that the group does not override comes from the broker's `group.streams.*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,11 +46,11 @@ impl StreamsGroupSettings {
     ///
     /// Kafka does not know the key for warm-ups. When its coordinator takes over, it therefore finds changed settings and raises the group
     /// epoch, so that each member goes on to its target. Otherwise a member could keep the tasks that a warm-up has held back.
-    pub(super) fn assignment_configs(&self) -> BTreeMap<String, String> {
+    pub(super) fn assignment_configs(&self) -> SortedMap<String, String> {
         let standbys = ("num.standby.replicas".to_owned(), self.standby_replicas.to_string());
         let tags = (!self.rack_tags.is_empty())
             .then(|| ("rack.aware.assignment.tags".to_owned(), self.rack_tags.join(",")));
         let warmups = (self.warmup_replicas > 0).then(|| ("milena.warmups".to_owned(), "true".to_owned()));
-        [standbys].into_iter().chain(tags).chain(warmups).cold_collect()
+        [standbys].into_iter().chain(tags).chain(warmups).collect()
     }
 }

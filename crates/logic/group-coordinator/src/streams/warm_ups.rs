@@ -9,10 +9,9 @@
 //!
 //! Task moves are not stored in the log. A new coordinator finds the moves by comparing the target with the current assignments.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use types::ColdCollect;
+use types::SortedMap;
 
 use super::layout::Layout;
 use super::{Role, StreamsGroup, StreamsGroupSettings, Task, Tasks};
@@ -25,7 +24,7 @@ use crate::timers::MemberId;
 /// The stateful tasks that the target assignment moves to another process.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Moves {
-    pub(super) by_task: BTreeMap<Task, Move>,
+    pub(super) by_task: SortedMap<Task, Move>,
     /// Whether `by_task` is up to date: no member and no target has changed since `find_moves` ran.
     pub(super) is_current: bool,
 }
@@ -121,10 +120,8 @@ impl StreamsGroup {
             .targets
             .iter()
             .flat_map(|(to, target)| target.iter().map(move |(role, task)| (to, *role, task)));
-        let by_task = targets
-            .filter(|it| it.1 == Role::Active)
-            .filter_map(|(to, _, task)| find(to, task))
-            .cold_collect();
+        let by_task =
+            targets.filter(|it| it.1 == Role::Active).filter_map(|(to, _, task)| find(to, task)).collect();
         Moves { by_task, is_current: true }
     }
 

@@ -4,11 +4,10 @@
 #[cfg(test)]
 mod golden_test;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use coordinator::pattern::{Alphabet, Pattern};
-use types::{ColdCollect, TopicName};
+use types::{SortedMap, SortedSet, TopicName};
 
 pub use coordinator::pattern::PatternError;
 
@@ -35,10 +34,10 @@ impl TopicPattern {
 pub fn matching_topics<'a>(
     patterns: impl IntoIterator<Item = &'a Arc<str>>,
     topics: impl Iterator<Item = TopicName>,
-) -> BTreeMap<Arc<str>, BTreeSet<TopicName>> {
-    let mut found: Vec<(&Arc<str>, Option<TopicPattern>, BTreeSet<TopicName>)> = patterns
+) -> SortedMap<Arc<str>, SortedSet<TopicName>> {
+    let mut found: Vec<(&Arc<str>, Option<TopicPattern>, SortedSet<TopicName>)> = patterns
         .into_iter()
-        .map(|pattern| (pattern, TopicPattern::compile(pattern).ok(), BTreeSet::new()))
+        .map(|pattern| (pattern, TopicPattern::compile(pattern).ok(), SortedSet::new()))
         .collect();
     for topic in topics {
         for (_, pattern, matching) in &mut found {
@@ -47,5 +46,5 @@ pub fn matching_topics<'a>(
             }
         }
     }
-    found.into_iter().map(|(pattern, _, matching)| (Arc::clone(pattern), matching)).cold_collect()
+    found.into_iter().map(|(pattern, _, matching)| (Arc::clone(pattern), matching)).collect()
 }

@@ -1,12 +1,10 @@
 //! A coordinator that crashes, and clients that are killed and paused; one seed is one run.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use coordinator::Token;
 use group_coordinator::{GroupReply, GroupRequest, GroupShard};
 use io::Entropy;
 use testkit::coordinator::FaultyCoordinator;
-use types::LeaderEpoch;
+use types::{LeaderEpoch, SortedMap, SortedSet};
 
 use crate::groups::client::Client;
 use crate::groups::invariants::{History, every_request_is_answered_at_most_once};
@@ -19,12 +17,12 @@ pub struct Fixture {
     pub clients: Vec<Client>,
     pub history: History,
     /// Requests whose client has gone away.
-    pub gone: BTreeSet<Token>,
+    pub gone: SortedSet<Token>,
     /// Whether there are faults.
     pub has_faults: bool,
     /// The client of each request; `None` if it does not wait for the response.
-    waiting: BTreeMap<Token, Option<usize>>,
-    paused_until_ms: BTreeMap<usize, i64>,
+    waiting: SortedMap<Token, Option<usize>>,
+    paused_until_ms: SortedMap<usize, i64>,
 }
 
 impl Fixture {
@@ -34,10 +32,10 @@ impl Fixture {
             dice: Entropy::from_seed(seed),
             clients,
             history: History::default(),
-            gone: BTreeSet::new(),
+            gone: SortedSet::new(),
             has_faults: true,
-            waiting: BTreeMap::new(),
-            paused_until_ms: BTreeMap::new(),
+            waiting: SortedMap::new(),
+            paused_until_ms: SortedMap::new(),
         };
         fixture.coordinator.runtime.lead(LeaderEpoch(0));
         fixture.effects();
@@ -45,8 +43,8 @@ impl Fixture {
     }
 
     /// The clients of each group.
-    pub fn groups(&self) -> BTreeMap<&str, Vec<&Client>> {
-        let mut groups = BTreeMap::<_, Vec<_>>::new();
+    pub fn groups(&self) -> SortedMap<&str, Vec<&Client>> {
+        let mut groups = SortedMap::<_, Vec<_>>::new();
         for client in &self.clients {
             groups.entry(&*client.group).or_default().push(client);
         }

@@ -14,8 +14,6 @@
 //! Options: `group=g` for all; `id=none`, `id=B` and `instance=i` for a member; for join `v=9` (version),
 //! `session=45000`, `rebalance=60000`, `type=consumer`, `protocols=range:metadata,…` (`-`: none).
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
 use coordinator::{CoordinatorRecord, Shard, Step, Token};
 use group_coordinator::Cluster;
@@ -34,7 +32,7 @@ use protocol::records::group_metadata_value::GroupMetadataValue;
 use protocol::records::offset_commit_key::OffsetCommitKey;
 use protocol::records::offset_commit_value::OffsetCommitValue;
 use testkit::coordinator::{START_MS, at, replayed};
-use types::{LeaderEpoch, Offset, TopicPartition, Uuid};
+use types::{LeaderEpoch, Offset, SortedMap, TopicPartition, Uuid};
 
 use crate::groups::cluster::Topics;
 use crate::groups::words::{bytes, error_name, quoted, string, verdict};
@@ -64,13 +62,13 @@ pub struct Scenario {
     told: usize,
     pub tokens: u64,
     /// The process of each request.
-    pub callers: BTreeMap<Token, String>,
+    pub callers: SortedMap<Token, String>,
     /// Names of member ids.
-    aliases: BTreeMap<String, String>,
+    aliases: SortedMap<String, String>,
     /// The epoch that each process received last.
-    pub epochs: BTreeMap<String, i32>,
+    pub epochs: SortedMap<String, i32>,
     /// Each process's member id.
-    ids: BTreeMap<String, String>,
+    ids: SortedMap<String, String>,
 }
 
 impl Default for Scenario {
@@ -84,10 +82,10 @@ impl Default for Scenario {
             log: Vec::new(),
             told: 0,
             tokens: 0,
-            callers: BTreeMap::new(),
-            aliases: BTreeMap::new(),
-            epochs: BTreeMap::new(),
-            ids: BTreeMap::new(),
+            callers: SortedMap::new(),
+            aliases: SortedMap::new(),
+            epochs: SortedMap::new(),
+            ids: SortedMap::new(),
         }
     }
 }
@@ -95,7 +93,7 @@ impl Default for Scenario {
 /// The arguments of a command: names, and options.
 pub struct Arguments<'a> {
     names: Vec<&'a str>,
-    pub options: BTreeMap<&'a str, &'a str>,
+    pub options: SortedMap<&'a str, &'a str>,
 }
 
 impl<'a> Arguments<'a> {
@@ -132,7 +130,7 @@ impl Scenario {
     }
 
     fn command(&mut self, line: &str) -> Vec<String> {
-        let mut words = Arguments { names: Vec::new(), options: BTreeMap::new() };
+        let mut words = Arguments { names: Vec::new(), options: SortedMap::new() };
         for word in line.split_whitespace() {
             match word.split_once('=') {
                 Some((key, value)) => drop(words.options.insert(key, value)),

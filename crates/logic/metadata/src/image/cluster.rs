@@ -1,6 +1,5 @@
 //! The registered brokers and controllers.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::records::broker_registration_change_record::BrokerRegistrationChangeRecord;
@@ -10,7 +9,7 @@ use protocol::records::register_controller_record::RegisterControllerRecord;
 use protocol::records::unfence_broker_record::UnfenceBrokerRecord;
 use protocol::records::unregister_broker_record::UnregisterBrokerRecord;
 use protocol::records::unregister_controller_record::UnregisterControllerRecord;
-use types::{BrokerEpoch, ColdSort, NodeId};
+use types::{BrokerEpoch, ColdSort, NodeId, SortedMap};
 
 use super::{BrokerRegistration, ControllerRegistration};
 use crate::{MetadataRecord, MetadataVersion, ReplayError};
@@ -18,8 +17,8 @@ use crate::{MetadataRecord, MetadataVersion, ReplayError};
 /// Registrations by node id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterImage {
-    brokers: Arc<BTreeMap<NodeId, Arc<BrokerRegistration>>>,
-    controllers: Arc<BTreeMap<NodeId, Arc<ControllerRegistration>>>,
+    brokers: Arc<SortedMap<NodeId, Arc<BrokerRegistration>>>,
+    controllers: Arc<SortedMap<NodeId, Arc<ControllerRegistration>>>,
 }
 
 impl ClusterImage {

@@ -1,12 +1,10 @@
 //! One broker's or controller's registration.
 
-use std::collections::BTreeMap;
-
 use protocol::records::register_broker_record::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
 use protocol::records::register_controller_record::{
     ControllerEndpoint, ControllerFeature, RegisterControllerRecord,
 };
-use types::{BrokerEpoch, ColdCollect, ColdSort, NodeId, SecurityProtocol, Uuid};
+use types::{BrokerEpoch, ColdSort, NodeId, SecurityProtocol, SortedMap, Uuid};
 
 use crate::{DirectoryId, MetadataVersion, ReplayError};
 
@@ -44,9 +42,9 @@ pub struct BrokerRegistration {
     /// Drawn at random at each start of the broker.
     pub incarnation_id: Uuid,
     /// Endpoints by the names of their listeners.
-    pub listeners: BTreeMap<String, Endpoint>,
+    pub listeners: SortedMap<String, Endpoint>,
     /// Levels by the names of features.
-    pub supported_features: BTreeMap<String, VersionRange>,
+    pub supported_features: SortedMap<String, VersionRange>,
     /// `broker.rack`.
     pub rack: Option<String>,
     /// It does not serve clients: it has not caught up, or its session has ended.
@@ -102,8 +100,8 @@ impl BrokerRegistration {
             id: NodeId(record.broker_id),
             epoch: BrokerEpoch(record.broker_epoch),
             incarnation_id: record.incarnation_id,
-            listeners: record.end_points.iter().map(endpoint).try_cold_collect()?,
-            supported_features: record.features.iter().map(feature).cold_collect(),
+            listeners: record.end_points.iter().map(endpoint).collect::<Result<_, _>>()?,
+            supported_features: record.features.iter().map(feature).collect(),
             rack: record.rack.clone(),
             fenced: record.fenced,
             in_controlled_shutdown: record.in_controlled_shutdown,
@@ -156,9 +154,9 @@ pub struct ControllerRegistration {
     /// No longer used.
     pub zk_migration_ready: bool,
     /// Endpoints by the names of their listeners.
-    pub listeners: BTreeMap<String, Endpoint>,
+    pub listeners: SortedMap<String, Endpoint>,
     /// Levels by the names of features.
-    pub supported_features: BTreeMap<String, VersionRange>,
+    pub supported_features: SortedMap<String, VersionRange>,
 }
 
 impl ControllerRegistration {
@@ -174,8 +172,8 @@ impl ControllerRegistration {
             id: NodeId(record.controller_id),
             incarnation_id: record.incarnation_id,
             zk_migration_ready: record.zk_migration_ready,
-            listeners: record.end_points.iter().map(endpoint).try_cold_collect()?,
-            supported_features: record.features.iter().map(feature).cold_collect(),
+            listeners: record.end_points.iter().map(endpoint).collect::<Result<_, _>>()?,
+            supported_features: record.features.iter().map(feature).collect(),
         })
     }
 

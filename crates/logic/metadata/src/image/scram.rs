@@ -1,17 +1,17 @@
 //! SCRAM credentials (KIP-900), stored as records until `security` checks passwords.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::records::remove_user_scram_credential_record::RemoveUserScramCredentialRecord;
 use protocol::records::user_scram_credential_record::UserScramCredentialRecord;
+use types::SortedMap;
 
 use crate::{MetadataRecord, MetadataVersion};
 
 /// Credentials by mechanism (as its number) and user.
 #[derive(Clone, Default, PartialEq)]
 pub struct ScramImage {
-    credentials: Arc<BTreeMap<(i8, String), UserScramCredentialRecord>>,
+    credentials: Arc<SortedMap<(i8, String), UserScramCredentialRecord>>,
 }
 
 impl ScramImage {

@@ -4,7 +4,7 @@
 
 use protocol::records::k_raft_version_record::KRaftVersionRecord;
 use protocol::records::leader_change_message::{LeaderChangeMessage, Voter};
-use types::{ColdCollect, ErrorCode, LeaderEpoch, NodeId};
+use types::{ErrorCode, LeaderEpoch, NodeId};
 
 use super::leader::Leader;
 use super::local::Moment;
@@ -45,7 +45,7 @@ impl Replica {
             self.keep_election();
         }
         if self.election.is_leader(self.local.key.id) {
-            let unaware = self.other_voters().map(|key| key.id).cold_collect();
+            let unaware = self.other_voters().map(|key| key.id).collect();
             self.role = Role::Resigned(Resigned { ends_at, successors: Vec::new(), unaware });
         } else if let Some(endpoint) = self.election.leader_id.and_then(|id| self.endpoint_of_voter(id)) {
             self.role = Role::Follower(Follower::new(moment.now, self.fetch_timeout()));
@@ -196,7 +196,7 @@ impl Replica {
         let Role::Leader(leader) = &self.role else { return };
         let successors = leader.successors(self.control_records.voters(), &self.local.key);
         let ends_at = moment.now + self.local.timeouts.random_election(moment.random);
-        let unaware = self.other_voters().map(|key| key.id).cold_collect();
+        let unaware = self.other_voters().map(|key| key.id).collect();
         self.change_role(Role::Resigned(Resigned { ends_at, successors, unaware }));
     }
 

@@ -1,9 +1,8 @@
 //! The leader's view of the voters: what is committed, and whether a majority is still in contact.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use types::{ColdSort, NodeId, Offset};
+use types::{ColdSort, NodeId, Offset, SortedMap, SortedSet};
 
 use super::{Caller, NewVoter, RequestId};
 use crate::{ReplicaKey, VoterSet};
@@ -19,9 +18,9 @@ pub(super) struct Leader {
     /// The end of what is durable in the local log. Before the first report it is not known.
     durable_end: Offset,
     /// What the other voters have, according to their last Fetch.
-    followers: BTreeMap<NodeId, Position>,
+    followers: SortedMap<NodeId, Position>,
     /// Voters that were in contact since the last check.
-    in_contact: BTreeSet<NodeId>,
+    in_contact: SortedSet<NodeId>,
     /// When this leader resigns, unless a majority is in contact before.
     pub(super) check_quorum_at: Duration,
     /// When voters that do not fetch are told about this leader.
@@ -70,8 +69,8 @@ impl Leader {
             epoch_start,
             high_watermark: None,
             durable_end: Offset(0),
-            followers: BTreeMap::new(),
-            in_contact: BTreeSet::new(),
+            followers: SortedMap::new(),
+            in_contact: SortedSet::new(),
             check_quorum_at: now + check_quorum_interval(fetch_timeout),
             announce_at: now,
             change: None,

@@ -1,15 +1,14 @@
 //! Open requests to the other voters: at most one for each, and a pause after a failure.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use types::NodeId;
+use types::{NodeId, SortedMap};
 
 use super::RequestId;
 
 /// The voters to which something was sent in the current role.
 #[derive(Debug, Default)]
-pub(super) struct Peers(BTreeMap<NodeId, Peer>);
+pub(super) struct Peers(SortedMap<NodeId, Peer>);
 
 #[derive(Debug, Default)]
 struct Peer {

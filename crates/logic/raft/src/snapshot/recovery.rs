@@ -1,8 +1,6 @@
 //! Which snapshot files are valid after a restart.
 
-use std::collections::BTreeSet;
-
-use types::{LeaderEpoch, Offset};
+use types::{LeaderEpoch, Offset, SortedSet};
 
 use crate::OffsetAndEpoch;
 use crate::snapshot::{SnapshotFileName, SnapshotFileState};
@@ -11,7 +9,7 @@ use crate::snapshot::{SnapshotFileName, SnapshotFileState};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecoveredSnapshots {
     /// Complete snapshots at or after the log's start.
-    pub kept: BTreeSet<OffsetAndEpoch>,
+    pub kept: SortedSet<OffsetAndEpoch>,
     /// Files to remove: partial, deleted, or older than the log.
     pub removed: Vec<String>,
 }
@@ -90,7 +88,7 @@ mod tests {
     #[test]
     fn complete_snapshots_from_the_log_start_on_are_kept() {
         let sorted = RecoveredSnapshots::sort(FILES, Offset(20)).expect("one covers the start");
-        assert_eq!(sorted.kept, BTreeSet::from([id(20, 1)]));
+        assert_eq!(sorted.kept, SortedSet::from([id(20, 1)]));
         assert_eq!(sorted.removed, [FILES[0], FILES[2], FILES[3]]);
     }
 

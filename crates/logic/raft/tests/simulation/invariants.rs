@@ -1,10 +1,9 @@
 //! What must hold after each step, by name.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use raft::{OffsetAndEpoch, ReplicaLog, RoleName};
-use types::{LeaderEpoch, NodeId, Offset};
+use types::{LeaderEpoch, NodeId, Offset, SortedMap};
 
 use crate::disk::{Content, Disk, Entry};
 
@@ -28,11 +27,11 @@ pub fn check(holds: bool, invariant: &'static str, found: impl FnOnce() -> Strin
 /// What the whole quorum has done so far.
 #[derive(Debug, Default)]
 pub struct Invariants {
-    leaders: BTreeMap<LeaderEpoch, NodeId>,
+    leaders: SortedMap<LeaderEpoch, NodeId>,
     /// Votes that others know, by voter and epoch.
-    votes: BTreeMap<(NodeId, LeaderEpoch), NodeId>,
+    votes: SortedMap<(NodeId, LeaderEpoch), NodeId>,
     /// Every record that was ever appended, with the epoch of the record before it.
-    records: BTreeMap<(Offset, LeaderEpoch), (LeaderEpoch, Content)>,
+    records: SortedMap<(Offset, LeaderEpoch), (LeaderEpoch, Content)>,
     /// What was committed, in order.
     committed: Vec<Entry>,
     /// The epoch of the leader that committed it.

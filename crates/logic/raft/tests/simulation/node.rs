@@ -1,6 +1,5 @@
 //! One replica: executes the effects as a driver must, and checks what each promises.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use protocol::messages::fetch_request::FetchRequest;
@@ -10,7 +9,7 @@ use raft::{
     QuorumRequest, QuorumResponse, Replica, ReplicaEffect, ReplicaKey, ReplicaLog, RequestId, RoleName,
     VoterSet,
 };
-use types::{LeaderEpoch, NodeId, Offset};
+use types::{LeaderEpoch, NodeId, Offset, SortedMap};
 
 use crate::answers;
 use crate::disk::{Content, Disk, Entry, Snapshot};
@@ -97,12 +96,12 @@ pub struct Node {
     pub paused_until: u64,
     parked: Vec<Parked>,
     /// Who waits for an answer, and for a vote its epoch and candidate.
-    callers: BTreeMap<Caller, (Origin, Option<(LeaderEpoch, NodeId)>)>,
+    callers: SortedMap<Caller, (Origin, Option<(LeaderEpoch, NodeId)>)>,
     last_caller: u64,
     /// Who waits for a change of the voters.
-    changers: BTreeMap<Caller, (Origin, membership::Api)>,
+    changers: SortedMap<Caller, (Origin, membership::Api)>,
     /// The ends of the logs of others, as they told them last.
-    fetched: BTreeMap<ReplicaKey, Offset>,
+    fetched: SortedMap<ReplicaKey, Offset>,
     incoming: Vec<u8>,
 }
 
@@ -118,10 +117,10 @@ impl Node {
             life: 0,
             paused_until: 0,
             parked: Vec::new(),
-            callers: BTreeMap::new(),
+            callers: SortedMap::new(),
             last_caller: 0,
-            changers: BTreeMap::new(),
-            fetched: BTreeMap::new(),
+            changers: SortedMap::new(),
+            fetched: SortedMap::new(),
             incoming: Vec::new(),
         }
     }

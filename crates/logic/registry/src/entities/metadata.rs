@@ -2,10 +2,8 @@
 //!
 //! Nothing is encrypted or decrypted here. A value that Confluent's registry has encrypted stays as it is.
 
-use std::collections::BTreeSet;
-
 use schemas::json::Json;
-use types::ColdCollect;
+use types::SortedSet;
 
 use super::shape::Shape;
 use crate::json::{ToJson, object};
@@ -30,9 +28,9 @@ impl Metadata {
     }
 
     /// The names that no field of the schema may have.
-    pub(crate) fn reserved_fields(&self) -> BTreeSet<&str> {
+    pub(crate) fn reserved_fields(&self) -> SortedSet<&str> {
         let names = self.property("confluent:reserved").unwrap_or_default().split(',');
-        names.map(str::trim).filter(|name| !name.is_empty()).cold_collect()
+        names.map(str::trim).filter(|name| !name.is_empty()).collect()
     }
 
     pub(crate) fn version(&self) -> Option<&str> {

@@ -2,11 +2,10 @@
 //! brings it into one normal form, in which equal meanings are equal values.
 
 use std::cmp::Ordering;
-use std::collections::BTreeSet;
 
 use md5::{Digest, Md5};
 use schemas::json::Json;
-use types::{ColdCollect, ColdSort};
+use types::{ColdSort, SortedSet};
 
 use crate::json::{Malformed, present, typed};
 
@@ -70,7 +69,7 @@ impl Shape {
                 sorted_map([&upper[..], lower].concat())
             }
             (Self::List(_), Json::Array(lower), Json::Array(upper)) => {
-                let replaced: BTreeSet<_> = upper.iter().map(|item| text(item, "name")).cold_collect();
+                let replaced: SortedSet<_> = upper.iter().map(|item| text(item, "name")).collect();
                 let kept = lower.iter().filter(|item| !replaced.contains(text(item, "name")));
                 Json::Array(kept.chain(upper).cloned().collect())
             }

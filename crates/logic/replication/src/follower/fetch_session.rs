@@ -1,11 +1,10 @@
 //! The follower's side of an incremental fetch session (KIP-227): the leader remembers the requested partitions, and only changes
 //! are sent.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::time::Duration;
 
-use types::{LeaderEpoch, Offset, TopicIdPartition};
+use types::{LeaderEpoch, Offset, SortedMap, SortedSet, TopicIdPartition};
 
 /// From where a partition is fetched.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,9 +39,9 @@ pub struct FetchPlan {
 pub struct FetchSession {
     id: i32,
     epoch: i32,
-    wanted: BTreeMap<TopicIdPartition, FetchPosition>,
+    wanted: SortedMap<TopicIdPartition, FetchPosition>,
     /// The leader does not know of these changes.
-    changed: BTreeSet<TopicIdPartition>,
+    changed: SortedSet<TopicIdPartition>,
     /// The last partition with records. A request without a session starts with the next partition, so that every partition gets
     /// records even if a response has no space for all.
     last_served: Option<TopicIdPartition>,

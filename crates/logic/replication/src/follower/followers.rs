@@ -1,10 +1,9 @@
 //! The partitions that one fetcher copies from one leader, each in its own state. Times are monotonic, since an origin of
 //! the driver's choice.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use types::{LeaderEpoch, Offset, TopicIdPartition};
+use types::{LeaderEpoch, Offset, SortedMap, SortedSet, TopicIdPartition};
 
 use super::{FetchPlan, FetchPosition, FetchSession, LocalLog};
 
@@ -19,13 +18,13 @@ const UNSYNCED_APPENDS_MAX: u8 = 8;
 /// Partitions that follow one leader.
 #[derive(Clone, Debug, Default)]
 pub struct Followers {
-    followers: BTreeMap<TopicIdPartition, Follower>,
+    followers: SortedMap<TopicIdPartition, Follower>,
     /// Those in [`State::Truncating`] and [`State::OutOfRange`] that are not delayed.
-    to_repair: BTreeSet<TopicIdPartition>,
+    to_repair: SortedSet<TopicIdPartition>,
     /// Those that wait after an error, by the end of the wait.
-    delayed: BTreeSet<(Duration, TopicIdPartition)>,
+    delayed: SortedSet<(Duration, TopicIdPartition)>,
     /// Those that would be fetched if their logs were synced.
-    syncing: BTreeSet<TopicIdPartition>,
+    syncing: SortedSet<TopicIdPartition>,
     /// Since when there have been some.
     syncing_since: Option<Duration>,
     session: FetchSession,

@@ -12,9 +12,7 @@ mod producer_state_test;
 mod transactions;
 mod verification;
 
-use std::collections::BTreeMap;
-
-use types::{Offset, ProducerEpoch, ProducerId};
+use types::{Offset, ProducerEpoch, ProducerId, SortedMap};
 
 pub use entry::{BatchMetadata, ProducerEntry};
 pub use prepare::{AppendRules, PreparedAppend, ProducerStateError};
@@ -79,15 +77,15 @@ impl ProducerBatch {
 /// The producers of one partition.
 #[derive(Clone, Debug, Default)]
 pub struct ProducerState {
-    producers: BTreeMap<ProducerId, ProducerEntry>,
-    verifications: BTreeMap<ProducerId, Verification>,
+    producers: SortedMap<ProducerId, ProducerEntry>,
+    verifications: SortedMap<ProducerId, Verification>,
     next_guard: u64,
     /// While the log is empty: the lowest sequence that was refused for each producer.
-    asked_to_repeat: BTreeMap<(ProducerId, ProducerEpoch), i32>,
+    asked_to_repeat: SortedMap<(ProducerId, ProducerEpoch), i32>,
     /// Open transactions by their first offset.
-    ongoing: BTreeMap<Offset, Transaction>,
+    ongoing: SortedMap<Offset, Transaction>,
     /// Ended transactions whose marker is not below the high watermark yet, by their first offset.
-    unreplicated: BTreeMap<Offset, Transaction>,
+    unreplicated: SortedMap<Offset, Transaction>,
     /// First offset that is not reflected in this state.
     end_offset: Offset,
 }

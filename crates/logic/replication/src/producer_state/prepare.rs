@@ -1,8 +1,6 @@
 //! Checks the batches of one append against what is known, and collects what they change.
 
-use std::collections::BTreeMap;
-
-use types::{ColdCollect, Offset, ProducerEpoch, ProducerId};
+use types::{Offset, ProducerEpoch, ProducerId, SortedMap};
 
 use super::{
     AppendOrigin, BatchContent, BatchMetadata, CompletedTransaction, EndTransactionMarker, ProducerBatch,
@@ -39,7 +37,7 @@ pub enum ProducerStateError {
 /// The change that an append makes; nothing of it holds until [`ProducerState::apply`].
 #[derive(Clone, Debug, Default)]
 pub struct PreparedAppend {
-    updates: BTreeMap<ProducerId, Update>,
+    updates: SortedMap<ProducerId, Update>,
     /// Transactions that markers in this append end, in order.
     pub completed: Vec<CompletedTransaction>,
     /// The append is a retry: its batch is in the log already, and nothing must be written.
@@ -114,10 +112,8 @@ impl ProducerState {
         }
         let started = prepared.updates.values().flat_map(|update| &update.started);
         let started = started.map(|transaction| (transaction.first_offset, *transaction));
-        let mut after = Self {
-            ongoing: self.ongoing.clone().into_iter().chain(started).cold_collect(),
-            ..Self::default()
-        };
+        let mut after =
+            Self { ongoing: self.ongoing.clone().into_iter().chain(started).collect(), ..Self::default() };
         let mut aborted = Vec::new();
         for completed in &prepared.completed {
             if completed.is_aborted {

@@ -1,7 +1,8 @@
 //! Collects the types of a schema and of its references in one arena, and resolves the names between them.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use types::SortedMap;
 
 use super::budget::Budget;
 use super::fault::{Checked, Fault, word};
@@ -14,7 +15,7 @@ use crate::{SchemaError, Strictness};
 
 pub(super) struct Linker {
     pub types: Types,
-    defined: BTreeMap<Name, TypeId>,
+    defined: SortedMap<Name, TypeId>,
     strictness: Strictness,
     /// For the defaults of all documents together.
     budget: Budget,
@@ -22,7 +23,7 @@ pub(super) struct Linker {
 
 impl Linker {
     pub fn new(strictness: Strictness) -> Self {
-        Self { types: Types::new(), defined: BTreeMap::new(), strictness, budget: Budget::default() }
+        Self { types: Types::new(), defined: SortedMap::new(), strictness, budget: Budget::default() }
     }
 
     /// Adds a schema that may use the names of earlier ones, and returns its outermost type.
@@ -41,7 +42,7 @@ impl Linker {
         };
         let root = parser.parse(document, &Arc::default())?;
         let Parser { added, unresolved, .. } = parser;
-        let mut targets = BTreeMap::new();
+        let mut targets = SortedMap::new();
         for (placeholder, name, json) in unresolved {
             targets.insert(placeholder, self.resolve(&name, json)?);
         }
@@ -76,7 +77,7 @@ impl Linker {
     }
 }
 
-fn replace_placeholders(kind: &mut Kind, targets: &BTreeMap<TypeId, TypeId>) {
+fn replace_placeholders(kind: &mut Kind, targets: &SortedMap<TypeId, TypeId>) {
     let replace = |id: &mut TypeId| *id = *targets.get(id).unwrap_or(id);
     match kind {
         Kind::Array(inner) | Kind::Map(inner) => replace(inner),

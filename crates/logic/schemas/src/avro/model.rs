@@ -1,7 +1,8 @@
 //! The types of a schema, in an arena. Types refer to each other by index, so that they can be recursive.
 
-use std::collections::BTreeMap;
 use std::fmt;
+
+use types::SortedMap;
 
 use super::name::Name;
 use crate::json::Json;
@@ -57,7 +58,7 @@ pub(super) struct Heading {
 pub(super) struct Record {
     pub fields: Vec<Field>,
     /// The index of each field, by name.
-    pub positions: BTreeMap<String, usize>,
+    pub positions: SortedMap<String, usize>,
     /// Whether the text says `error` instead of `record`, as Avro's protocols do.
     pub is_error: bool,
 }
@@ -79,7 +80,7 @@ pub(super) struct Field {
 pub(super) struct Enum {
     pub symbols: Vec<String>,
     /// The index of each symbol.
-    pub positions: BTreeMap<String, usize>,
+    pub positions: SortedMap<String, usize>,
     /// The symbol that a reader takes for one that it does not know.
     pub default: Option<String>,
 }

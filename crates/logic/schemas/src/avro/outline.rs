@@ -1,9 +1,8 @@
 //! The names by which the Avro files of a folder depend on each other.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::ColdCollect;
+use types::{SortedMap, SortedSet};
 
 use super::name::Name;
 use super::parser::Parser;
@@ -14,10 +13,10 @@ use crate::{SchemaError, Strictness};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outline {
     /// Its records, enums and fixed types, also the inner ones.
-    pub defined: BTreeSet<String>,
+    pub defined: SortedSet<String>,
     /// The types that references must define. A name without a dot has got the namespace around it; a type with that short
     /// name and no namespace would also do.
-    pub outside: BTreeSet<String>,
+    pub outside: SortedSet<String>,
 }
 
 impl Outline {
@@ -30,18 +29,15 @@ impl Outline {
         let mut parser = Parser {
             strictness: Strictness::Stored,
             types: &mut Vec::new(),
-            defined: &mut BTreeMap::new(),
+            defined: &mut SortedMap::new(),
             added: Vec::new(),
             unresolved: Vec::new(),
         };
         parser.parse(&document, &Arc::default()).map_err(|fault| fault.locate(&document))?;
         let used = parser.unresolved.iter().map(|(_, name, _)| name);
         Ok(Self {
-            defined: parser.defined.keys().map(Name::to_string).cold_collect(),
-            outside: used
-                .filter(|name| !parser.defined.contains_key(name))
-                .map(Name::to_string)
-                .cold_collect(),
+            defined: parser.defined.keys().map(Name::to_string).collect(),
+            outside: used.filter(|name| !parser.defined.contains_key(name)).map(Name::to_string).collect(),
         })
     }
 }

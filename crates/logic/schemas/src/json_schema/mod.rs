@@ -20,7 +20,7 @@ mod read;
 mod text;
 mod validate;
 
-use std::collections::BTreeSet;
+use types::SortedSet;
 
 use crate::json::{Json, excerpt};
 use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
@@ -67,7 +67,7 @@ impl JsonSchema {
     ///
     /// # Errors
     /// If the text is not a JSON object or boolean, or if its full addresses exceed 32 MiB.
-    pub fn outside_names(text: &str) -> Result<BTreeSet<String>, SchemaError> {
+    pub fn outside_names(text: &str) -> Result<SortedSet<String>, SchemaError> {
         read::outside_names(text::parse(text)?)
     }
 

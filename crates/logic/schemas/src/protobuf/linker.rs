@@ -2,7 +2,7 @@
 //!
 //! Of two types with one name the first counts, because a file can be a reference under two names.
 
-use std::collections::BTreeSet;
+use types::SortedSet;
 
 use super::Checked;
 use super::pool::{Id, Kind, Pool, ROOT, Slot, Symbol, Type};
@@ -21,7 +21,7 @@ pub(super) struct Linked {
     /// The messages that the first index of a payload counts.
     pub top_level: Vec<Id>,
     /// The imports that are neither a reference nor built in. Confluent accepts them, because many only declare options.
-    pub missing: BTreeSet<String>,
+    pub missing: SortedSet<String>,
 }
 
 /// Links files, each with the name under which it is imported. The schema itself has no name.

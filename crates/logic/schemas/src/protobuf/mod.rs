@@ -26,10 +26,9 @@ mod tagging;
 mod tree;
 mod wire;
 
-use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
-use types::{ColdCollect, base64};
+use types::{SortedSet, base64};
 
 use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
 pub use data::DataError;
@@ -51,7 +50,7 @@ const BYTES_PER_FIELD: usize = 30;
 /// # Errors
 /// If the text is neither a `.proto` file nor a `FileDescriptorProto` in base64.
 pub fn imports(text: &str) -> Result<Vec<String>, SchemaError> {
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     let names = files::read(text)?.imports.into_iter().map(|(_, name)| name);
     Ok(names.filter(|name| built_in::find(name).is_none() && seen.insert(name.clone())).collect())
 }
@@ -61,7 +60,7 @@ pub fn imports(text: &str) -> Result<Vec<String>, SchemaError> {
 pub struct ProtobufSchema {
     linked: Box<Linked>,
     canonical: String,
-    top_level_fields: OnceLock<BTreeSet<String>>,
+    top_level_fields: OnceLock<SortedSet<String>>,
 }
 
 impl ProtobufSchema {
@@ -178,11 +177,11 @@ impl ProtobufSchema {
         self.canonical.len() + BYTES_PER_FIELD * self.linked.pool.slots.len()
     }
 
-    fn top_level_fields(&self) -> &BTreeSet<String> {
+    fn top_level_fields(&self) -> &SortedSet<String> {
         let Linked { pool, top_level, .. } = &*self.linked;
         self.top_level_fields.get_or_init(|| {
-            let unique: BTreeSet<_> = top_level.iter().copied().cold_collect();
-            unique.into_iter().flat_map(|id| pool.slots_of(id)).map(|slot| slot.name.clone()).cold_collect()
+            let unique: SortedSet<_> = top_level.iter().copied().collect();
+            unique.into_iter().flat_map(|id| pool.slots_of(id)).map(|slot| slot.name.clone()).collect()
         })
     }
 

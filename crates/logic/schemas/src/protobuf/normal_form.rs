@@ -1,10 +1,9 @@
 //! The form for `normalize=true`: full names, and one order and spelling for whatever has several. Messages keep their order,
 //! because payloads refer to it.
 
-use std::collections::BTreeMap;
 use std::mem;
 
-use types::ColdSort;
+use types::{ColdSort, SortedMap};
 
 use super::linker::Linked;
 use super::pool::{Id, Pool, Slot, Type};
@@ -47,7 +46,7 @@ impl Scope<'_> {
         self.fields(&mut message.fields);
 
         // Oneofs take the order of their first fields.
-        let (oneofs, mut positions) = (mem::take(&mut message.oneofs), BTreeMap::new());
+        let (oneofs, mut positions) = (mem::take(&mut message.oneofs), SortedMap::new());
         for at in message.fields.iter_mut().filter_map(|field| field.oneof.as_mut()) {
             *at = *positions.entry(*at).or_insert_with(|| {
                 message.oneofs.push(oneofs[*at].clone());
@@ -183,7 +182,7 @@ impl Scope<'_> {
 }
 
 /// For each name its field, if that is known, and the assigned values.
-type Assignments<'a> = BTreeMap<String, (Option<&'a Slot>, Vec<Value>)>;
+type Assignments<'a> = SortedMap<String, (Option<&'a Slot>, Vec<Value>)>;
 
 /// One spelling for each number. Other words stay as they are.
 fn number(word: String) -> String {

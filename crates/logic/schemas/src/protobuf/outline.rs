@@ -1,8 +1,6 @@
 //! The fields of a message, for programs that map Protobuf to another data model.
 
-use std::collections::BTreeMap;
-
-use types::{ColdCollect, ColdSort};
+use types::{ColdSort, SortedMap};
 
 use super::ProtobufSchema;
 use super::pool::{ROOT, Slot, Type};
@@ -25,7 +23,7 @@ pub struct FieldOutline {
     /// The index and the name of the field's oneof.
     pub oneof: Option<(usize, String)>,
     /// The `params` of the option `(confluent.field_meta)`. Fields of imported files have none.
-    pub parameters: BTreeMap<String, String>,
+    pub parameters: SortedMap<String, String>,
 }
 
 /// The type of a field.
@@ -52,8 +50,8 @@ impl ProtobufSchema {
         let body = body.and_then(|body| {
             local_name.split('.').try_fold(body, |outer, name| outer.nested().find(|it| it.name == name))
         });
-        let written: BTreeMap<_, _> =
-            body.iter().flat_map(|body| &body.fields).map(|field| (field.number, field)).cold_collect();
+        let written: SortedMap<_, _> =
+            body.iter().flat_map(|body| &body.fields).map(|field| (field.number, field)).collect();
         let mut slots: Vec<_> = pool.slots_of(id).filter(|slot| slot.extension.is_none()).collect();
         slots.cold_sort_by_key(|slot| slot.position);
         let outline = |slot: &Slot| FieldOutline {
@@ -74,7 +72,7 @@ impl ProtobufSchema {
     }
 }
 
-fn parameters(field: &Field) -> BTreeMap<String, String> {
+fn parameters(field: &Field) -> SortedMap<String, String> {
     let options = field.options.iter().filter(|option| option.name.ends_with("confluent.field_meta)"));
     let metas: Vec<_> = options.map(|option| option.whole_value()).collect();
     let text = |entry: &Value, name| match members(entry, name).next()? {
@@ -82,7 +80,7 @@ fn parameters(field: &Field) -> BTreeMap<String, String> {
         _ => None,
     };
     let entries = metas.iter().flat_map(|meta| members(meta, "params"));
-    entries.filter_map(|entry| Some((text(entry, "key")?, text(entry, "value")?))).cold_collect()
+    entries.filter_map(|entry| Some((text(entry, "key")?, text(entry, "value")?))).collect()
 }
 
 fn members<'a>(value: &'a Value, name: &'static str) -> impl Iterator<Item = &'a Value> {

@@ -1,8 +1,9 @@
 //! The types of a file and of its imports, with all names resolved. Data and verdicts depend on nothing else.
 
-use std::collections::BTreeMap;
 use std::iter;
 use std::ops::Index;
+
+use types::SortedMap;
 
 use super::scalar::Scalar;
 use super::setting::extension_name;
@@ -18,13 +19,13 @@ pub(super) const ROOT: Id = 0;
 pub(super) struct Pool {
     pub symbols: Vec<Symbol>,
     /// The symbols by their parent and their name.
-    pub children: BTreeMap<(Id, String), Id>,
+    pub children: SortedMap<(Id, String), Id>,
     /// The fields and extensions by their message and their number.
-    pub slots: BTreeMap<(Id, i32), Slot>,
+    pub slots: SortedMap<(Id, i32), Slot>,
     /// The first name of each number of an enum.
-    pub constants: BTreeMap<(Id, i32), String>,
+    pub constants: SortedMap<(Id, i32), String>,
     /// The numbers of constants by their name, and of fields by their name and their name in JSON.
-    pub numbers: BTreeMap<(Id, String), i32>,
+    pub numbers: SortedMap<(Id, String), i32>,
 }
 
 #[derive(Debug, Default)]

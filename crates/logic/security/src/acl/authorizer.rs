@@ -1,10 +1,9 @@
 //! The decision about a request, and the rule that made it.
 
 use core::net::IpAddr;
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use types::{ColdCollect, Uuid};
+use types::{SortedMap, SortedSet, Uuid};
 
 use super::entry::Acl;
 use super::filter::AclFilter;
@@ -19,10 +18,10 @@ use crate::{ParsePrincipalError, Principal};
 /// the number of ACLs.
 #[derive(Clone, Debug)]
 pub struct StandardAuthorizer {
-    super_users: BTreeSet<Principal>,
+    super_users: SortedSet<Principal>,
     if_no_acl: IfNoAcl,
-    by_id: BTreeMap<Uuid, Arc<Rule>>,
-    by_type: BTreeMap<ResourceType, Patterns>,
+    by_id: SortedMap<Uuid, Arc<Rule>>,
+    by_type: SortedMap<ResourceType, Patterns>,
 }
 
 /// What happens to a resource without any ACL (`allow.everyone.if.no.acl.found`).
@@ -63,10 +62,10 @@ impl StandardAuthorizer {
     /// An authorizer without ACLs.
     pub fn new(super_users: impl IntoIterator<Item = Principal>, if_no_acl: IfNoAcl) -> Self {
         Self {
-            super_users: super_users.into_iter().cold_collect(),
+            super_users: super_users.into_iter().collect(),
             if_no_acl,
-            by_id: BTreeMap::new(),
-            by_type: BTreeMap::new(),
+            by_id: SortedMap::new(),
+            by_type: SortedMap::new(),
         }
     }
 

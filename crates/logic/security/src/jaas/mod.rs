@@ -7,8 +7,9 @@
 mod file;
 mod tokens;
 
-use std::collections::BTreeMap;
 use std::str::FromStr;
+
+use types::SortedMap;
 
 pub use self::file::JaasFile;
 use self::tokens::{Token, Tokens};
@@ -35,7 +36,7 @@ pub enum LoginModule {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JaasConfig {
     module: LoginModule,
-    options: BTreeMap<String, Secret>,
+    options: SortedMap<String, Secret>,
 }
 
 /// What is wrong with a JAAS line. The line itself is not repeated, because it contains passwords.
@@ -74,8 +75,8 @@ impl FromStr for JaasConfig {
     }
 }
 
-fn options(tokens: &mut Tokens<'_>) -> Result<BTreeMap<String, Secret>, JaasError> {
-    let mut options = BTreeMap::new();
+fn options(tokens: &mut Tokens<'_>) -> Result<SortedMap<String, Secret>, JaasError> {
+    let mut options = SortedMap::new();
     loop {
         let name = match tokens.next() {
             Some(Token::Word(name)) => name,

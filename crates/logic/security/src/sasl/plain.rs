@@ -1,19 +1,17 @@
 //! PLAIN (RFC 4616): `[authorization id] NUL name NUL password`.
 
-use std::collections::BTreeMap;
-
-use types::ColdCollect;
+use types::SortedMap;
 
 use super::error::SaslError;
 use crate::{Principal, Secret};
 
 /// The users whom a server knows by their passwords: `user_NAME="PASSWORD"` of its login module.
 #[derive(Clone, Debug, Default)]
-pub struct PlainUsers(BTreeMap<String, Secret>);
+pub struct PlainUsers(SortedMap<String, Secret>);
 
 impl FromIterator<(String, Secret)> for PlainUsers {
     fn from_iter<I: IntoIterator<Item = (String, Secret)>>(users: I) -> Self {
-        Self(users.into_iter().cold_collect())
+        Self(users.into_iter().collect())
     }
 }
 

@@ -1,7 +1,5 @@
 //! A coordinator that crashes, the driver that writes markers, and producers; one seed is one run.
 
-use std::collections::BTreeMap;
-
 use coordinator::{CoordinatorRecord, Shard, Token, Written};
 use io::Entropy;
 use protocol::records::transaction_log_value::TransactionLogValue;
@@ -10,7 +8,7 @@ use transaction_coordinator::{
     AbortTimedOut, Due, DueMarkers, MarkersWritten, TimedOut, Transaction, TransactionError,
     TransactionReply, TransactionRequest, TransactionShard,
 };
-use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion};
+use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, SortedMap, TopicPartition, TransactionVersion};
 
 use crate::transactions::client::Client;
 use crate::transactions::history::History;
@@ -47,7 +45,7 @@ pub struct Fixture {
     version: TransactionVersion,
     next_producer_id: i64,
     leader_epoch: i32,
-    waiting: BTreeMap<Token, Caller>,
+    waiting: SortedMap<Token, Caller>,
     /// The driver's tasks, and whether it has lost its work.
     tasks: Vec<Task>,
     is_anew: bool,
@@ -68,7 +66,7 @@ impl Fixture {
             version,
             next_producer_id: 1_000,
             leader_epoch: 0,
-            waiting: BTreeMap::new(),
+            waiting: SortedMap::new(),
             tasks: Vec::new(),
             is_anew: true,
             past: Vec::new(),

@@ -30,7 +30,6 @@ pub mod share;
 mod timer_driver;
 pub mod transactions;
 
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, MutexGuard};
 
@@ -41,7 +40,7 @@ use hashbrown::HashMap;
 use io::{Blocking, Clock};
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
-use types::{Mutex, PartitionIndex, RwLock};
+use types::{Mutex, PartitionIndex, RwLock, SortedMap};
 
 use crate::fetch::DelayedFetches;
 use crate::partition::{Partition, VerificationGuard};
@@ -96,7 +95,7 @@ pub struct Coordinator<S: Shard> {
     started_at: Instant,
     delayed_produces: DelayedProduces,
     delayed_fetches: DelayedFetches,
-    slots: RwLock<BTreeMap<PartitionIndex, Arc<Slot<S>>>>,
+    slots: RwLock<SortedMap<PartitionIndex, Arc<Slot<S>>>>,
     loads: Mutex<LoadQueue<S>>,
     /// Shared by all shards: if a partition returns to this broker, tokens of its former shard must not match requests of the new
     /// one.

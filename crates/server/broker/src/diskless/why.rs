@@ -1,11 +1,9 @@
 //! What this broker knows about the storage of topics. No broker knows all of it: each replica has its own batches, fills and downloads, and
 //! only the collector has the floor. So commands ask every broker.
 
-use std::collections::BTreeSet;
-
 use config::StorageMode;
 use metadata::{ConfigResource, MetadataImage, PartitionImage, TopicImage};
-use types::{ColdCollect, PartitionIndex, TopicIdPartition, TopicPartition};
+use types::{PartitionIndex, SortedSet, TopicIdPartition, TopicPartition};
 use waits::{DisklessWait, Explanation, Report};
 
 use super::Diskless;
@@ -38,7 +36,7 @@ impl Diskless {
         if only.is_none() {
             self.add_workloads(&image, &topics, meter, &mut report);
         }
-        let zones = image.cluster.brokers().filter_map(|it| it.rack.as_deref()).cold_collect();
+        let zones = image.cluster.brokers().filter_map(|it| it.rack.as_deref()).collect();
         let is_collector = self.is_collector(&image);
         for (topic, mode) in &topics {
             for (index, state) in
@@ -131,7 +129,7 @@ impl Diskless {
 
 fn wait_for_replicas(
     image: &MetadataImage,
-    zones: &BTreeSet<&str>,
+    zones: &SortedSet<&str>,
     state: &PartitionImage,
     mode: StorageMode,
 ) -> Option<DisklessWait> {

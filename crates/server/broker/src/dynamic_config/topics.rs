@@ -1,11 +1,10 @@
 //! The effective settings of topics. A topic's own settings override those of the cluster, which override the node's file.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use config::{INTERNAL_TOPICS, TopicConfig, TopicLayers};
 use metadata::{ConfigResource, MetadataImage};
-use types::{Mutex, Offset, REMOTE_LOG_METADATA_TOPIC};
+use types::{Mutex, Offset, REMOTE_LOG_METADATA_TOPIC, SortedMap};
 
 use super::DynamicConfig;
 use crate::coordinators::durability;
@@ -21,8 +20,8 @@ pub(super) struct TopicDefaults {
 /// The settings of topics without settings of their own, and the dynamic settings from which they were resolved.
 #[derive(Debug)]
 struct Cached {
-    dynamic_default: BTreeMap<String, String>,
-    dynamic_broker: BTreeMap<String, String>,
+    dynamic_default: SortedMap<String, String>,
+    dynamic_broker: SortedMap<String, String>,
     config: Arc<TopicConfig>,
 }
 
@@ -53,7 +52,7 @@ impl DynamicConfig {
                 cached.config.clone()
             }
             _ => {
-                let config = Arc::new(layers.resolve(&BTreeMap::new()));
+                let config = Arc::new(layers.resolve(&SortedMap::new()));
                 *cached = Some(Cached {
                     dynamic_default: layers.dynamic_default.clone(),
                     dynamic_broker: layers.dynamic_broker.clone(),

@@ -1,9 +1,7 @@
 //! What is remembered of one client's fetches.
 
-use std::collections::BTreeMap;
-
 use hashbrown::HashMap;
-use types::{ErrorCode, Offset, TopicName, Uuid};
+use types::{ErrorCode, Offset, SortedMap, TopicName, Uuid};
 
 use super::{FetchPartition, INITIAL_EPOCH, PartitionKey, ResultSummary, TopicKey};
 
@@ -15,7 +13,7 @@ pub(super) struct Session {
     epoch: i32,
     uses_topic_ids: bool,
     /// By turn: each fetch goes through all of them.
-    queue: BTreeMap<u64, Remembered>,
+    queue: SortedMap<u64, Remembered>,
     turns: HashMap<PartitionKey, u64, foldhash::fast::FixedState>,
     next_turn: u64,
 }
@@ -41,7 +39,7 @@ impl Session {
             id: 0,
             epoch: next_epoch(INITIAL_EPOCH),
             uses_topic_ids,
-            queue: BTreeMap::new(),
+            queue: SortedMap::new(),
             turns: HashMap::default(),
             next_turn: 0,
         };

@@ -1,13 +1,12 @@
 //! BrokerRegistration: the description that a broker sends when it starts, and the epoch that it receives.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use controller_channel::ControllerChannel;
 use metadata::{Endpoint, VersionRange};
 use protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Feature, Listener};
 use tokio::time::{Instant, sleep};
-use types::{BrokerEpoch, ErrorCode, NodeId, Uuid};
+use types::{BrokerEpoch, ErrorCode, NodeId, SortedMap, Uuid};
 
 use super::{LifecycleError, error_of};
 
@@ -24,9 +23,9 @@ pub struct Registration {
     /// Drawn at random at each start.
     pub incarnation_id: Uuid,
     /// Endpoints by the names of their listeners.
-    pub listeners: BTreeMap<String, Endpoint>,
+    pub listeners: SortedMap<String, Endpoint>,
     /// Levels that it supports.
-    pub features: BTreeMap<String, VersionRange>,
+    pub features: SortedMap<String, VersionRange>,
     /// `broker.rack`.
     pub rack: Option<String>,
     /// The ids of its log directories that are online.

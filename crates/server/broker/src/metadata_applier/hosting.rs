@@ -1,11 +1,10 @@
 //! Takes partitions into service and out of it.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use metadata::{MetadataImage, PartitionImage, TopicImage};
 use storage::Log;
-use types::{LeaderEpoch, NodeId, PartitionIndex, TopicIdPartition, TopicPartition};
+use types::{LeaderEpoch, NodeId, PartitionIndex, SortedSet, TopicIdPartition, TopicPartition};
 
 use super::unopened;
 use crate::Broker;
@@ -38,7 +37,7 @@ pub(super) fn host(
     topic: &TopicImage,
     index: PartitionIndex,
     partition: &PartitionImage,
-    made: &BTreeSet<TopicIdPartition>,
+    made: &SortedSet<TopicIdPartition>,
 ) -> Option<Followed> {
     let id = TopicIdPartition { topic_id: topic.id, partition: index };
     if let Some(hosted) = broker.partitions().get(&id) {

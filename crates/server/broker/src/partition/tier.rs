@@ -1,6 +1,5 @@
 //! What is known of a partition in remote storage, for `milena why` and the metrics. The service of tiered storage writes it down.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::iter::Sum;
 use std::sync::MutexGuard;
 use std::time::Duration;
@@ -9,7 +8,7 @@ use remote_storage::Meter;
 use storage::ReadError;
 use tiering::Requests;
 use tokio::time::Instant;
-use types::{LeaderEpoch, Mutex, Offset, Uuid};
+use types::{LeaderEpoch, Mutex, Offset, SortedMap, SortedSet, Uuid};
 use waits::{TierWait, TierWork};
 
 use super::activity::Activity;
@@ -55,9 +54,9 @@ pub struct TierSummary {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Findings {
     /// Segments with objects that the ledger does not know, and their bytes.
-    pub(crate) strays: BTreeMap<Uuid, u64>,
+    pub(crate) strays: SortedMap<Uuid, u64>,
     /// Finished copies that lack objects.
-    pub(crate) missing: BTreeSet<Uuid>,
+    pub(crate) missing: SortedSet<Uuid>,
 }
 
 /// See the module's text.
@@ -75,7 +74,7 @@ struct State {
     summary: Option<TierSummary>,
     /// The start of the segment that was to be copied at the last look.
     due: Option<Offset>,
-    failures: BTreeMap<TierWork, Failure>,
+    failures: SortedMap<TierWork, Failure>,
     suspected: Findings,
     confirmed: Findings,
 }

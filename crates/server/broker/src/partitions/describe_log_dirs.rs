@@ -1,10 +1,8 @@
 //! What this broker keeps where (KIP-113, KIP-827).
 
-use std::collections::BTreeSet;
-
 use ::io::disk::VolumeSpace;
 use metadata::MetadataImage;
-use types::{ColdSort, TopicIdPartition, TopicPartition};
+use types::{ColdSort, SortedSet, TopicIdPartition, TopicPartition};
 
 use super::Partitions;
 
@@ -37,7 +35,7 @@ pub struct DescribedReplica {
 impl Partitions {
     /// Every data directory, in the order of `log.dirs`. Asks the file system. Only the replicas of the `asked` partitions are listed;
     /// `None` stands for all partitions.
-    pub fn describe_log_dirs(&self, asked: Option<&BTreeSet<TopicPartition>>) -> Vec<DescribedLogDir> {
+    pub fn describe_log_dirs(&self, asked: Option<&SortedSet<TopicPartition>>) -> Vec<DescribedLogDir> {
         let image = self.metadata.image();
         let described = self.log_dirs.describe_with(asked).into_iter().map(|directory| {
             let replicas = directory.logs.into_iter().map(|(partition, log)| DescribedReplica {

@@ -1,8 +1,6 @@
 //! What clients did with partitions that this broker does not host any more: the counters of their topics must not decrease.
 
-use std::collections::BTreeMap;
-
-use types::TopicName;
+use types::{SortedMap, TopicName};
 
 use crate::partition::TrafficCounts;
 
@@ -10,7 +8,7 @@ use crate::partition::TrafficCounts;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct FormerTraffic {
     /// Of topics that still existed.
-    pub(crate) by_topic: BTreeMap<TopicName, TrafficCounts>,
+    pub(crate) by_topic: SortedMap<TopicName, TrafficCounts>,
     /// Of all.
     pub(crate) all: TrafficCounts,
 }

@@ -1,6 +1,5 @@
 //! The logs that one fetcher writes to. Responses of the leader are appended to them, or change the next requests.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +8,7 @@ use ::replication::follower::{Followers, LocalLog, Next, Repair, repair};
 use protocol::Records;
 use protocol::messages::fetch_response::{FetchResponse, PartitionData};
 use tokio::time::Instant;
-use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicIdPartition, TopicPartition};
+use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, SortedMap, TopicIdPartition, TopicPartition};
 
 use super::ReplicaFetcherManager;
 use super::leader::{Asked, Ranged};
@@ -27,11 +26,11 @@ pub(super) struct Copies {
     /// `replica.fetch.backoff.ms`.
     backoff: Duration,
     followers: Followers,
-    partitions: BTreeMap<TopicIdPartition, Arc<Partition>>,
+    partitions: SortedMap<TopicIdPartition, Arc<Partition>>,
     /// What last went wrong with a partition, so that it is logged once.
-    troubles: BTreeMap<TopicIdPartition, String>,
+    troubles: SortedMap<TopicIdPartition, String>,
     /// How long the partitions wait whose leader does not know yet that it leads.
-    waits: BTreeMap<TopicIdPartition, Duration>,
+    waits: SortedMap<TopicIdPartition, Duration>,
     /// Partitions for which the driver is to ask remote storage where they go on.
     below_tier: Vec<Following>,
 }
@@ -75,9 +74,9 @@ impl Copies {
             began_at: Instant::now(),
             backoff,
             followers: Followers::default(),
-            partitions: BTreeMap::new(),
-            troubles: BTreeMap::new(),
-            waits: BTreeMap::new(),
+            partitions: SortedMap::new(),
+            troubles: SortedMap::new(),
+            waits: SortedMap::new(),
             below_tier: Vec::new(),
         }
     }

@@ -1,7 +1,6 @@
 //! The requests that need both the group coordinator and the share coordinator. Once begun, a change of a group's offsets continues even if
 //! the client disconnects.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
@@ -12,7 +11,7 @@ use group_coordinator::share::{
 use group_coordinator::{DeleteGroup, GroupError};
 use share_coordinator::{DeleteState, InitializeState, ReadSummary, SharePartitionKey, ShareState};
 use storage::OffsetQuery;
-use types::{ColdCollect, ErrorCode, LeaderEpoch, Offset, TopicIdPartition, Uuid};
+use types::{ErrorCode, LeaderEpoch, Offset, SortedMap, SortedSet, TopicIdPartition, Uuid};
 
 use super::ShareGroups;
 use super::persister::StateCall;
@@ -23,7 +22,7 @@ use crate::coordinators::{Asked, Unavailable};
 const CALLS_MAX: usize = 256;
 
 /// The result for each partition.
-type Results<T> = BTreeMap<TopicIdPartition, Result<T, ErrorCode>>;
+type Results<T> = SortedMap<TopicIdPartition, Result<T, ErrorCode>>;
 
 /// Why a whole request is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -104,20 +103,20 @@ impl ShareGroups {
     pub fn delete_offsets(
         self: &Arc<Self>,
         request: DeleteShareOffsets,
-    ) -> impl Future<Output = Result<BTreeMap<Uuid, Result<(), ErrorCode>>, ShareOffsetsError>> + use<> {
+    ) -> impl Future<Output = Result<SortedMap<Uuid, Result<(), ErrorCode>>, ShareOffsetsError>> + use<> {
         let service = self.clone();
         let group_id = request.group_id.clone();
         let asked = self.parts.groups.ask(&group_id, request);
         or_stopped(self.detached(async move {
             let calls =
                 asked.answer().await??.into_iter().map(|partition| (partition, DeleteState)).collect();
-            let mut topics = BTreeMap::new();
+            let mut topics = SortedMap::new();
             for (partition, result) in service.persist_all(&group_id, calls).await {
                 let of_topic = topics.entry(partition.topic_id).or_insert(Ok(()));
                 *of_topic = of_topic.and(result);
             }
-            let deleted: BTreeSet<Uuid> =
-                topics.iter().filter(|(_, result)| result.is_ok()).map(|(id, _)| *id).cold_collect();
+            let deleted: SortedSet<Uuid> =
+                topics.iter().filter(|(_, result)| result.is_ok()).map(|(id, _)| *id).collect();
             let changed = StateChanged { group_id: group_id.clone(), deleted, ..StateChanged::default() };
             service.parts.groups.ask(&group_id, changed).answer().await??;
             Ok(topics)
@@ -155,7 +154,7 @@ impl ShareGroups {
             Some(_) => {
                 self.persist_all(group_id, partitions.into_iter().map(|it| (it, ReadSummary)).collect()).await
             }
-            None => partitions.into_iter().map(|it| (it, Ok(ShareState::NONE))).cold_collect(),
+            None => partitions.into_iter().map(|it| (it, Ok(ShareState::NONE))).collect(),
         };
         let describe = |(partition, state)| async move { (partition, self.with_lag(partition, state).await) };
         stream::iter(states.into_iter().map(describe).collect::<Vec<_>>())
@@ -189,11 +188,8 @@ impl ShareGroups {
             .into_iter()
             .map(|(it, start_offset)| (it, InitializeState { state_epoch, start_offset }));
         let results = self.persist_all(group_id, calls.collect()).await;
-        let initialized = results
-            .iter()
-            .filter(|(_, result)| result.is_ok())
-            .map(|(partition, _)| *partition)
-            .cold_collect();
+        let initialized =
+            results.iter().filter(|(_, result)| result.is_ok()).map(|(partition, _)| *partition).collect();
         let changed = StateChanged { group_id: group_id.to_owned(), initialized, ..StateChanged::default() };
         self.parts.groups.ask(group_id, changed).answer().await??;
         Ok(results)
@@ -207,7 +203,7 @@ impl ShareGroups {
         if !calls.is_empty()
             && let Err(error) = self.ensure_coordinator().await
         {
-            return calls.into_iter().map(|(partition, _)| (partition, Err(error))).cold_collect();
+            return calls.into_iter().map(|(partition, _)| (partition, Err(error))).collect();
         }
         let group_id = Arc::<str>::from(group_id);
         let call = |(partition, request): (TopicIdPartition, R)| {

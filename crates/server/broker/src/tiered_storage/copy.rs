@@ -1,6 +1,5 @@
 //! Copies the closed segments of a partition to remote storage, one segment at a time.
 
-use std::collections::BTreeMap;
 use std::io::Read;
 use std::sync::Arc;
 
@@ -8,7 +7,7 @@ use io::FileRegion;
 use remote_storage::{Cause, Index, NewSegment};
 use storage::{ClosedSegment, SegmentCopy, SegmentIndexes};
 use tiering::{Change, Cleaned, Event, RemoteSegment, SegmentId, SegmentState};
-use types::{ColdCollect, LeaderEpoch};
+use types::{LeaderEpoch, SortedMap};
 
 use super::inspection::{is_due, update_tiered_end};
 use super::ledger_topic::Shard;
@@ -177,12 +176,12 @@ impl TieredStorage {
 
 pub(super) fn by_kind(
     SegmentIndexes { offsets, times, producers, epochs, transactions }: SegmentIndexes,
-) -> BTreeMap<Index, Vec<u8>> {
+) -> SortedMap<Index, Vec<u8>> {
     let always = [
         (Index::Offsets, offsets),
         (Index::Times, times),
         (Index::Producers, producers),
         (Index::Epochs, epochs),
     ];
-    always.into_iter().chain(transactions.map(|content| (Index::Transactions, content))).cold_collect()
+    always.into_iter().chain(transactions.map(|content| (Index::Transactions, content))).collect()
 }

@@ -1,9 +1,8 @@
 //! The counters of remote storage, by topic.
 
-use std::collections::BTreeMap;
 use std::sync::MutexGuard;
 
-use types::{Mutex, TopicName};
+use types::{Mutex, SortedMap, TopicName};
 
 /// The kinds of counters.
 #[derive(Clone, Copy, Debug)]
@@ -22,7 +21,7 @@ pub(crate) enum Counted {
 }
 
 /// The value of each [`Counted`] counter, by topic. The entry with the empty topic name holds the totals, which include deleted topics.
-type ByTopic = BTreeMap<TopicName, [u64; Counted::FailedRebuilds as usize + 1]>;
+type ByTopic = SortedMap<TopicName, [u64; Counted::FailedRebuilds as usize + 1]>;
 
 #[derive(Debug)]
 pub(crate) struct Counts(Mutex<ByTopic>);

@@ -3,13 +3,12 @@
 //! *Invariant:* the deletion of a lost segment is recorded only after a read has missed one of its objects, and finished copies have all
 //! its records. The ledger gets only the records of ordinary copies and deletions.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures_util::TryStreamExt;
 use remote_storage::{Cause, Index, Meter, StoreError};
 use tiering::{Lineage, RemoteSegment, Repair, SegmentState};
-use types::{LeaderEpoch, Uuid};
+use types::{LeaderEpoch, SortedSet, Uuid};
 
 use super::TieredStorage;
 use super::copy::may_copy;
@@ -24,7 +23,7 @@ impl TieredStorage {
         partition: &Arc<Partition>,
         epoch: LeaderEpoch,
         shard: &Arc<Shard>,
-        missing: &mut BTreeSet<Uuid>,
+        missing: &mut SortedSet<Uuid>,
     ) {
         let suspects: Vec<_> = (shard.state().ledger.tier(&partition.id()).entries())
             .filter(|it| it.state == SegmentState::CopyFinished && missing.contains(&it.segment.id.id))
@@ -52,7 +51,7 @@ impl TieredStorage {
         epoch: LeaderEpoch,
         shard: &Arc<Shard>,
         lost: &Arc<RemoteSegment>,
-        missing: &BTreeSet<Uuid>,
+        missing: &SortedSet<Uuid>,
     ) -> Result<bool, TierError> {
         let meter = &partition.tier().meter;
         let next_step = || {

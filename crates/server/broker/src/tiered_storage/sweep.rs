@@ -3,14 +3,13 @@
 //! *Invariant:* the sweep removes only objects of segments that the ledger lists as deleted. Objects that the ledger does not list are
 //! reported but kept. If the ledger is damaged, such objects may hold the last copy of some records.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use tiering::{SegmentId, SegmentState};
 use tokio::sync::watch;
 use tokio::time::timeout;
-use types::{ColdCollect, LeaderEpoch, Mutex, TopicIdPartition, Uuid};
+use types::{LeaderEpoch, Mutex, SortedMap, SortedSet, TopicIdPartition, Uuid};
 
 use super::TieredStorage;
 use crate::partition::{Findings, Partition, TierError};
@@ -23,9 +22,9 @@ const WANTED_WAIT: Duration = Duration::from_secs(5);
 #[derive(Debug, Default)]
 pub(super) struct Sweeps {
     /// The partitions that are swept out of turn, and whether that sweep has begun.
-    wanted: watch::Sender<BTreeMap<TopicIdPartition, bool>>,
+    wanted: watch::Sender<SortedMap<TopicIdPartition, bool>>,
     /// The partitions whose lost segments are being copied again.
-    repairing: Mutex<BTreeSet<TopicIdPartition>>,
+    repairing: Mutex<SortedSet<TopicIdPartition>>,
 }
 
 impl Sweeps {
@@ -53,7 +52,7 @@ impl TieredStorage {
         };
         self.sweeps.wanted.send_modify(|wanted| wanted.retain(|id, _| is_swept(id)));
         let mut wanted = self.sweeps.wanted.subscribe();
-        _ = timeout(WANTED_WAIT, wanted.wait_for(BTreeMap::is_empty)).await;
+        _ = timeout(WANTED_WAIT, wanted.wait_for(SortedMap::is_empty)).await;
     }
 
     pub(super) async fn sweep(
@@ -86,7 +85,7 @@ impl TieredStorage {
             let state = shard.state();
             let entries =
                 state.ledger.tier(&id).entries().filter(|entry| entry.state == SegmentState::CopyFinished);
-            entries.map(|entry| entry.segment.id.id).cold_collect::<BTreeSet<Uuid>>()
+            entries.map(|entry| entry.segment.id.id).collect::<SortedSet<Uuid>>()
         };
         let any = SegmentId { topic: partition.name().topic.clone(), partition: id, id: Uuid::ZERO };
         self.removals.backoff.wait(id, config.backoff_max).await;
@@ -105,14 +104,11 @@ impl TieredStorage {
                 tier.entry(*id).is_some_and(|entry| entry.state == SegmentState::CopyFinished)
                     && !listed.get(id).is_some_and(|listed| listed.is_complete)
             };
-            let missing = finished.into_iter().filter(is_missing).cold_collect();
+            let missing = finished.into_iter().filter(is_missing).collect();
             let abandoned: Vec<_> = tier.abandoned().cloned().collect();
             abandoned.iter().for_each(|segment| _ = listed.remove(&segment.id.id));
             let strays = listed.into_iter().filter(|(id, _)| tier.entry(*id).is_none());
-            (
-                abandoned,
-                Findings { strays: strays.map(|(id, listed)| (id, listed.bytes)).cold_collect(), missing },
-            )
+            (abandoned, Findings { strays: strays.map(|(id, listed)| (id, listed.bytes)).collect(), missing })
         };
         if !found.missing.is_empty() {
             self.sweeps.repairing.lock().insert(id);

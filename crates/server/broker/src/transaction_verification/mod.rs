@@ -9,7 +9,6 @@
 
 mod remote;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,7 +19,7 @@ use tokio::time::Instant;
 use transaction_coordinator::{
     AddPartitions, Producer, TransactionError, TransactionReply, TransactionRequest, VerifyPartitions,
 };
-use types::{TopicPartition, TransactionVersion};
+use types::{SortedSet, TopicPartition, TransactionVersion};
 
 use crate::coordinators::transactions::{TRANSACTIONS_TOPIC, TransactionCoordinator};
 use crate::partition::{LeadershipError, Partition, VerificationGuard};
@@ -195,7 +194,7 @@ impl TransactionVerifier {
             Joining::ByWriting => TransactionRequest::AddPartitions(AddPartitions {
                 transactional_id: transactional_id.clone(),
                 producer,
-                partitions: BTreeSet::from_iter(names),
+                partitions: SortedSet::from_iter(names),
                 client_version: TransactionVersion::V2,
                 server_version: self.transactions.version(),
             }),

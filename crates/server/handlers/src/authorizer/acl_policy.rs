@@ -1,6 +1,5 @@
 //! Access control by the ACLs in the metadata, as Kafka's StandardAuthorizer has it.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -13,7 +12,7 @@ use security::acl::{
 };
 use security::{GroupSource, Identity, Principal};
 use tokio::time::Instant;
-use types::Mutex;
+use types::{Mutex, SortedSet};
 
 use crate::authorizer::{AccessPolicy, Operation, Resource, audit_details};
 
@@ -36,7 +35,7 @@ pub struct AclPolicy {
     uses_groups: AtomicBool,
     /// For each source of groups, whether some node reads it.
     is_read: [AtomicBool; 2],
-    logged: Mutex<(Instant, BTreeSet<String>)>,
+    logged: Mutex<(Instant, SortedSet<String>)>,
 }
 
 impl AclPolicy {
@@ -50,7 +49,7 @@ impl AclPolicy {
             nodes: Mutex::default(),
             uses_groups: AtomicBool::new(false),
             is_read: Default::default(),
-            logged: Mutex::new((Instant::now(), BTreeSet::new())),
+            logged: Mutex::new((Instant::now(), SortedSet::new())),
         }
     }
 
@@ -177,7 +176,7 @@ impl AclPolicy {
         let line = format!("{principal} {host:?} {operation} {kind} {name}");
         let mut logged = self.logged.lock();
         if logged.0.elapsed() >= LOG_PAUSE {
-            *logged = (Instant::now(), BTreeSet::new());
+            *logged = (Instant::now(), SortedSet::new());
         }
         if logged.1.len() < LOGGED_MAX && logged.1.insert(line) {
             let host = host.map(tracing::field::display);

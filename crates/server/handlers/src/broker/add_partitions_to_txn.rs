@@ -10,8 +10,6 @@
 //! verified, and not in the transaction), UNSUPPORTED_VERSION, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR,
 //! COORDINATOR_NOT_AVAILABLE. Error of the request since v4: CLUSTER_AUTHORIZATION_FAILED.
 
-use std::collections::BTreeSet;
-
 use broker::AppliedMetadata;
 use broker::coordinators::ShardCall;
 use broker::coordinators::transactions::TransactionCoordinator;
@@ -28,7 +26,7 @@ use transaction_coordinator::{
     AddPartitions, Producer, TransactionReply, TransactionRequest, TransactionShard, VerifyPartitions,
 };
 use types::{
-    ColdCollect, ErrorCode, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition, TransactionVersion,
+    ErrorCode, PartitionIndex, ProducerEpoch, ProducerId, SortedSet, TopicPartition, TransactionVersion,
 };
 
 use crate::authorizer::{Authorizer, Operation, Resource};
@@ -150,8 +148,8 @@ fn allowed(
     let may_write = |topic: &AddPartitionsToTxnTopic| {
         !internal_topics::is_internal(&topic.name) && may(Operation::Write, Resource::Topic(&topic.name))
     };
-    let denied: BTreeSet<&str> =
-        transaction.topics.iter().filter(|topic| !may_write(topic)).map(|topic| &*topic.name).cold_collect();
+    let denied: SortedSet<&str> =
+        transaction.topics.iter().filter(|topic| !may_write(topic)).map(|topic| &*topic.name).collect();
     attempted(partitions, |partition| match denied.contains(&*partition.topic) {
         true => Some(ErrorCode::TopicAuthorizationFailed),
         false => missing(image, partition),
@@ -198,7 +196,7 @@ fn ask(
         TransactionRequest::AddPartitions(AddPartitions {
             transactional_id,
             producer,
-            partitions: partitions.iter().cloned().cold_collect(),
+            partitions: partitions.iter().cloned().collect(),
             client_version: if is_of_broker { TransactionVersion::V2 } else { TransactionVersion::V0 },
             server_version: coordinator.version(),
         })

@@ -16,7 +16,7 @@ use protocol::messages::delete_share_group_offsets_request::DeleteShareGroupOffs
 use protocol::messages::delete_share_group_offsets_response::{
     DeleteShareGroupOffsetsResponse, DeleteShareGroupOffsetsResponseTopic as TopicResult,
 };
-use types::{ColdCollect, ErrorCode, Uuid};
+use types::{ErrorCode, Uuid};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::{errors, shard_replies};
@@ -46,7 +46,7 @@ pub(crate) fn handle(
     };
     let asked: Vec<_> =
         body.topics.into_iter().map(|topic| (find(&topic.topic_name), topic.topic_name)).collect();
-    let topics = Some(asked.iter().filter_map(|(id, _)| id.ok()).cold_collect());
+    let topics = Some(asked.iter().filter_map(|(id, _)| id.ok()).collect());
     let deleted = share_groups.delete_offsets(DeleteShareOffsets { group_id: body.group_id, topics });
     shard_replies::answer_later(&request.header, async move {
         let results = match deleted.await {

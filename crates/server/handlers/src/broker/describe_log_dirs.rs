@@ -5,7 +5,6 @@
 //! CLUSTER_AUTHORIZATION_FAILED; of a directory: KAFKA_STORAGE_ERROR. A tagged field of Milena's own asks for rates, too
 //! (`protocol::load_tags`).
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use broker::load_meter::LoadMeter;
@@ -16,7 +15,7 @@ use protocol::messages::describe_log_dirs_request::{DescribableLogDirTopic, Desc
 use protocol::messages::describe_log_dirs_response::{
     DescribeLogDirsPartition, DescribeLogDirsResponse, DescribeLogDirsResult, DescribeLogDirsTopic,
 };
-use types::{ColdCollect, ErrorCode, TopicPartition};
+use types::{ErrorCode, SortedSet, TopicPartition};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::exchange::{self, Handled};
@@ -49,12 +48,12 @@ pub(crate) async fn handle(
     )
 }
 
-fn wanted(topics: Vec<DescribableLogDirTopic>) -> BTreeSet<TopicPartition> {
+fn wanted(topics: Vec<DescribableLogDirTopic>) -> SortedSet<TopicPartition> {
     let of_topic = |topic: DescribableLogDirTopic| {
         let name: types::TopicName = topic.topic.into();
         topic.partitions.into_iter().map(move |index| TopicPartition::new(name.clone(), index))
     };
-    topics.into_iter().flat_map(of_topic).cold_collect()
+    topics.into_iter().flat_map(of_topic).collect()
 }
 
 fn result(directory: DescribedLogDir, meter: Option<&LoadMeter>) -> DescribeLogDirsResult {

@@ -23,7 +23,7 @@ use protocol::messages::describe_share_group_offsets_response::{
     DescribeShareGroupOffsetsResponsePartition as PartitionOffset,
     DescribeShareGroupOffsetsResponseTopic as TopicOffsets,
 };
-use types::{ColdCollect, ErrorCode, PartitionIndex, TopicIdPartition, Uuid};
+use types::{ErrorCode, PartitionIndex, TopicIdPartition, Uuid};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::{errors, mentions, shard_replies};
@@ -110,7 +110,7 @@ impl Call {
                 .filter_map(|&partition| Some(TopicIdPartition { topic_id: topic.id.ok()?, partition }))
         });
         let existing =
-            ids.filter(|id| self.image.topics.partition(id.topic_id, id.partition).is_some()).cold_collect();
+            ids.filter(|id| self.image.topics.partition(id.topic_id, id.partition).is_some()).collect();
         let offsets = self.share_groups.describe_offsets(&asked.group_id, existing).await;
         let described = topics.into_iter().map(|AskedTopic { name, id, partitions }| {
             let of = |partition| {

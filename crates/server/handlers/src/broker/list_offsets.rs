@@ -15,7 +15,6 @@
 //! Other brokers, which need CLUSTER_ACTION for it, may also ask when records were written ([`record_times`]).
 
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -28,7 +27,7 @@ use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsets
 use protocol::messages::list_offsets_response::{
     ListOffsetsPartitionResponse, ListOffsetsResponse, ListOffsetsTopicResponse,
 };
-use types::{ColdCollect, ErrorCode, LeaderEpoch, Offset, PartitionIndex};
+use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, SortedSet};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::doubled;
@@ -68,7 +67,7 @@ pub(crate) fn handle(
         let name = topic.name.clone();
         call.response.topics.push(ListOffsetsTopicResponse { name, ..Default::default() });
         // A partition that was requested twice is answered once.
-        let mut answered = BTreeSet::new();
+        let mut answered = SortedSet::new();
         for asked in topic.partitions.iter().filter(|asked| answered.insert(asked.partition_index)) {
             let search = if !is_allowed {
                 Err(ErrorCode::TopicAuthorizationFailed)
@@ -253,10 +252,10 @@ fn offset_query(timestamp: i64, version: i16) -> Result<OffsetQuery, ErrorCode> 
     if version >= since { Ok(query) } else { Err(ErrorCode::UnsupportedVersion) }
 }
 
-fn doubled_partitions(asked: &[ListOffsetsPartition]) -> BTreeSet<i32> {
-    let mut seen = BTreeSet::new();
+fn doubled_partitions(asked: &[ListOffsetsPartition]) -> SortedSet<i32> {
+    let mut seen = SortedSet::new();
     let indices = asked.iter().map(|partition| partition.partition_index);
-    indices.filter(|index| !seen.insert(*index)).cold_collect()
+    indices.filter(|index| !seen.insert(*index)).collect()
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use protocol::messages::list_transactions_response::{ListTransactionsResponse, T
 use transaction_coordinator::{
     IdPattern, ListTransactions, StateFilter, TransactionReply, TransactionRequest,
 };
-use types::{ColdCollect, ErrorCode, ProducerId};
+use types::{ErrorCode, ProducerId};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::transaction_replies::Reply;
@@ -34,7 +34,7 @@ pub(crate) fn handle(
     let states = StateFilter::of(body.state_filters);
     let filters = ListTransactions {
         states: states.clone(),
-        producer_ids: body.producer_id_filters.into_iter().map(ProducerId).cold_collect(),
+        producer_ids: body.producer_id_filters.into_iter().map(ProducerId).collect(),
         longer_than_ms: body.duration_filter,
     };
     let called = transactions.call_all(|| TransactionRequest::List(filters.clone()));

@@ -14,7 +14,6 @@
 //! dead broker: librdkafka would end its connection to it, and forget the new leader of the partitions it had there until it
 //! asks again a second later.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use broker::diskless::ClientZone;
@@ -26,7 +25,7 @@ use protocol::messages::metadata_request::MetadataRequest;
 use protocol::messages::metadata_response::{
     MetadataResponse, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
 };
-use types::{ColdCollect, ErrorCode, NodeId, Uuid};
+use types::{ErrorCode, NodeId, SortedMap, SortedSet, Uuid};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::auto_create_topics;
@@ -54,7 +53,7 @@ pub(crate) async fn handle(
         return exchange::answer(&request.header, &refuse_all(&body));
     }
     let requested = RequestedTopics::of(&body, version)?;
-    let mut refused = BTreeMap::new();
+    let mut refused = SortedMap::new();
     if let RequestedTopics::ByName(names) = &requested
         && body.allow_auto_topic_creation
         && creation.is_automatic()
@@ -63,7 +62,7 @@ pub(crate) async fn handle(
         let may_know =
             |name: &&String| authorizer.allows(request, Operation::Describe, Resource::Topic(name));
         let missing = names.iter().filter(|name| image.topics.by_name(name).is_none()).filter(may_know);
-        let missing = missing.cloned().cold_collect();
+        let missing = missing.cloned().collect();
         refused = auto_create_topics::create(creation, authorizer, request, missing).await;
     }
     lost_leaders.elections(metadata, |image, node| requested.has_leader(image, node)).await;
@@ -134,8 +133,8 @@ fn refuse_all(body: &MetadataRequest) -> MetadataResponse {
 /// The requested topics.
 enum RequestedTopics {
     All,
-    ByName(BTreeSet<String>),
-    ById(BTreeSet<Uuid>),
+    ByName(SortedSet<String>),
+    ById(SortedSet<Uuid>),
 }
 
 impl RequestedTopics {
@@ -147,8 +146,8 @@ impl RequestedTopics {
         };
         let invalid =
             |what| Err(CloseReason::refused(format!("Metadata v{version} cannot name a topic by {what}")));
-        let mut names = BTreeSet::new();
-        let mut ids = BTreeSet::new();
+        let mut names = SortedSet::new();
+        let mut ids = SortedSet::new();
         for topic in topics {
             let has_id = !topic.topic_id.is_zero();
             if has_id && version < TOPIC_IDS_SINCE {

@@ -16,7 +16,7 @@ use protocol::messages::share_group_heartbeat_request::ShareGroupHeartbeatReques
 use protocol::messages::share_group_heartbeat_response::{
     Assignment, ShareGroupHeartbeatResponse, TopicPartitions,
 };
-use types::{ColdCollect, ErrorCode, TopicName};
+use types::{ErrorCode, TopicName};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::peer::{self, is_blank};
@@ -54,7 +54,7 @@ pub(crate) fn handle(share_groups: &Arc<ShareGroups>, authorizer: &Authorizer, r
         rack_id: body.rack_id,
         subscribed_topics: body
             .subscribed_topic_names
-            .map(|names| names.into_iter().map(TopicName::from).cold_collect()),
+            .map(|names| names.into_iter().map(TopicName::from).collect()),
         client_id: request.header.client_id.clone().unwrap_or_default(),
         client_host: peer::client_host(&request.connection),
     });

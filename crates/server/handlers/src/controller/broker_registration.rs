@@ -11,7 +11,7 @@ use metadata::{Endpoint, SecurityProtocol, VersionRange};
 use net::Request;
 use protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Listener};
 use protocol::messages::broker_registration_response::BrokerRegistrationResponse;
-use types::{BrokerEpoch, ColdCollect, ErrorCode, NodeId};
+use types::{BrokerEpoch, ErrorCode, NodeId};
 
 use crate::authorizer::{Authorizer, Operation};
 use crate::common::controlled::{self, Refusal};
@@ -44,7 +44,7 @@ pub(crate) async fn handle(
 }
 
 fn new_broker(body: BrokerRegistrationRequest, version: i16) -> Result<NewBroker, Refusal> {
-    let listeners = body.listeners.into_iter().map(endpoint).try_cold_collect()?;
+    let listeners = body.listeners.into_iter().map(endpoint).collect::<Result<_, _>>()?;
     let features = body.features.into_iter().map(|feature| {
         let range = VersionRange { min: feature.min_supported_version, max: feature.max_supported_version };
         (feature.name, range)
@@ -54,7 +54,7 @@ fn new_broker(body: BrokerRegistrationRequest, version: i16) -> Result<NewBroker
         id: NodeId(body.broker_id),
         incarnation_id: body.incarnation_id,
         listeners,
-        features: features.cold_collect(),
+        features: features.collect(),
         rack: body.rack,
         directories: body.log_dirs,
         previous_epoch: (version >= PREVIOUS_EPOCH_SINCE).then_some(BrokerEpoch(body.previous_broker_epoch)),

@@ -8,7 +8,7 @@ use metadata::{Endpoint, SecurityProtocol, VersionRange};
 use net::Request;
 use protocol::messages::controller_registration_request::{ControllerRegistrationRequest, Listener};
 use protocol::messages::controller_registration_response::ControllerRegistrationResponse;
-use types::{ColdCollect, ErrorCode, NodeId};
+use types::{ErrorCode, NodeId};
 
 use crate::authorizer::{Authorizer, Operation};
 use crate::common::controlled::{self, Refusal};
@@ -37,7 +37,7 @@ pub(crate) async fn handle(
 }
 
 fn new_controller(body: ControllerRegistrationRequest) -> Result<NewController, Refusal> {
-    let listeners = body.listeners.into_iter().map(endpoint).try_cold_collect()?;
+    let listeners = body.listeners.into_iter().map(endpoint).collect::<Result<_, _>>()?;
     let features = body.features.into_iter().map(|feature| {
         let range = VersionRange { min: feature.min_supported_version, max: feature.max_supported_version };
         (feature.name, range)
@@ -46,7 +46,7 @@ fn new_controller(body: ControllerRegistrationRequest) -> Result<NewController, 
         id: NodeId(body.controller_id),
         incarnation_id: body.incarnation_id,
         listeners,
-        features: features.cold_collect(),
+        features: features.collect(),
     })
 }
 

@@ -1,6 +1,5 @@
 //! What the listeners with SASL accept.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +8,7 @@ use net::ConnectionContext;
 use net::gssapi::KerberosListener;
 use oauth::SigningKeys;
 use security::sasl::{Exchange, Mechanism, PlainUsers, ScramCredentials, ScramMechanism, UnsecuredTokens};
-use types::ColdCollect;
+use types::SortedMap;
 
 /// The listeners with SASL; cheap to clone. By default there are none.
 #[derive(Clone, Debug, Default)]
@@ -18,7 +17,7 @@ pub struct SaslListeners(Option<Arc<Listeners>>);
 /// They and what their authentications need.
 #[derive(Debug)]
 pub(crate) struct Listeners {
-    by_name: BTreeMap<Box<str>, SaslListener>,
+    by_name: SortedMap<Box<str>, SaslListener>,
     pub(crate) clock: Clock,
     entropy: Entropy,
 }
@@ -67,7 +66,7 @@ impl SaslListeners {
         clock: Clock,
         entropy: Entropy,
     ) -> Self {
-        let by_name = listeners.into_iter().map(|(name, listener)| (name.into(), listener)).cold_collect();
+        let by_name = listeners.into_iter().map(|(name, listener)| (name.into(), listener)).collect();
         Self(Some(Arc::new(Listeners { by_name, clock, entropy })))
     }
 

@@ -16,7 +16,6 @@ mod sasl;
 mod scram_users;
 mod tls;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use audit_trail::Trail;
@@ -27,7 +26,7 @@ use metadata::MetadataImage;
 use net::tls::ServerTls;
 use security::acl::{IfNoAcl, parse_super_users};
 use tokio::sync::watch;
-use types::Offset;
+use types::{Offset, SortedMap};
 
 use self::scram_users::ScramUsers;
 use crate::Environment;
@@ -47,7 +46,7 @@ pub struct SecurityError {
 #[derive(Clone, Debug)]
 pub(crate) struct Security {
     /// Of the listeners that have TLS, by name.
-    pub(crate) tls: BTreeMap<String, ServerTls>,
+    pub(crate) tls: SortedMap<String, ServerTls>,
     /// What the listeners with SASL accept.
     pub(crate) sasl: SaslListeners,
     /// How other brokers are reached.
@@ -74,7 +73,7 @@ impl Security {
     pub(crate) fn new(config: &NodeConfig, environment: &Environment) -> Result<Self, SecurityError> {
         let config = &with_every_listener(config);
         let scram_users = Arc::new(ScramUsers::new(config.properties.token_secret()));
-        let mut tls = BTreeMap::new();
+        let mut tls = SortedMap::new();
         for listener in config.listeners.iter().filter(|listener| config.protocol(&listener.name).uses_tls())
         {
             tls.insert(listener.name.clone(), tls::of_listener(config, &listener.name, environment)?);

@@ -1,7 +1,6 @@
 //! Topics whose old records are in remote storage (KIP-405): on this disk, their history has no beginning. Who serves their logs forgets
 //! where it is.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use bytes::Bytes;
@@ -9,7 +8,7 @@ use io::Disk;
 use metadata::{ConfigResourceType, MetadataRecord, decode_record};
 use storage::checkpoint::{OffsetCheckpoint, OffsetCheckpointKind};
 use storage::log_dirs::has_remote_start;
-use types::ColdCollect;
+use types::{SortedMap, SortedSet};
 
 use super::known_topics::KnownTopics;
 use super::partitions;
@@ -19,7 +18,7 @@ const TYPES: [u8; 2] = [2, 4];
 
 /// By the names of topics: whether the newest one has `remote.storage.enable=true`.
 #[derive(Clone, Debug, Default)]
-pub(super) struct RemoteTopics(BTreeMap<String, bool>);
+pub(super) struct RemoteTopics(SortedMap<String, bool>);
 
 impl RemoteTopics {
     /// The value of the next metadata record.
@@ -58,7 +57,7 @@ impl RemoteTopics {
         disk: &Disk,
         data_directory: &Path,
         known: &KnownTopics,
-    ) -> std::io::Result<BTreeSet<String>> {
+    ) -> std::io::Result<SortedSet<String>> {
         let mut found = partitions::in_use(disk, data_directory)?;
         let starts =
             OffsetCheckpoint::new(disk.clone(), data_directory, OffsetCheckpointKind::LogStart).read();
@@ -70,7 +69,7 @@ impl RemoteTopics {
                 })
                 && !partitions::topic_id(disk, path).is_some_and(|id| known.was_deleted(id))
         });
-        Ok(found.into_iter().map(|(_, partition)| partition.topic.to_string()).cold_collect())
+        Ok(found.into_iter().map(|(_, partition)| partition.topic.to_string()).collect())
     }
 }
 

@@ -1,13 +1,12 @@
 //! Which partitions' directories are added to the metadata.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use metadata::{DirectoryId, MetadataImage, MetadataRecord};
 use protocol::records::partition_record::PartitionRecord;
 use protocol::records::topic_record::TopicRecord;
 use storage::log_dirs::{DirectoryKind, DirectoryName};
-use types::{ColdCollect, ColdSort, NodeId, TopicPartition, Uuid};
+use types::{ColdSort, NodeId, SortedMap, SortedSet, TopicPartition, Uuid};
 
 use super::found::FoundPartition;
 use super::kept::Kept;
@@ -20,9 +19,9 @@ pub struct AdoptedTopic {
     /// Its id.
     pub id: Uuid,
     /// The partitions whose records are available again.
-    pub partitions: BTreeSet<i32>,
+    pub partitions: SortedSet<i32>,
     /// Partitions in between without a directory: they start empty.
-    pub empty: BTreeSet<i32>,
+    pub empty: SortedSet<i32>,
     /// The metadata did not contain the topic at all: its settings are lost.
     pub is_new: bool,
 }
@@ -57,9 +56,9 @@ impl Adoption {
 /// Adds partitions that only exist as directories to the metadata in `kept`.
 pub(super) fn adopt(kept: &mut Kept, found: Vec<FoundPartition>, node: NodeId) -> Adoption {
     let mut adoption = Adoption::default();
-    let mut in_use: BTreeSet<TopicPartition> =
-        found.iter().filter(|it| is_in_use(it)).map(|it| it.name.partition.clone()).cold_collect();
-    let mut topics: BTreeMap<Uuid, Vec<FoundPartition>> = BTreeMap::new();
+    let mut in_use: SortedSet<TopicPartition> =
+        found.iter().filter(|it| is_in_use(it)).map(|it| it.name.partition.clone()).collect();
+    let mut topics: SortedMap<Uuid, Vec<FoundPartition>> = SortedMap::new();
     for partition in found {
         topics.entry(partition.topic_id).or_default().push(partition);
     }
@@ -90,8 +89,8 @@ pub(super) fn adopt(kept: &mut Kept, found: Vec<FoundPartition>, node: NodeId) -
             }
             continue;
         }
-        let mut chosen: BTreeMap<i32, FoundPartition> = BTreeMap::new();
-        let mut taken_back = BTreeSet::new();
+        let mut chosen: SortedMap<i32, FoundPartition> = SortedMap::new();
+        let mut taken_back = SortedSet::new();
         for directory in directories {
             let index = directory.name.partition.partition;
             let partition = TopicPartition { topic: name.as_str().into(), partition: index };
@@ -108,14 +107,14 @@ pub(super) fn adopt(kept: &mut Kept, found: Vec<FoundPartition>, node: NodeId) -
             chosen.insert(index.0, directory);
         }
         let of_topic = kept.image.topics.by_id(id).map(|topic| topic.partitions.keys().map(|index| index.0));
-        let partitions_known: BTreeSet<i32> = of_topic.into_iter().flatten().cold_collect();
+        let partitions_known: SortedSet<i32> = of_topic.into_iter().flatten().collect();
         let missing = missing(&partitions_known, chosen.keys().copied());
         for record in records(&kept.image, &name, id, known.is_none(), &missing, &chosen, node) {
             kept.image.replay(&record).expect("the topic and its partitions were not there");
         }
         taken_back.extend(missing.iter().copied().filter(|index| chosen.contains_key(index)));
         if !taken_back.is_empty() {
-            let empty = missing.into_iter().filter(|index| !chosen.contains_key(index)).cold_collect();
+            let empty = missing.into_iter().filter(|index| !chosen.contains_key(index)).collect();
             let is_new = known.is_none();
             adoption.topics.push(AdoptedTopic { name, id, partitions: taken_back, empty, is_new });
         }
@@ -125,12 +124,12 @@ pub(super) fn adopt(kept: &mut Kept, found: Vec<FoundPartition>, node: NodeId) -
 }
 
 /// The partitions without a record: those found, and all before the last one.
-fn missing(known: &BTreeSet<i32>, found: impl Iterator<Item = i32>) -> Vec<i32> {
-    let found: BTreeSet<i32> = found.cold_collect();
+fn missing(known: &SortedSet<i32>, found: impl Iterator<Item = i32>) -> Vec<i32> {
+    let found: SortedSet<i32> = found.collect();
     let last = found.iter().chain(known).max().copied();
     // A larger number is damage: it must not need the memory for so many partitions.
     let before_last = last.filter(|last| *last < PARTITIONS_MAX).map_or(0..0, |last| 0..last);
-    let all: BTreeSet<i32> = before_last.chain(found).cold_collect();
+    let all: SortedSet<i32> = before_last.chain(found).collect();
     all.difference(known).copied().collect()
 }
 
@@ -153,7 +152,7 @@ fn records(
     topic_id: Uuid,
     is_new: bool,
     missing: &[i32],
-    found: &BTreeMap<i32, FoundPartition>,
+    found: &SortedMap<i32, FoundPartition>,
     node: NodeId,
 ) -> Vec<MetadataRecord> {
     let topic = TopicRecord { name: name.to_owned(), topic_id, ..Default::default() };

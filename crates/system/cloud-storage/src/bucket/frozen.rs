@@ -1,8 +1,6 @@
 //! The storage classes in a listing, which the library does not read. Extensions of its request and its answer carry them past it.
 
-use std::collections::BTreeSet;
-
-use types::ColdCollect;
+use types::SortedSet;
 
 use super::refusal::elements;
 
@@ -27,7 +25,7 @@ pub(super) enum Listing {
 
 /// The keys of the objects in a listing that cannot be read at once.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Frozen(pub(super) BTreeSet<String>);
+pub(super) struct Frozen(pub(super) SortedSet<String>);
 
 impl Frozen {
     pub(super) fn of_listing(xml: &str) -> Self {
@@ -41,7 +39,7 @@ impl Frozen {
             xml.split("<Blob>").skip(1).filter(|entry| first(*entry, "AccessTier") == Some("Archive"));
         let names =
             of_s3.filter_map(|it| first(it, "Key")).chain(of_azure.filter_map(|it| first(it, "Name")));
-        Self(names.map(key_of).cold_collect())
+        Self(names.map(key_of).collect())
     }
 }
 

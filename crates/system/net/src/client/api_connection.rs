@@ -1,6 +1,5 @@
 //! A connection to one node that speaks messages: versions agreed at the start, requests encoded, answers decoded.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -14,7 +13,7 @@ use protocol::messages::api_versions_response::ApiVersionsResponse;
 use protocol::{AnyRequest, AnyResponse, EncodeError, Reader, Request, RequestType, Writer};
 use security::sasl::Mechanism;
 use tokio::time::Instant;
-use types::{ColdCollect, ErrorCode, NodeId};
+use types::{ErrorCode, NodeId, SortedMap};
 
 use super::{Connection, ConnectionError, ConnectionSettings, Connector, SaslLogin, Traffic};
 use crate::tls::TlsHandshakeError;
@@ -148,9 +147,9 @@ pub struct ApiConnection {
     client_id: String,
     connection: Connection,
     /// Oldest and newest version that the node serves, by API key.
-    versions: BTreeMap<i16, (i16, i16)>,
+    versions: SortedMap<i16, (i16, i16)>,
     /// Levels of the cluster's features when the connection was opened (KIP-584).
-    features: BTreeMap<String, i16>,
+    features: SortedMap<String, i16>,
     /// A response did not arrive in time: a new connection is more likely to work.
     given_up: AtomicBool,
     /// When another connection has to take its place, because the node closes this one soon (KIP-368).
@@ -195,8 +194,8 @@ impl ApiConnection {
             address: address.to_owned(),
             client_id: settings.client_id.clone(),
             connection,
-            versions: BTreeMap::new(),
-            features: BTreeMap::new(),
+            versions: SortedMap::new(),
+            features: SortedMap::new(),
             given_up: AtomicBool::new(false),
             session_end: None,
         };
@@ -214,13 +213,10 @@ impl ApiConnection {
             }
             (error, _) => error,
         })?;
-        this.versions = served
-            .api_keys
-            .iter()
-            .map(|api| (api.api_key, (api.min_version, api.max_version)))
-            .cold_collect();
+        this.versions =
+            served.api_keys.iter().map(|api| (api.api_key, (api.min_version, api.max_version))).collect();
         let features = served.finalized_features.into_iter();
-        this.features = features.map(|feature| (feature.name, feature.max_version_level)).cold_collect();
+        this.features = features.map(|feature| (feature.name, feature.max_version_level)).collect();
         if let Some(login) = login {
             let lifetime = login.authenticate(&this).await?;
             this.session_end = lifetime.map(|lifetime| Instant::now() + lifetime.mul_f64(SESSION_PART_USED));

@@ -1,12 +1,11 @@
 //! Increases the timeout for addresses that did not answer (KIP-601). Otherwise, clients of a slow network would give up just before
 //! the connection is established, and add more load with each attempt.
 
-use std::collections::BTreeMap;
 use std::sync::MutexGuard;
 use std::time::Duration;
 
 use io::Entropy;
-use types::Mutex;
+use types::{Mutex, SortedMap};
 
 use super::{Connection, ConnectionError, ConnectionSettings, Connector};
 use crate::tls::ClientTls;
@@ -17,7 +16,7 @@ pub struct BackoffConnector {
     /// `socket.connection.setup.timeout.max.ms`.
     timeout_max: Duration,
     entropy: Entropy,
-    failures: Mutex<BTreeMap<String, u32>>,
+    failures: Mutex<SortedMap<String, u32>>,
 }
 
 impl BackoffConnector {
@@ -59,7 +58,7 @@ impl BackoffConnector {
         (grown.saturating_mul(percent) / 100).min(self.timeout_max)
     }
 
-    fn failures(&self) -> MutexGuard<'_, BTreeMap<String, u32>> {
+    fn failures(&self) -> MutexGuard<'_, SortedMap<String, u32>> {
         self.failures.lock()
     }
 }

@@ -1,12 +1,11 @@
 //! The open connections, so that the server can close them.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, Waker};
 
 use tokio::time::Instant;
-use types::Mutex;
+use types::{Mutex, SortedMap};
 
 use crate::ConnectionContext;
 
@@ -27,7 +26,7 @@ pub(super) struct ConnectionRegistry {
 
 #[derive(Default)]
 struct State {
-    connections: BTreeMap<u64, Entry>,
+    connections: SortedMap<u64, Entry>,
     is_finishing: bool,
 }
 

@@ -27,7 +27,6 @@ use types::Mutex;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -40,6 +39,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::watch;
 use tokio::task::JoinError;
 use tokio::time::Instant;
+use types::SortedMap;
 
 use self::connection::Connection;
 use self::connection_log::ConnectionLog;
@@ -76,7 +76,7 @@ struct Shared {
     quota: Arc<ConnectionQuota>,
     registry: ConnectionRegistry,
     log: ConnectionLog,
-    counters: Mutex<BTreeMap<Arc<str>, Arc<ListenerCounters>>>,
+    counters: Mutex<SortedMap<Arc<str>, Arc<ListenerCounters>>>,
     requests: RequestMetrics,
     next_connection_id: AtomicU64,
     phase: watch::Sender<Phase>,

@@ -1,6 +1,5 @@
 //! From a segment to its objects.
 
-use std::collections::BTreeMap;
 use std::io::Read;
 use std::sync::Arc;
 
@@ -10,7 +9,7 @@ use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use protocol::Writer;
 use tiering::RemoteSegment;
-use types::Mutex;
+use types::{Mutex, SortedMap};
 
 use super::chunks::ChunkIndex;
 use super::manifest::{self, Encryption, Manifest, SegmentIndexes, Version};
@@ -28,7 +27,7 @@ pub struct NewSegment {
     /// Whether the first one is compressed.
     pub is_compressed: bool,
     /// Its other files.
-    pub indexes: BTreeMap<Index, Vec<u8>>,
+    pub indexes: SortedMap<Index, Vec<u8>>,
 }
 
 /// The bytes of the object `.log`, part by part.
@@ -226,10 +225,10 @@ impl RemoteSegments {
 
 /// The object `.indexes`. Each index is encrypted by itself unless it is empty, and none is compressed.
 fn join(
-    indexes: &BTreeMap<Index, Vec<u8>>,
+    indexes: &SortedMap<Index, Vec<u8>>,
     transform: &Transform,
 ) -> Result<(Vec<u8>, SegmentIndexes), String> {
-    let (mut joined, mut places) = (Vec::new(), BTreeMap::new());
+    let (mut joined, mut places) = (Vec::new(), SortedMap::new());
     for (index, content) in indexes {
         let start = joined.len();
         if !content.is_empty() {

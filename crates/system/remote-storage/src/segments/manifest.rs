@@ -6,7 +6,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tiering::{Cleaned, RemoteSegment, SegmentId};
-use types::{ColdCollect, ColdSort, LeaderEpoch, NodeId, Offset};
+use types::{ColdCollect, ColdSort, LeaderEpoch, NodeId, Offset, SortedMap};
 
 use super::Index;
 use super::chunks::ChunkIndex;
@@ -59,7 +59,7 @@ pub(super) struct Encryption {
 }
 
 impl SegmentIndexes {
-    pub(super) fn new(places: &BTreeMap<Index, Range<usize>>) -> Self {
+    pub(super) fn new(places: &SortedMap<Index, Range<usize>>) -> Self {
         let place =
             |index| places.get(&index).map(|it| Place { position: it.start as u32, size: it.len() as u32 });
         Self {

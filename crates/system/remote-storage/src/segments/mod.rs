@@ -29,13 +29,12 @@ mod stored_test;
 mod transform;
 mod verify;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use io::Blocking;
 use tiering::{RemoteSegment, SegmentId};
-use types::{ColdCollect, Mutex, Uuid};
+use types::{Mutex, SortedMap, Uuid};
 
 use crate::{Cause, Key, ObjectStore, StoreError, StoreSettings};
 pub use copy::NewSegment;
@@ -151,9 +150,9 @@ impl RemoteSegments {
     /// # Errors
     /// If the store fails.
     #[io::boxed]
-    pub async fn list(&self, of: &SegmentId, meter: &Meter) -> Result<BTreeMap<Uuid, Listed>, StoreError> {
+    pub async fn list(&self, of: &SegmentId, meter: &Meter) -> Result<SortedMap<Uuid, Listed>, StoreError> {
         let (directory, mut after) = (self.directory(of), None);
-        let mut found: BTreeMap<Uuid, (u64, usize)> = BTreeMap::new();
+        let mut found: SortedMap<Uuid, (u64, usize)> = SortedMap::new();
         let needed = || self.suffixes().iter().filter(|suffix| **suffix != names::TRANSACTIONS);
         loop {
             meter.note_write(0);
@@ -167,7 +166,7 @@ impl RemoteSegments {
             after = page.next;
             if after.is_none() {
                 let listed = |(bytes, objects)| Listed { bytes, is_complete: objects == needed().count() };
-                return Ok(found.into_iter().map(|(id, seen)| (id, listed(seen))).cold_collect());
+                return Ok(found.into_iter().map(|(id, seen)| (id, listed(seen))).collect());
             }
         }
     }

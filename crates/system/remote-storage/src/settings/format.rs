@@ -1,9 +1,8 @@
 //! The settings that say how segments become objects.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use types::{ColdCollect, ColdSort};
+use types::{ColdSort, SortedSet};
 
 use super::{PlugIn, SettingError};
 
@@ -32,7 +31,7 @@ pub(crate) struct AivenFormat {
     pub(crate) spares_compressed: bool,
     /// The pair for new segments comes first; none without encryption.
     pub(crate) key_pairs: Vec<KeyFiles>,
-    pub(crate) custom_fields: BTreeSet<CustomField>,
+    pub(crate) custom_fields: SortedSet<CustomField>,
 }
 
 /// A pair of RSA keys.
@@ -73,7 +72,9 @@ impl AivenFormat {
             compresses,
             spares_compressed,
             key_pairs: if is_on("encryption.enabled")? { key_pairs(plug_in)? } else { Vec::new() },
-            custom_fields: list(plug_in.get(FIELDS).unwrap_or_default()).map(field).try_cold_collect()?,
+            custom_fields: list(plug_in.get(FIELDS).unwrap_or_default())
+                .map(field)
+                .collect::<Result<_, _>>()?,
         })
     }
 }

@@ -1,11 +1,10 @@
 //! `meta.properties`: the owner of a data directory (KIP-631, KIP-858).
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use ::io::Disk;
-use types::{BrokerEpoch, NodeId, Uuid};
+use types::{BrokerEpoch, NodeId, SortedMap, Uuid};
 
 /// The content of `meta.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,8 +101,8 @@ impl MetaProperties {
 
 /// Reads `key=value` lines in the format of Java's properties, as far as this file uses it: comments, white space
 /// around the separator, backslash before a character.
-fn parse(text: &str) -> BTreeMap<String, String> {
-    let mut values = BTreeMap::new();
+fn parse(text: &str) -> SortedMap<String, String> {
+    let mut values = SortedMap::new();
     for line in text.lines().map(str::trim) {
         if line.is_empty() || line.starts_with(['#', '!']) {
             continue;

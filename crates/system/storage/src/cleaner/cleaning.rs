@@ -1,13 +1,13 @@
 //! One cleaning of one log, in steps of limited reading and writing, so that its driver can throttle and stop it.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use record::Limits;
 use record::{AnyBatch, RecordError};
-use types::{ColdCollect, Offset, ProducerId};
+use types::{Offset, ProducerId, SortedMap};
 
 use super::group::group;
 use super::offset_map::{MapBounds, OffsetMap};
@@ -73,7 +73,7 @@ pub struct Cleaning {
     range: Cleanable,
     /// The view of the log when it was made durable.
     view: Arc<View>,
-    producers: BTreeMap<ProducerId, LastOfProducer>,
+    producers: SortedMap<ProducerId, LastOfProducer>,
     transactions: CleanedTransactions,
     map: OffsetMap,
     phase: Phase,
@@ -380,7 +380,7 @@ pub(super) fn learn(
     Ok(true)
 }
 
-pub(super) fn last_of_producers(state: &State) -> BTreeMap<ProducerId, LastOfProducer> {
+pub(super) fn last_of_producers(state: &State) -> SortedMap<ProducerId, LastOfProducer> {
     let producers = state.producers.producers().map(|producer| {
         let last = match producer.last_batch() {
             Some(batch) => LastOfProducer::Data(batch.last_offset),
@@ -388,7 +388,7 @@ pub(super) fn last_of_producers(state: &State) -> BTreeMap<ProducerId, LastOfPro
         };
         (producer.producer_id, last)
     });
-    producers.cold_collect()
+    producers.collect()
 }
 
 /// An empty map for the keys at the offsets `dirty`.

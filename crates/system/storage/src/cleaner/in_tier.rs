@@ -1,11 +1,10 @@
 //! The cleaning of segments in remote storage. The caller downloads them twice, window by window: first the dirty ones for their keys, and then
 //! all of them for their records. The local disk has only the new segment that is being written.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use types::{Offset, ProducerId};
+use types::{Offset, ProducerId, SortedMap};
 
 use super::cleaning::{CleanerSettings, last_of_producers, learn, new_map};
 use super::error::CleanError;
@@ -24,7 +23,7 @@ pub struct TierCleaning {
     settings: RemovalSettings,
     now_ms: i64,
     first_dirty: Offset,
-    producers: BTreeMap<ProducerId, LastOfProducer>,
+    producers: SortedMap<ProducerId, LastOfProducer>,
     transactions: CleanedTransactions,
     map: OffsetMap,
 }

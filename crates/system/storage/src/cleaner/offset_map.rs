@@ -110,7 +110,8 @@ impl OffsetMap {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
+
+    use types::SortedMap;
 
     use super::*;
 
@@ -121,7 +122,7 @@ mod tests {
     #[test]
     fn it_knows_the_last_offset_of_each_key() {
         let mut map = map(1 << 20, 10_000);
-        let mut model = BTreeMap::new();
+        let mut model = SortedMap::new();
         for offset in 0..10_000i64 {
             let key = (offset * offset % 1_009).to_be_bytes();
             assert!(map.put(&key, Offset(offset)));

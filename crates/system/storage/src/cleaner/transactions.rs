@@ -1,9 +1,7 @@
 //! Which transactions still have records: markers of others may be removed, and aborted records are removed at once.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use record::{ControlRecordType, RecordBatch, control_batch};
-use types::{Offset, ProducerId};
+use types::{Offset, ProducerId, SortedMap, SortedSet};
 
 use crate::index::AbortedTransaction;
 
@@ -11,11 +9,11 @@ use crate::index::AbortedTransaction;
 #[derive(Clone, Debug, Default)]
 pub(super) struct CleanedTransactions {
     /// Aborted transactions that begin later.
-    ahead: BTreeMap<Offset, Vec<AbortedTransaction>>,
+    ahead: SortedMap<Offset, Vec<AbortedTransaction>>,
     /// Producers whose open transaction will be aborted.
-    aborted: BTreeMap<ProducerId, OpenAborted>,
+    aborted: SortedMap<ProducerId, OpenAborted>,
     /// Producers with records of a transaction that will be committed.
-    committed: BTreeSet<ProducerId>,
+    committed: SortedSet<ProducerId>,
 }
 
 #[derive(Clone, Debug)]

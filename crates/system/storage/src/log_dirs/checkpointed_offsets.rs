@@ -3,9 +3,7 @@
 //! *Invariant:* a checkpoint is written from the open logs and, for the others, from these offsets. So a checkpoint
 //! that is written while logs are still being opened, or although one cannot be opened, loses nothing.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, SortedMap, SortedSet, TopicPartition};
 
 use crate::checkpoint::{OffsetCheckpoint, OffsetCheckpointKind};
 
@@ -13,13 +11,13 @@ use crate::checkpoint::{OffsetCheckpoint, OffsetCheckpointKind};
 #[derive(Clone, Debug, Default)]
 pub struct CheckpointedOffsets {
     /// Recovery points; 0 for a partition that is missing.
-    recovery_points: BTreeMap<TopicPartition, Offset>,
+    recovery_points: SortedMap<TopicPartition, Offset>,
     /// Log start offsets; a partition that is missing starts at its first segment.
-    log_starts: BTreeMap<TopicPartition, Offset>,
+    log_starts: SortedMap<TopicPartition, Offset>,
     /// High watermarks; 0 for a partition that is missing.
-    high_watermarks: BTreeMap<TopicPartition, Offset>,
+    high_watermarks: SortedMap<TopicPartition, Offset>,
     /// First offsets that were not cleaned; a missing partition was never cleaned.
-    first_dirty: BTreeMap<TopicPartition, Offset>,
+    first_dirty: SortedMap<TopicPartition, Offset>,
 }
 
 impl CheckpointedOffsets {
@@ -29,7 +27,7 @@ impl CheckpointedOffsets {
         let read = |kind| {
             checkpoint(kind).read().unwrap_or_else(|error| {
                 tracing::warn!(%error, "checkpoint unreadable, treated as empty");
-                BTreeMap::new()
+                SortedMap::new()
             })
         };
         Self {
@@ -41,7 +39,7 @@ impl CheckpointedOffsets {
     }
 
     /// The offsets of one kind.
-    pub(super) fn of(&self, kind: OffsetCheckpointKind) -> &BTreeMap<TopicPartition, Offset> {
+    pub(super) fn of(&self, kind: OffsetCheckpointKind) -> &SortedMap<TopicPartition, Offset> {
         match kind {
             OffsetCheckpointKind::RecoveryPoint => &self.recovery_points,
             OffsetCheckpointKind::LogStart => &self.log_starts,
@@ -73,8 +71,8 @@ impl CheckpointedOffsets {
     }
 
     /// The partitions in any of the checkpoints.
-    pub(super) fn partitions(&self) -> BTreeSet<TopicPartition> {
+    pub(super) fn partitions(&self) -> SortedSet<TopicPartition> {
         let maps = [&self.recovery_points, &self.log_starts, &self.high_watermarks, &self.first_dirty];
-        maps.into_iter().flat_map(BTreeMap::keys).cloned().cold_collect()
+        maps.into_iter().flat_map(SortedMap::keys).cloned().collect()
     }
 }

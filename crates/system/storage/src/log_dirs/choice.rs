@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use types::{ColdCollect, TopicPartition, Uuid};
+use types::{TopicPartition, Uuid};
 
 use super::{DirectoryName, LogDirs, OpenLogs, is_named};
 
@@ -15,7 +15,7 @@ impl LogDirs {
     pub fn set_cordoned(&self, paths: &[String]) {
         let is_all = paths.iter().any(|path| path == "*");
         let named = paths.iter().filter_map(|path| self.index_of(Path::new(path)));
-        self.lock().cordoned = named.chain((0..self.directories.len()).filter(|_| is_all)).cold_collect();
+        self.lock().cordoned = named.chain((0..self.directories.len()).filter(|_| is_all)).collect();
     }
 
     /// The ids of the directories that get no new logs.

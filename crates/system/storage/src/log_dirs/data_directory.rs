@@ -1,6 +1,5 @@
 //! One data directory: its lock, its identity and its checkpoints.
 
-use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -8,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 
 use ::io::disk::OpenMode;
 use ::io::{Disk, DiskFile};
-use types::{BrokerEpoch, Mutex, Offset, TopicPartition, Uuid};
+use types::{BrokerEpoch, Mutex, Offset, SortedMap, TopicPartition, Uuid};
 
 use super::CheckpointedOffsets;
 use super::shared_sync::SharedSync;
@@ -53,7 +52,7 @@ pub struct DataDirectory {
     /// Whether that time was new at the last look.
     just_changed: AtomicBool,
     /// The digests of the checkpoints that this process has written.
-    written: Mutex<BTreeMap<OffsetCheckpointKind, u64>>,
+    written: Mutex<SortedMap<OffsetCheckpointKind, u64>>,
     names_sync: SharedSync,
 }
 
@@ -206,7 +205,7 @@ impl DataDirectory {
     pub(super) fn write_checkpoint(
         &self,
         kind: OffsetCheckpointKind,
-        offsets: &BTreeMap<TopicPartition, Offset>,
+        offsets: &SortedMap<TopicPartition, Offset>,
     ) -> Result<(), CheckpointError> {
         let mut digest = DefaultHasher::new();
         offsets.hash(&mut digest);

@@ -1,10 +1,9 @@
 //! Finds the logs in the data directories.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use ::io::Disk;
-use types::{ColdCollect, TopicPartition, Uuid};
+use types::{SortedSet, TopicPartition, Uuid};
 
 use super::{DataDirectoryError, DirectoryKind, DirectoryName, LogDirs, OpenLogs};
 use crate::checkpoint::PartitionMetadataFile;
@@ -110,10 +109,10 @@ impl LogDirs {
     }
 
     fn forget_all_but(&self, found: &[FoundLog]) {
-        let has_log: BTreeSet<(usize, &TopicPartition)> = (found.iter())
+        let has_log: SortedSet<(usize, &TopicPartition)> = (found.iter())
             .filter(|found| found.name.kind == DirectoryKind::Current)
             .map(|found| (found.directory, &found.name.partition))
-            .cold_collect();
+            .collect();
         let mut open = self.lock();
         for directory in 0..self.directories.len() {
             for partition in open.unopened[directory].partitions() {

@@ -1,11 +1,10 @@
 //! Periodic work: flushes, checkpoints, retention.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use config::TopicConfig;
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{Offset, SortedSet, TopicPartition};
 
 use super::{LogDirs, OpenLogs};
 use crate::checkpoint::{CheckpointError, OffsetCheckpointKind};
@@ -80,8 +79,8 @@ impl LogDirs {
     /// The first checkpoint that cannot be written; the others are written anyway.
     pub fn checkpoint_deletions(&self, partitions: &[TopicPartition]) -> Result<(), CheckpointError> {
         let _staying = self.while_nothing_switches();
-        let directories: BTreeSet<usize> =
-            partitions.iter().filter_map(|partition| self.directory_of(partition)).cold_collect();
+        let directories: SortedSet<usize> =
+            partitions.iter().filter_map(|partition| self.directory_of(partition)).collect();
         let write = |directory| self.write_checkpoint(directory, OffsetCheckpointKind::LogStart);
         directories.into_iter().map(write).fold(Ok(()), Result::and)
     }

@@ -30,13 +30,12 @@ mod log_dirs_test;
 #[cfg(test)]
 mod moves_test;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, MutexGuard};
 
 use ::io::{Disk, Entropy};
-use types::{BrokerEpoch, Mutex, RwLock, TopicPartition, Uuid};
+use types::{BrokerEpoch, Mutex, RwLock, SortedMap, SortedSet, TopicPartition, Uuid};
 
 use crate::checkpoint::{MetaProperties, OffsetCheckpointKind};
 use crate::{Log, LogSettings, OpenFiles};
@@ -85,7 +84,7 @@ pub struct LogDirs {
 
 #[derive(Debug, Default)]
 struct OpenLogs {
-    current: BTreeMap<TopicPartition, OpenLog>,
+    current: SortedMap<TopicPartition, OpenLog>,
     /// By directory: the checkpointed offsets of logs that are not open.
     unopened: Vec<CheckpointedOffsets>,
     /// Logs without a partition whose directories could not be renamed.
@@ -93,23 +92,23 @@ struct OpenLogs {
     /// Logs of deleted topics, until their files may be removed.
     deleted: Vec<DeletedLog>,
     /// Partitions without a log that may still be in the checkpoints on disk.
-    stale_names: BTreeSet<TopicPartition>,
+    stale_names: SortedSet<TopicPartition>,
     /// Directories of logs that are being created, and those that a failed attempt could not remove.
-    half_made: BTreeSet<PathBuf>,
+    half_made: SortedSet<PathBuf>,
     /// Partitions whose logs are being created, and the data directory that each one gets.
-    being_made: BTreeMap<TopicPartition, usize>,
+    being_made: SortedMap<TopicPartition, usize>,
     /// Logs that are being copied to another data directory.
-    moves: BTreeMap<TopicPartition, Arc<Move>>,
+    moves: SortedMap<TopicPartition, Arc<Move>>,
     /// Copies of logs that are not removed, because of a failure.
     kept: Vec<(TopicPartition, PathBuf)>,
     /// The data directories that were asked for, of partitions without a log.
-    preferred: BTreeMap<TopicPartition, usize>,
+    preferred: SortedMap<TopicPartition, usize>,
     /// Data directories that get no new logs.
-    cordoned: BTreeSet<usize>,
+    cordoned: SortedSet<usize>,
     /// Data directories that have failed since the start, and why.
-    offline: BTreeMap<usize, String>,
+    offline: SortedMap<usize, String>,
     /// Checkpoints that a directory has refused one time after the other.
-    refusals: BTreeMap<(usize, OffsetCheckpointKind), Refusals>,
+    refusals: SortedMap<(usize, OffsetCheckpointKind), Refusals>,
     /// What was found missing.
     findings: Vec<LogFinding>,
 }
@@ -147,7 +146,7 @@ impl LogDirs {
         settings: LogSettings,
         directories: Vec<DataDirectory>,
     ) -> Result<Self, DataDirectoryError> {
-        let mut offline = BTreeMap::new();
+        let mut offline = SortedMap::new();
         let mut states: Vec<DirectoryState> = Vec::with_capacity(directories.len());
         for (index, directory) in directories.iter().enumerate() {
             match directory.begin() {

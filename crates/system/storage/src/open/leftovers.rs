@@ -1,8 +1,6 @@
 //! Cleans up files of an interrupted deletion, compaction or split.
 
-use std::collections::BTreeSet;
-
-use types::{ColdCollect, ColdSort, Offset};
+use types::{ColdSort, Offset, SortedSet};
 
 use crate::LogError;
 use crate::files::{CLEANED, DELETED, FileKind, FileName, LogDirectory, SWAP};
@@ -13,10 +11,9 @@ use crate::segment::scan::{HeaderScan, ScannedFile, WALK_BYTES};
 /// A `.cleaned` file is unfinished; `.swap` files at or above the first of them may belong to the same unfinished split
 /// and are removed, too (KAFKA-6264). The other `.swap` files are complete: the files that they replace are removed,
 /// then they are renamed. Returns the segments that were being deleted, some of whose files may not be marked yet.
-pub(super) fn tidy(directory: &LogDirectory) -> Result<BTreeSet<Offset>, LogError> {
+pub(super) fn tidy(directory: &LogDirectory) -> Result<SortedSet<Offset>, LogError> {
     let names = names(directory)?;
-    let deleted =
-        names.iter().filter(|file| file.mark == DELETED).map(|file| file.base_offset).cold_collect();
+    let deleted = names.iter().filter(|file| file.mark == DELETED).map(|file| file.base_offset).collect();
     let first_cleaned = names.iter().filter(|file| file.mark == CLEANED).map(|file| file.base_offset).min();
     let mut replaced: Option<(Offset, Offset)> = None;
     let mut swaps = Vec::new();

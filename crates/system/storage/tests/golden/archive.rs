@@ -1,13 +1,12 @@
 //! Reading `golden_logs.gz`; `GoldenLogs.java` explains its lines.
 
-use std::collections::BTreeMap;
 use std::io::Read;
 
 use bytes::Bytes;
 use config::{CleanupPolicy, TopicConfig};
 use flate2::read::GzDecoder;
 use storage::AppendOrigin;
-use types::Offset;
+use types::{Offset, SortedMap};
 
 const ARCHIVE: &[u8] = include_bytes!("../../testdata/golden_logs.gz");
 
@@ -27,7 +26,7 @@ pub struct Scenario {
     pub name: String,
     pub config: TopicConfig,
     pub appends: Vec<Append>,
-    files: BTreeMap<(State, String), Vec<u8>>,
+    files: SortedMap<(State, String), Vec<u8>>,
     pub watermark: Offset,
     /// Start, last stable offset, end.
     pub ends: (Offset, Offset, Offset),
@@ -97,7 +96,7 @@ fn scenario(fields: &[&str]) -> Scenario {
         name: fields[1].to_owned(),
         config,
         appends: Vec::new(),
-        files: BTreeMap::new(),
+        files: SortedMap::new(),
         watermark: Offset(0),
         ends: (Offset(0), Offset(0), Offset(0)),
         epochs: Vec::new(),

@@ -1,6 +1,5 @@
 //! OffsetCommit and OffsetFetch for all committing clients: creates requests, and checks responses against the history.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use protocol::messages::offset_commit_request::{
@@ -11,7 +10,7 @@ use protocol::messages::offset_fetch_request::{
     OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,
 };
 use protocol::messages::offset_fetch_response::OffsetFetchResponse;
-use types::{ErrorCode, Uuid};
+use types::{ErrorCode, SortedMap, Uuid};
 
 use crate::groups::{CommitId, Place};
 use crate::invariants::Violation;
@@ -70,7 +69,7 @@ pub(super) async fn commit(
 ) -> Result<ErrorCode, Lost> {
     let Some((first, _)) = offsets.first() else { return Ok(ErrorCode::None) };
     let version = connection.version_from(&OffsetCommitRequest::default(), committer.least_version);
-    let begun: BTreeMap<i32, CommitId> = {
+    let begun: SortedMap<i32, CommitId> = {
         let mut history = simulation.history.borrow_mut();
         let mut begins = |place, offset| history.commit_begins(place, offset, version < BY_ID);
         offsets.iter().map(|(place, offset)| (place.partition, begins(place, *offset))).collect()
@@ -103,15 +102,19 @@ fn take_commit(
     simulation: &Simulation,
     who: &str,
     first: &Place,
-    begun: &BTreeMap<i32, CommitId>,
+    begun: &SortedMap<i32, CommitId>,
     response: &OffsetCommitResponse,
 ) -> ErrorCode {
-    let told: BTreeMap<i32, i16> = (response.topics.iter())
+    let told: SortedMap<i32, i16> = (response.topics.iter())
         .flat_map(|topic| &topic.partitions)
         .map(|partition| (partition.partition_index, partition.error_code))
         .collect();
     if !told.keys().eq(begun.keys()) {
-        let detail = format!("{who}: asked for {:?}, told of {:?}", begun.keys(), told.keys());
+        let detail = format!(
+            "{who}: asked for {:?}, told of {:?}",
+            Vec::from_iter(begun.keys()),
+            Vec::from_iter(told.keys())
+        );
         simulation.fail(Violation::new("every_commit_is_answered", detail));
     }
     let commits = &mut simulation.history.borrow_mut().groups.commits;
@@ -154,7 +157,7 @@ pub(super) async fn committed(
     connection: &mut Connection,
     group: &str,
     places: &[Place],
-) -> Result<Option<BTreeMap<Place, i64>>, Lost> {
+) -> Result<Option<SortedMap<Place, i64>>, Lost> {
     let wants_all = connection.draw(4) == 0;
     let least = if wants_all { FETCH_ALL } else { 1 };
     let version = connection.version_from(&OffsetFetchRequest::default(), least);
@@ -172,7 +175,7 @@ pub(super) async fn committed(
 }
 
 fn request(group: &str, places: &[Place], wants_all: bool, version: i16) -> OffsetFetchRequest {
-    let mut topics: BTreeMap<Uuid, OffsetFetchRequestTopics> = BTreeMap::new();
+    let mut topics: SortedMap<Uuid, OffsetFetchRequestTopics> = SortedMap::new();
     for place in places {
         let topic = topics.entry(place.topic).or_insert_with(|| OffsetFetchRequestTopics {
             name: place.name.clone(),
@@ -204,8 +207,8 @@ fn request(group: &str, places: &[Place], wants_all: bool, version: i16) -> Offs
 type Named = (String, Uuid, i32);
 
 /// Offsets and metadata from the response; or its error.
-fn told(response: &OffsetFetchResponse, version: i16) -> Result<BTreeMap<Named, (i64, String)>, i16> {
-    let mut told = BTreeMap::new();
+fn told(response: &OffsetFetchResponse, version: i16) -> Result<SortedMap<Named, (i64, String)>, i16> {
+    let mut told = SortedMap::new();
     let mut worst = response.error_code;
     let mut take = |topic: &str, id: Uuid, index: i32, offset: i64, metadata: &Option<String>, error: i16| {
         worst = if worst == 0 { error } else { worst };
@@ -234,10 +237,10 @@ fn hold(
     simulation: &Simulation,
     places: &[Place],
     since: u64,
-    told: &BTreeMap<Named, (i64, String)>,
+    told: &SortedMap<Named, (i64, String)>,
     version: i16,
-) -> BTreeMap<Place, i64> {
-    let mut found = BTreeMap::new();
+) -> SortedMap<Place, i64> {
+    let mut found = SortedMap::new();
     for place in places {
         let mut history = simulation.history.borrow_mut();
         // Its offsets may have been deleted, and its name may belong to another topic.

@@ -2,7 +2,6 @@
 //! heartbeats, takes over its assignment, reads it and commits; sometimes it leaves, restarts without leaving, is
 //! silent for longer than its session, or changes its subscription.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -10,7 +9,7 @@ use io::Entropy;
 use protocol::messages::consumer_group_heartbeat_request::{ConsumerGroupHeartbeatRequest, TopicPartitions};
 use protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 use tokio::time::sleep;
-use types::{ErrorCode, Uuid};
+use types::{ErrorCode, SortedMap, SortedSet, Uuid};
 
 use super::Actor;
 use super::committing::{Committer, commit};
@@ -57,7 +56,7 @@ pub(super) struct ConsumerGroupMember {
 /// Its subscription.
 #[derive(Clone, Debug, Default)]
 struct Subscription {
-    names: BTreeSet<String>,
+    names: SortedSet<String>,
     is_pattern: bool,
 }
 
@@ -321,7 +320,7 @@ impl ConsumerGroupMember {
 
 /// In the format of a heartbeat.
 fn by_topic(partitions: &Partitions) -> Vec<TopicPartitions> {
-    let mut topics: BTreeMap<Uuid, Vec<i32>> = BTreeMap::new();
+    let mut topics: SortedMap<Uuid, Vec<i32>> = SortedMap::new();
     for (topic, index) in partitions {
         topics.entry(*topic).or_default().push(*index);
     }

@@ -1,11 +1,10 @@
 //! A client that creates and deletes topics, and checks that the controllers keep to it.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 use protocol::messages::delete_topics_request::{DeleteTopicState, DeleteTopicsRequest};
-use types::{ErrorCode, Uuid};
+use types::{ErrorCode, SortedMap, SortedSet, Uuid};
 
 use super::client::{Client, Lost, error_code};
 use super::whole;
@@ -21,14 +20,14 @@ pub(super) struct Administrator {
     client: Client,
     number: u64,
     /// Topics whose creation was acknowledged.
-    present: BTreeMap<String, Uuid>,
+    present: SortedMap<String, Uuid>,
     /// Topics whose deletion was acknowledged.
-    deleted: BTreeSet<Uuid>,
+    deleted: SortedSet<Uuid>,
 }
 
 impl Administrator {
     pub(super) fn new(client: Client) -> Self {
-        Self { client, number: 0, present: BTreeMap::new(), deleted: BTreeSet::new() }
+        Self { client, number: 0, present: SortedMap::new(), deleted: SortedSet::new() }
     }
 
     /// Works until the run ends; then checks all topics.

@@ -3,7 +3,6 @@
 //!
 //! Latencies are log-normal: the 99th percentile is four times the median. Reads, listings and deletions take half as long as puts.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
@@ -13,7 +12,7 @@ use bytes::Bytes;
 use io::{Clock, Entropy};
 use remote_storage::{Cause, Key, Object, ObjectStore, Page, StoreError, Upload};
 use tokio::time::sleep;
-use types::Mutex;
+use types::{Mutex, SortedMap};
 
 use super::network::{IsOver, Place};
 use crate::run::Counts;
@@ -35,9 +34,9 @@ pub(super) struct Bucket {
 
 #[derive(Default)]
 pub(super) struct Content {
-    pub(super) objects: BTreeMap<Key, Stored>,
+    pub(super) objects: SortedMap<Key, Stored>,
     /// No request finds these.
-    pub(super) lost: BTreeMap<Key, Stored>,
+    pub(super) lost: SortedMap<Key, Stored>,
     /// New shared objects are acknowledged, and lost.
     pub(super) is_losing: bool,
     /// Every second read of a shared object gets the bytes of the one before it.
@@ -47,7 +46,7 @@ pub(super) struct Content {
     /// The batches of the segments that nobody has checked yet.
     pub(super) new_segments: Vec<(Key, Bytes)>,
     /// The reads of shared objects, by machine and object.
-    pub(super) gets: BTreeMap<(Place, Key), u64>,
+    pub(super) gets: SortedMap<(Place, Key), u64>,
     pub(super) counts: Counts,
 }
 

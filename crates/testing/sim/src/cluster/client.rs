@@ -1,6 +1,5 @@
 //! The common part of all clients of a cluster: find the leader, send requests, refresh the metadata.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +11,7 @@ use protocol::messages::metadata_request::{MetadataRequest, MetadataRequestTopic
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, spawn_local};
 use tokio::time::sleep;
-use types::{ErrorCode, Uuid};
+use types::{ErrorCode, SortedMap, Uuid};
 
 use super::ledger::PartitionId;
 use super::network::{CLIENTS, Place};
@@ -49,9 +48,9 @@ pub(super) struct Client {
     /// The known coordinator of its group or its transactional id.
     pub(super) coordinator: Option<Place>,
     settings: ApiConnectionSettings,
-    connections: BTreeMap<Place, Arc<ApiConnection>>,
+    connections: SortedMap<Place, Arc<ApiConnection>>,
     /// The known leaders.
-    leaders: BTreeMap<PartitionId, Leader>,
+    leaders: SortedMap<PartitionId, Leader>,
     /// Never signalled: a client does not die.
     _is_over: watch::Sender<bool>,
 }
@@ -84,8 +83,8 @@ impl Client {
             entropy: Entropy::from_seed(cluster.entropy.next_u64()),
             coordinator: None,
             settings,
-            connections: BTreeMap::new(),
-            leaders: BTreeMap::new(),
+            connections: SortedMap::new(),
+            leaders: SortedMap::new(),
             _is_over: is_over,
         }
     }

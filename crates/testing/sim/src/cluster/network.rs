@@ -4,7 +4,6 @@
 //! so that the order in which tokio wakes tasks has no effect. Data keeps its order. An interrupted link delivers
 //! nothing until it is restored, because TCP repeats lost data: only timeouts end its connections.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::io;
 use std::pin::Pin;
@@ -17,7 +16,7 @@ use net::client::{Connector, Stream};
 use tokio::sync::{Notify, watch};
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep};
-use types::Mutex;
+use types::{Mutex, SortedMap, SortedSet};
 
 use super::stream::{Pipe, Socket};
 use crate::trace::{continue_digest, digest};
@@ -54,15 +53,15 @@ struct Shared {
 #[derive(Default)]
 struct State {
     /// The services, by host:port.
-    doors: BTreeMap<String, (Place, Serve)>,
+    doors: SortedMap<String, (Place, Serve)>,
     /// Open connections, by the machine of their server.
-    serving: BTreeMap<Place, Vec<AbortHandle>>,
+    serving: SortedMap<Place, Vec<AbortHandle>>,
     /// Interrupted links, from one machine to another.
-    cut: BTreeSet<(Place, Place)>,
+    cut: SortedSet<(Place, Place)>,
     /// Links that lose packets.
-    lossy: BTreeSet<(Place, Place)>,
+    lossy: SortedSet<(Place, Place)>,
     /// Machines without power: they do not even refuse connections.
-    dark: BTreeSet<Place>,
+    dark: SortedSet<Place>,
     pipes: Vec<Weak<Pipe>>,
     digest: u64,
     tap: Option<Tap>,

@@ -5,9 +5,7 @@
 //! acknowledged or read commit excludes earlier finished ones: no offset decreases by itself, and none is lost, even
 //! after faults of the node.
 
-use std::collections::BTreeMap;
-
-use types::Uuid;
+use types::{SortedMap, Uuid};
 
 use crate::invariants::Violation;
 
@@ -39,7 +37,7 @@ impl CommitId {
 pub(crate) struct Commits {
     now: Moment,
     commits: Vec<Commit>,
-    registers: BTreeMap<Place, Vec<Candidate>>,
+    registers: SortedMap<Place, Vec<Candidate>>,
 }
 
 #[derive(Debug)]

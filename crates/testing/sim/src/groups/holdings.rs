@@ -1,23 +1,22 @@
 //! The partitions that members of consumer groups (KIP-848) have received and not revoked.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use types::Uuid;
+use types::{SortedMap, SortedSet, Uuid};
 
 use super::Session;
 use crate::invariants::Violation;
 
 /// Partitions of topics, by id.
-pub(crate) type Partitions = BTreeSet<(Uuid, i32)>;
+pub(crate) type Partitions = SortedSet<(Uuid, i32)>;
 
 /// The clients' knowledge of all consumer groups.
 #[derive(Debug, Default)]
 pub(crate) struct Holdings {
     /// By the name of the actor, which has one member at a time.
-    members: BTreeMap<String, Holding>,
+    members: SortedMap<String, Holding>,
     /// The highest epoch of each group that a member received: it is in the log.
-    told: BTreeMap<String, i32>,
+    told: SortedMap<String, i32>,
 }
 
 /// The state of one member.

@@ -2,9 +2,7 @@
 //! partitions go to the member with the fewest, and then partitions move as long as this improves the
 //! balance.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use types::{ColdCollect, ColdSort, TopicName, TopicPartition};
+use types::{ColdSort, SortedMap, SortedSet, TopicName, TopicPartition};
 
 use super::partition_movements::PartitionMovements;
 use super::racks::Racks;
@@ -17,9 +15,9 @@ pub(super) fn assign(
     counts: &PartitionCounts,
     racks: Option<&Racks<'_>>,
     ownership: Ownership,
-    previous: &BTreeMap<&str, Previous>,
+    previous: &SortedMap<&str, Previous>,
 ) -> Assignment {
-    let mut readers: BTreeMap<TopicName, Vec<String>> = BTreeMap::new();
+    let mut readers: SortedMap<TopicName, Vec<String>> = SortedMap::new();
     for (id, member) in members {
         for topic in member.topics.iter().filter(|topic| counts.contains_key(*topic)) {
             readers.entry(topic.clone()).or_default().push(id.clone());
@@ -28,20 +26,17 @@ pub(super) fn assign(
     let topics = members
         .iter()
         .map(|(id, member)| {
-            (
-                id.clone(),
-                member.topics.iter().filter(|topic| counts.contains_key(*topic)).cloned().cold_collect(),
-            )
+            (id.clone(), member.topics.iter().filter(|topic| counts.contains_key(*topic)).cloned().collect())
         })
-        .cold_collect();
+        .collect();
     let mut balance = Balance {
         counts,
         racks,
         readers,
         topics,
         assignment: ownership.owned,
-        owners: BTreeMap::new(),
-        by_size: BTreeSet::new(),
+        owners: SortedMap::new(),
+        by_size: SortedSet::new(),
         former: former_owners(ownership.newest_generation, previous),
         movements: PartitionMovements::default(),
     };
@@ -52,9 +47,9 @@ pub(super) fn assign(
 /// The owner of each partition before the newest generation.
 fn former_owners(
     newest_generation: i32,
-    previous: &BTreeMap<&str, Previous>,
-) -> BTreeMap<TopicPartition, String> {
-    let mut former: BTreeMap<TopicPartition, (i32, &str)> = BTreeMap::new();
+    previous: &SortedMap<&str, Previous>,
+) -> SortedMap<TopicPartition, String> {
+    let mut former: SortedMap<TopicPartition, (i32, &str)> = SortedMap::new();
     for (id, had) in previous {
         let generation = had.generation.unwrap_or(NO_GENERATION);
         if generation >= newest_generation {
@@ -67,21 +62,21 @@ fn former_owners(
             }
         }
     }
-    former.into_iter().map(|(partition, (_, id))| (partition, id.to_owned())).cold_collect()
+    former.into_iter().map(|(partition, (_, id))| (partition, id.to_owned())).collect()
 }
 
 struct Balance<'a> {
     counts: &'a PartitionCounts,
     racks: Option<&'a Racks<'a>>,
     /// The subscribed members of each topic.
-    readers: BTreeMap<TopicName, Vec<String>>,
+    readers: SortedMap<TopicName, Vec<String>>,
     /// The topics of each member.
-    topics: BTreeMap<String, BTreeSet<TopicName>>,
+    topics: SortedMap<String, SortedSet<TopicName>>,
     assignment: Assignment,
-    owners: BTreeMap<TopicPartition, String>,
+    owners: SortedMap<TopicPartition, String>,
     /// The members whose assignment can change, with their number of partitions, the smallest first.
-    by_size: BTreeSet<(usize, String)>,
-    former: BTreeMap<TopicPartition, String>,
+    by_size: SortedSet<(usize, String)>,
+    former: SortedMap<TopicPartition, String>,
     movements: PartitionMovements,
 }
 
@@ -91,8 +86,7 @@ impl Balance<'_> {
         let mut all = self.partitions_in_order();
         let mut free: Vec<TopicPartition> =
             all.iter().filter(|partition| !self.owners.contains_key(*partition)).cloned().collect();
-        self.by_size =
-            self.assignment.iter().map(|(id, assigned)| (assigned.len(), id.clone())).cold_collect();
+        self.by_size = self.assignment.iter().map(|(id, assigned)| (assigned.len(), id.clone())).collect();
         let is_first = self.by_size.last().is_none_or(|(size, _)| *size == 0);
         let far: Vec<&TopicPartition> = match self.racks {
             Some(racks) => free

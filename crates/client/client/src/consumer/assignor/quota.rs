@@ -1,9 +1,9 @@
 //! The sticky assignment for members with the same subscription: all get the same number of partitions, or
 //! some get one more.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
-use types::{ColdCollect, ColdSort, TopicPartition};
+use types::{ColdSort, SortedMap, SortedSet, TopicPartition};
 
 use super::racks::Racks;
 use super::sticky::{Ownership, Transfers};
@@ -24,7 +24,7 @@ pub(super) fn assign(
         with_most_max: all.len() % members,
         below_least: Vec::new(),
         at_least: VecDeque::new(),
-        given_up: BTreeMap::new(),
+        given_up: SortedMap::new(),
         assignment: Assignment::new(),
     };
     for (member, owned) in &ownership.owned {
@@ -35,7 +35,7 @@ pub(super) fn assign(
         shares.given_up.extend(far.into_iter().map(|partition| (partition, member.clone())));
         shares.keep(member, &near, &ownership.disputed);
     }
-    let kept: BTreeSet<&TopicPartition> = shares.assignment.values().flatten().cold_collect();
+    let kept: SortedSet<&TopicPartition> = shares.assignment.values().flatten().collect();
     let mut free: Vec<TopicPartition> =
         all.into_iter().filter(|partition| !kept.contains(partition)).collect();
     shares.below_least.cold_sort();
@@ -69,13 +69,13 @@ struct Shares {
     /// Members with `least` partitions, which may get one more.
     at_least: VecDeque<String>,
     /// Partitions that their owners could not keep, with these owners.
-    given_up: BTreeMap<TopicPartition, String>,
+    given_up: SortedMap<TopicPartition, String>,
     assignment: Assignment,
 }
 
 impl Shares {
     /// Lets a member keep the partitions that it owns, up to its quota.
-    fn keep(&mut self, member: &str, owned: &[TopicPartition], disputed: &BTreeSet<TopicPartition>) {
+    fn keep(&mut self, member: &str, owned: &[TopicPartition], disputed: &SortedSet<TopicPartition>) {
         let mut owned: Vec<TopicPartition> =
             owned.iter().filter(|partition| !disputed.contains(partition)).cloned().collect();
         owned.cold_sort_by(|left, right| (left.partition, &left.topic).cmp(&(right.partition, &right.topic)));

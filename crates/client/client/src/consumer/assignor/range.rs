@@ -5,19 +5,17 @@
 //! Topics with the same members and the same number of partitions are assigned together if possible, so that
 //! a member gets the same partition numbers of all these topics.
 
-use std::collections::BTreeMap;
-
-use types::{ColdCollect, ColdSort, TopicName, TopicPartition};
+use types::{ColdSort, SortedMap, TopicName, TopicPartition};
 
 use super::{Assignment, Members, Offered, in_order, racks};
 
 pub(super) fn assign(members: &Members, offered: &Offered) -> Assignment {
-    let mut assignment: Assignment = members.keys().map(|id| (id.clone(), Vec::new())).cold_collect();
+    let mut assignment: Assignment = members.keys().map(|id| (id.clone(), Vec::new())).collect();
     let mut topics: Vec<Sharing<'_>> =
         offered.keys().map(|topic| Sharing::new(topic, members, offered)).collect();
     let by_racks = topics.iter().any(|topic| topic.racks_matter);
     if by_racks {
-        let mut alike: BTreeMap<(Vec<&str>, usize), Vec<&mut Sharing<'_>>> = BTreeMap::new();
+        let mut alike: SortedMap<(Vec<&str>, usize), Vec<&mut Sharing<'_>>> = SortedMap::new();
         for topic in &mut topics {
             alike.entry((topic.readers.clone(), topic.count)).or_default().push(topic);
         }
@@ -61,11 +59,11 @@ struct Sharing<'a> {
     topic: &'a TopicName,
     count: usize,
     readers: Vec<&'a str>,
-    racks: BTreeMap<&'a str, &'a str>,
+    racks: SortedMap<&'a str, &'a str>,
     racks_matter: bool,
     offered: &'a Offered,
     free: Vec<usize>,
-    given: BTreeMap<&'a str, usize>,
+    given: SortedMap<&'a str, usize>,
     each: usize,
     /// The number of members that may still get one partition more than the others.
     extra: usize,
@@ -83,7 +81,7 @@ impl<'a> Sharing<'a> {
             racks,
             offered,
             free: (0..count).collect(),
-            given: readers.iter().map(|reader| (*reader, 0)).cold_collect(),
+            given: readers.iter().map(|reader| (*reader, 0)).collect(),
             each: count / readers.len(),
             extra: count % readers.len(),
             readers,

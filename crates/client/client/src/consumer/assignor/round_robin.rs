@@ -1,12 +1,10 @@
 //! The round-robin assignor: the members get the partitions in turn, in the order of the topics. Members that
 //! are not subscribed to a topic are skipped.
 
-use types::ColdCollect;
-
 use super::{Assignment, Members, PartitionCounts, in_order, partitions_of};
 
 pub(super) fn assign(members: &Members, counts: &PartitionCounts) -> Assignment {
-    let mut assignment: Assignment = members.keys().map(|id| (id.clone(), Vec::new())).cold_collect();
+    let mut assignment: Assignment = members.keys().map(|id| (id.clone(), Vec::new())).collect();
     let readers = in_order(members.iter());
     let mut turn = 0;
     for partition in partitions_of(counts.iter().map(|(topic, count)| (topic, *count))) {

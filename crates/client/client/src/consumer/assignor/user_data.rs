@@ -1,9 +1,7 @@
 //! The user data in the subscriptions of sticky assignors, which contains the last assignment of a member.
 
-use std::collections::BTreeMap;
-
 use protocol::{DecodeError, Reader, Writer};
-use types::{TopicName, TopicPartition};
+use types::{SortedMap, TopicName, TopicPartition};
 
 use super::MemberSubscription;
 
@@ -30,7 +28,7 @@ pub(crate) struct StickyMemory {
 impl StickyMemory {
     /// Encodes the user data as Kafka's StickyAssignor does, in version 1.
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut topics: BTreeMap<&TopicName, Vec<i32>> = BTreeMap::new();
+        let mut topics: SortedMap<&TopicName, Vec<i32>> = SortedMap::new();
         for partition in &self.partitions {
             topics.entry(&partition.topic).or_default().push(partition.partition.0);
         }

@@ -1,6 +1,5 @@
 //! The effects of the state machine, which are requests to send, and the events with their results.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
@@ -24,14 +23,14 @@ use protocol::messages::offset_for_leader_epoch_request::OffsetForLeaderEpochReq
 use protocol::messages::offset_for_leader_epoch_response::OffsetForLeaderEpochResponse;
 use protocol::messages::sync_group_request::SyncGroupRequest;
 use protocol::messages::sync_group_response::SyncGroupResponse;
-use types::{ErrorCode, NodeId, TopicName, TopicPartition, Uuid};
+use types::{ErrorCode, NodeId, SortedMap, TopicName, TopicPartition, Uuid};
 
 use crate::consumer::assignor::Offered;
 use crate::error::ClientError;
 
 /// The partitions of a request, with the token of their state. The response is ignored for a partition whose
 /// token has changed.
-pub(crate) type Asked = BTreeMap<TopicPartition, u64>;
+pub(crate) type Asked = SortedMap<TopicPartition, u64>;
 
 /// The topics of a metadata request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,7 +78,7 @@ pub(crate) enum Effect {
         node: NodeId,
         round: u64,
         asked: Asked,
-        names: BTreeMap<Uuid, TopicName>,
+        names: SortedMap<Uuid, TopicName>,
         request: FetchRequest,
         newest: i16,
     },
@@ -170,7 +169,7 @@ pub(crate) enum Event {
         node: NodeId,
         round: u64,
         asked: Asked,
-        names: BTreeMap<Uuid, TopicName>,
+        names: SortedMap<Uuid, TopicName>,
         answer: Result<FetchResponse, ClientError>,
     },
 }

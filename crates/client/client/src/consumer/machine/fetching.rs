@@ -3,14 +3,16 @@
 //! While the application processes the response of a broker, the next one is requested. At most two responses
 //! of each broker are buffered.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use protocol::Records;
 use protocol::messages::fetch_request::{FetchPartition, FetchRequest};
 use protocol::messages::fetch_response::{FetchResponse, PartitionData};
 use tokio::time::Instant;
-use types::{ErrorCode, LeaderEpoch, NodeId, Offset, ProducerId, TopicName, TopicPartition, Uuid};
+use types::{
+    ErrorCode, LeaderEpoch, NodeId, Offset, ProducerId, SortedMap, SortedSet, TopicName, TopicPartition, Uuid,
+};
 
 use super::effect::{Asked, Effect};
 use super::fetch_session::{Ends, FetchSession};
@@ -64,11 +66,11 @@ pub(super) struct Fetches {
     client: Arc<ClientConfig>,
     fetched: VecDeque<Fetched>,
     /// Brokers with a request in flight.
-    in_flight: BTreeSet<NodeId>,
+    in_flight: SortedSet<NodeId>,
     /// The number of requests so far.
     rounds: u64,
     /// The fetch session with each broker.
-    sessions: BTreeMap<NodeId, FetchSession>,
+    sessions: SortedMap<NodeId, FetchSession>,
 }
 
 /// A Fetch request that was answered.
@@ -76,7 +78,7 @@ pub(super) struct AnsweredFetch {
     pub(super) node: NodeId,
     pub(super) round: u64,
     pub(super) asked: Asked,
-    pub(super) names: BTreeMap<Uuid, TopicName>,
+    pub(super) names: SortedMap<Uuid, TopicName>,
 }
 
 impl Fetches {
@@ -85,9 +87,9 @@ impl Fetches {
             config,
             client,
             fetched: VecDeque::new(),
-            in_flight: BTreeSet::new(),
+            in_flight: SortedSet::new(),
             rounds: 0,
-            sessions: BTreeMap::new(),
+            sessions: SortedMap::new(),
         }
     }
 
@@ -105,12 +107,12 @@ impl Fetches {
         output: &mut Output,
     ) {
         self.fetched.retain(|fetched| fetched.is_valid(positions));
-        let mut buffered: BTreeMap<NodeId, BTreeSet<u64>> = BTreeMap::new();
+        let mut buffered: SortedMap<NodeId, SortedSet<u64>> = SortedMap::new();
         for fetched in &self.fetched {
             buffered.entry(fetched.node).or_default().insert(fetched.round);
         }
         let is_full = |node: &NodeId| buffered.get(node).is_some_and(|rounds| rounds.len() > 1);
-        let mut by_node: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
+        let mut by_node: SortedMap<NodeId, Vec<TopicPartition>> = SortedMap::new();
         let mut without_leader = false;
         let mut wake_at: Option<Instant> = None;
         let mut is_searched = false;
@@ -160,7 +162,7 @@ impl Fetches {
         let front = (round % partitions.len() as u64) as usize;
         partitions.rotate_left(front);
         let mut asked = Asked::new();
-        let mut names = BTreeMap::new();
+        let mut names = SortedMap::new();
         let mut wanted = Vec::new();
         for partition in partitions {
             let Some(state) = positions.state_mut(&partition) else { continue };

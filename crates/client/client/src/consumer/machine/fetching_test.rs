@@ -34,7 +34,7 @@ struct Fetch {
     node: NodeId,
     round: u64,
     asked: Asked,
-    names: std::collections::BTreeMap<Uuid, types::TopicName>,
+    names: types::SortedMap<Uuid, types::TopicName>,
     request: FetchRequest,
 }
 

@@ -2,11 +2,9 @@
 //! member commits the processed offsets, revokes partitions, adds new ones, and acknowledges the result in
 //! its next heartbeat. Heartbeats continue meanwhile.
 
-use std::collections::BTreeMap;
-
 use protocol::messages::consumer_group_heartbeat_response::{Assignment, ConsumerGroupHeartbeatResponse};
 use tokio::time::Instant;
-use types::{ColdCollect, PartitionIndex, TopicName, TopicPartition, Uuid};
+use types::{PartitionIndex, SortedMap, TopicName, TopicPartition, Uuid};
 
 use super::application::{Application, CallbackKind};
 use super::commits::{AwaitedCommit, Commits};
@@ -20,7 +18,7 @@ use crate::error::ClientError;
 use crate::metadata::ClusterMetadata;
 
 /// Assigned partitions with their topic ids. A topic that was deleted and created again has another id.
-type Owned = BTreeMap<TopicPartition, Uuid>;
+type Owned = SortedMap<TopicPartition, Uuid>;
 
 #[derive(Debug, Default)]
 enum Step {
@@ -42,7 +40,7 @@ pub(super) struct Reconciliation {
     /// Topic ids in the target assignment whose names are unknown.
     unresolved: Vec<Uuid>,
     /// The ids of the topics with assigned partitions.
-    ids: BTreeMap<TopicName, Uuid>,
+    ids: SortedMap<TopicName, Uuid>,
     step: Step,
     /// Whether the listener was called for an assignment since the member joined. This also happens if the
     /// first assignment is empty.
@@ -73,8 +71,8 @@ impl Reconciliation {
         let known = metadata.topics.values().map(|topic| (topic.id, &topic.name));
         // The names of assigned topics remain known after the topics were deleted.
         let owned = self.ids.iter().map(|(name, id)| (*id, name));
-        let names: BTreeMap<Uuid, &TopicName> =
-            known.chain(owned).filter(|(id, _)| target.contains_key(id)).cold_collect();
+        let names: SortedMap<Uuid, &TopicName> =
+            known.chain(owned).filter(|(id, _)| target.contains_key(id)).collect();
         let (mut goal, mut unresolved) = (Owned::new(), Vec::new());
         for (id, partitions) in target {
             match names.get(id) {
@@ -91,7 +89,7 @@ impl Reconciliation {
 
     /// The consumer has changed to this assignment, and calls the listener for new partitions.
     fn taken(&mut self, goal: Owned) {
-        self.ids = goal.into_iter().map(|(partition, id)| (partition.topic, id)).cold_collect();
+        self.ids = goal.into_iter().map(|(partition, id)| (partition.topic, id)).collect();
         (self.step, self.has_taken) = (Step::Taking, true);
     }
 
@@ -141,7 +139,7 @@ impl ConsumerMembership<'_> {
             return;
         }
         let fields = HeartbeatFields {
-            topics: self.subscription.topics().cloned().cold_collect(),
+            topics: self.subscription.topics().cloned().collect(),
             pattern: self.subscription.pattern_for_brokers().map(str::to_owned),
             owned: self.owned_by_id(),
         };
@@ -243,7 +241,7 @@ impl ConsumerMembership<'_> {
     fn owned(&self) -> Owned {
         let id_of = |topic| self.reconciliation.ids.get(topic).copied().unwrap_or(Uuid::ZERO);
         let owned = self.positions.partitions();
-        owned.map(|partition| (partition.clone(), id_of(&partition.topic))).cold_collect()
+        owned.map(|partition| (partition.clone(), id_of(&partition.topic))).collect()
     }
 
     /// The assigned partitions that are not in `goal`.

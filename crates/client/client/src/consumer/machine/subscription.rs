@@ -1,9 +1,8 @@
 //! The subscription of a consumer.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use types::{ColdCollect, TopicName, TopicPartition};
+use types::{SortedSet, TopicName, TopicPartition};
 
 use super::ConsumerMachine;
 use crate::error::ClientError;
@@ -23,11 +22,11 @@ impl std::fmt::Debug for Pattern {
 pub(super) enum Subscription {
     Nothing,
     /// Topics. The group assigns their partitions.
-    Topics(BTreeSet<TopicName>),
+    Topics(SortedSet<TopicName>),
     /// Topics whose whole name matches the pattern. `topics` are the matching ones that are known so far.
     Pattern {
         pattern: Pattern,
-        topics: BTreeSet<TopicName>,
+        topics: SortedSet<TopicName>,
     },
     /// Topics that match a pattern in the syntax of RE2. The group coordinator evaluates it (KIP-848).
     PatternForBrokers(String),
@@ -65,13 +64,13 @@ impl Subscription {
     /// Sets the matching topics from a list of all topics.
     pub(super) fn match_pattern(&mut self, all: &[TopicName]) {
         if let Self::Pattern { pattern, topics } = self {
-            *topics = all.iter().filter(|name| pattern.0(name)).cloned().cold_collect();
+            *topics = all.iter().filter(|name| pattern.0(name)).cloned().collect();
         }
     }
 }
 
 impl ConsumerMachine {
-    pub(crate) fn subscribe(&mut self, topics: BTreeSet<TopicName>) -> Result<(), ClientError> {
+    pub(crate) fn subscribe(&mut self, topics: SortedSet<TopicName>) -> Result<(), ClientError> {
         self.may_subscribe()?;
         self.subscription = Subscription::Topics(topics);
         Ok(())
@@ -83,7 +82,7 @@ impl ConsumerMachine {
     ) -> Result<(), ClientError> {
         self.may_subscribe()?;
         self.subscription =
-            Subscription::Pattern { pattern: Pattern(Arc::new(matches)), topics: BTreeSet::new() };
+            Subscription::Pattern { pattern: Pattern(Arc::new(matches)), topics: SortedSet::new() };
         // Causes a request for the names of all topics.
         self.metadata.forget_answer();
         Ok(())
@@ -112,7 +111,7 @@ impl ConsumerMachine {
         Ok(())
     }
 
-    pub(crate) fn subscribed_topics(&self) -> BTreeSet<TopicName> {
-        self.subscription.topics().cloned().cold_collect()
+    pub(crate) fn subscribed_topics(&self) -> SortedSet<TopicName> {
+        self.subscription.topics().cloned().collect()
     }
 }

@@ -1,7 +1,6 @@
 //! Handles the responses of the coordinators: success, a retry, an abort of the transaction, or a fatal error
 //! of the producer.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use protocol::messages::add_partitions_to_txn_response::AddPartitionsToTxnResponse;
@@ -10,7 +9,7 @@ use protocol::messages::find_coordinator_response::FindCoordinatorResponse;
 use protocol::messages::init_producer_id_response::InitProducerIdResponse;
 use protocol::messages::txn_offset_commit_response::TxnOffsetCommitResponse;
 use tokio::time::Instant;
-use types::{ColdCollect, ColdSort, ErrorCode, ProducerEpoch, ProducerId, TopicPartition};
+use types::{ColdSort, ErrorCode, ProducerEpoch, ProducerId, SortedMap, TopicPartition};
 
 use super::{EPOCH_PER_TRANSACTION, State, TransactionAnswer, TransactionMachine};
 use crate::error::{ClientError, error_code};
@@ -167,14 +166,14 @@ impl TransactionMachine {
             Ok(answer) => answer,
             Err(error) => return self.call_failed(error, Whose::Group, now),
         };
-        let codes: BTreeMap<TopicPartition, ErrorCode> = (answer.topics.iter())
+        let codes: SortedMap<TopicPartition, ErrorCode> = (answer.topics.iter())
             .flat_map(|topic| {
                 topic.partitions.iter().map(|each| {
                     let partition = TopicPartition::new(topic.name.as_str(), each.partition_index);
                     (partition, error_code(each.error_code))
                 })
             })
-            .cold_collect();
+            .collect();
         // The transaction was aborted meanwhile.
         let Some(first) = self.offsets.front_mut() else { return self.call.succeeded() };
         first.offsets.retain(|partition, _| codes.get(partition) != Some(&ErrorCode::None));

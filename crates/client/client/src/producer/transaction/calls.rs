@@ -1,7 +1,5 @@
 //! Decides from the state which request is sent to the coordinators, and when.
 
-use std::collections::BTreeMap;
-
 use protocol::messages::add_offsets_to_txn_request::AddOffsetsToTxnRequest;
 use protocol::messages::add_partitions_to_txn_request::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic};
 use protocol::messages::end_txn_request::EndTxnRequest;
@@ -10,7 +8,7 @@ use protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
 use tokio::time::Instant;
-use types::{ProducerEpoch, ProducerId, TopicName, TopicPartition};
+use types::{ProducerEpoch, ProducerId, SortedMap, TopicName, TopicPartition};
 
 use super::{PendingOffsets, State, TransactionCall, TransactionMachine};
 use crate::find_coordinator::{self, CoordinatorKey};
@@ -100,7 +98,7 @@ impl TransactionMachine {
     }
 
     fn add_partitions(&self) -> AddPartitionsToTxnRequest {
-        let mut topics: BTreeMap<&TopicName, Vec<i32>> = BTreeMap::new();
+        let mut topics: SortedMap<&TopicName, Vec<i32>> = SortedMap::new();
         for TopicPartition { topic, partition } in &self.adding {
             topics.entry(topic).or_default().push(partition.0);
         }
@@ -139,7 +137,7 @@ impl TransactionMachine {
             let of = CoordinatorKey::Group(&group.group_id);
             return TransactionCall::FindGroupCoordinator(find_coordinator::request(of));
         };
-        let mut topics: BTreeMap<&TopicName, Vec<TxnOffsetCommitRequestPartition>> = BTreeMap::new();
+        let mut topics: SortedMap<&TopicName, Vec<TxnOffsetCommitRequestPartition>> = SortedMap::new();
         for (partition, offset) in &pending.offsets {
             topics.entry(&partition.topic).or_default().push(TxnOffsetCommitRequestPartition {
                 partition_index: partition.partition.0,

@@ -1,6 +1,5 @@
 //! The share session with one broker. One request is in flight at a time, because each has the next epoch.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use protocol::Records;
@@ -9,7 +8,9 @@ use protocol::messages::share_acknowledge_response::ShareAcknowledgeResponse;
 use protocol::messages::share_fetch_request::{self as fetch, ShareFetchRequest};
 use protocol::messages::share_fetch_response::ShareFetchResponse;
 use tokio::time::Instant;
-use types::{ColdCollect, ErrorCode, NodeId, PartitionIndex, TopicIdPartition, TopicPartition, Uuid};
+use types::{
+    ErrorCode, NodeId, PartitionIndex, SortedMap, SortedSet, TopicIdPartition, TopicPartition, Uuid,
+};
 
 use crate::admin::{Outcomes, outcome};
 use crate::error::ClientError;
@@ -43,7 +44,7 @@ macro_rules! topics {
 }
 
 /// Partitions, with their names.
-pub(crate) type Partitions = BTreeMap<TopicIdPartition, TopicPartition>;
+pub(crate) type Partitions = SortedMap<TopicIdPartition, TopicPartition>;
 
 /// What a session does after it has sent acknowledgements.
 #[derive(Clone)]
@@ -80,14 +81,14 @@ pub(crate) struct Session<'a> {
     member_id: &'a str,
     /// The epoch of the next request.
     epoch: i32,
-    partitions: BTreeSet<TopicIdPartition>,
+    partitions: SortedSet<TopicIdPartition>,
     /// Fetches in a row that have failed without any records. The pause before the next fetch grows with them.
     pub(crate) failures: u32,
 }
 
 impl<'a> Session<'a> {
     pub(crate) fn new(config: &'a ShareConsumerConfig, member_id: &'a str) -> Self {
-        Self { config, member_id, epoch: OPEN_EPOCH, partitions: BTreeSet::new(), failures: 0 }
+        Self { config, member_id, epoch: OPEN_EPOCH, partitions: SortedSet::new(), failures: 0 }
     }
 
     /// Whether a command needs a ShareAcknowledge. Otherwise its acknowledgements, if it has any, go into its ShareFetch.
@@ -176,7 +177,7 @@ impl<'a> Session<'a> {
         now: Instant,
     ) -> (Delivery, Outcomes<TopicIdPartition, ()>) {
         let answer = answer.and_then(|it| self.verdict(it.error_code, it.error_message.clone()).map(|()| it));
-        self.partitions = wanted.keys().copied().cold_collect();
+        self.partitions = wanted.keys().copied().collect();
         self.advance(answer.as_ref().err());
         let mut delivery = Delivery::default();
         let mut results =
@@ -225,7 +226,7 @@ impl<'a> Session<'a> {
     fn advance(&mut self, failure: Option<&ClientError>) {
         match failure {
             None => self.epoch = self.epoch.checked_add(1).unwrap_or(1),
-            Some(_) => (self.epoch, self.partitions) = (OPEN_EPOCH, BTreeSet::new()),
+            Some(_) => (self.epoch, self.partitions) = (OPEN_EPOCH, SortedSet::new()),
         }
     }
 
@@ -242,13 +243,13 @@ fn by_topic<'a, T>(
     ids: impl Iterator<Item = &'a TopicIdPartition>,
     item: impl Fn(&TopicIdPartition) -> T,
 ) -> impl Iterator<Item = (Uuid, Vec<T>)> {
-    let mut topics = BTreeMap::<_, Vec<_>>::new();
+    let mut topics = SortedMap::<_, Vec<_>>::new();
     ids.for_each(|id| topics.entry(id.topic_id).or_default().push(item(id)));
     topics.into_iter()
 }
 
 fn for_all(all: &Acknowledgements, result: &Result<(), ClientError>) -> Outcomes<TopicIdPartition, ()> {
-    all.0.keys().map(|id| (*id, result.clone())).cold_collect()
+    all.0.keys().map(|id| (*id, result.clone())).collect()
 }
 
 fn unanswered() -> Result<(), ClientError> {

@@ -1,9 +1,8 @@
 //! What is worked out once for each type, so that a record does not pay for it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use types::ColdSort;
+use types::{ColdSort, SortedMap};
 
 use super::logical::Logical;
 use crate::avro::model::{Kind, Type, TypeId};
@@ -37,7 +36,7 @@ pub enum Form {
 #[derive(Debug, Default)]
 pub struct Union {
     /// The index of each branch by its label, and by its short name. `None` for a short name that several branches have.
-    indexes: BTreeMap<Arc<str>, Option<usize>>,
+    indexes: SortedMap<Arc<str>, Option<usize>>,
     /// The indexes and forms of the branches, in the order in which plain input tries them.
     order: Vec<(usize, Form)>,
     /// The number of branches of each form.

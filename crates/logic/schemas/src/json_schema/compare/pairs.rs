@@ -3,7 +3,7 @@
 //! A pair counts as compatible until its check finds a problem. Then the pairs that relied on it are checked again. A verdict
 //! changes at most once, so this ends also for recursive schemas, and it needs no stack.
 
-use std::collections::{BTreeMap, BTreeSet};
+use types::{SortedMap, SortedSet};
 
 use crate::json_schema::Policy;
 use crate::json_schema::model::{Node, NodeId, followed};
@@ -27,11 +27,11 @@ pub struct Pairs<'a> {
     schemas: [&'a [Node]; 2],
     /// In the order of their first use.
     verdicts: Vec<Verdict>,
-    positions: BTreeMap<Pair, usize>,
-    unchecked: BTreeSet<usize>,
+    positions: SortedMap<Pair, usize>,
+    unchecked: SortedSet<usize>,
     /// The position of the pair that is being checked.
     current: usize,
-    patterns: BTreeMap<&'a str, Option<Pattern>>,
+    patterns: SortedMap<&'a str, Option<Pattern>>,
     steps_left: usize,
 }
 

@@ -8,9 +8,9 @@ mod targets;
 mod typed;
 mod uri;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
-use types::ColdCollect;
+use types::SortedSet;
 
 use self::keywords::{Keyword, Keywords};
 use self::places::{At, Places, in_reference};
@@ -45,10 +45,10 @@ pub fn nodes(
 }
 
 /// The addresses of other documents in the references of `root`.
-pub fn outside_names(root: Json) -> Result<BTreeSet<String>, SchemaError> {
+pub fn outside_names(root: Json) -> Result<SortedSet<String>, SchemaError> {
     let documents = documents(root, &[])?;
     let places = &Places::new(&documents);
-    let (targets, mut names) = (Targets::new(places)?, BTreeSet::new());
+    let (targets, mut names) = (Targets::new(places)?, SortedSet::new());
     for schema in targets.schemas() {
         for at in ["$ref", "$dynamicRef"].into_iter().filter_map(|keyword| places.child(schema, keyword)) {
             if let Some(reference) = places[at].json.as_str()
@@ -124,7 +124,9 @@ impl<'a> Builder<'a> {
                 }
             }
             ("const", _) => Some(Shape::Const(self.constant(at)?)),
-            ("enum", _) => Some(Shape::Enum(children.map(|value| self.constant(value)).try_cold_collect()?)),
+            ("enum", _) => {
+                Some(Shape::Enum(children.map(|value| self.constant(value)).collect::<Result<_, _>>()?))
+            }
             ("not", _) => Some(Shape::Not(self.id_of(at))),
             ("allOf", _) => Some(self.branches(Operator::All, at)),
             ("anyOf", _) => Some(self.branches(Operator::Any, at)),
@@ -148,7 +150,7 @@ impl<'a> Builder<'a> {
     }
 
     fn branches(&mut self, operator: Operator, list: At) -> Shape {
-        let (places, mut seen) = (self.places, BTreeSet::new());
+        let (places, mut seen) = (self.places, SortedSet::new());
         let distinct = places[list].children.clone().filter(|at| seen.insert(places[*at].fingerprint));
         Shape::Combined(operator, distinct.map(|at| self.id_of(at)).collect())
     }

@@ -1,7 +1,8 @@
 //! Checks the keywords that use no other schema. Numbers are compared exactly, not as doubles.
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
+
+use types::SortedMap;
 
 use crate::data::{Checked, Fault, Steps};
 use crate::json::{Decimal, Json, excerpt, quoted};
@@ -102,7 +103,7 @@ fn size(value: &Json, limit: usize, refused: Ordering, steps: &mut Steps) -> Che
 }
 
 fn unique(items: &[Json], steps: &mut Steps) -> Checked {
-    let mut seen = BTreeMap::new();
+    let mut seen = SortedMap::new();
     for (at, item) in items.iter().enumerate() {
         if let Some(earlier) = seen.insert(paid_identity(item, steps)?, at) {
             return Err(Fault::invalid(format!(

@@ -1,9 +1,8 @@
 //! Prints the bytes of a message as JSON.
 
-use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
 
-use types::{ColdSort, base64};
+use types::{ColdSort, SortedMap, base64};
 
 use super::well_known::{Form, form, has_null};
 use super::{DataError, TYPE, UNKNOWN, below, packed_type};
@@ -80,7 +79,7 @@ impl Decoder<'_> {
     /// The items that count, by number, and the bytes of those that fit no field.
     fn sorted<'d>(self, id: Id, occurrences: &[Item<'d>]) -> Result<(Vec<Item<'d>>, Vec<u8>), DataError> {
         let (mut items, mut unknown) = (wire::items(occurrences)?, Vec::new());
-        let mut oneofs = BTreeMap::<usize, Vec<Item<'d>>>::new();
+        let mut oneofs = SortedMap::<usize, Vec<Item<'d>>>::new();
         items.retain(|item| {
             let fits = |slot: &&Slot| {
                 item.wire_type == slot.empty().wire_type
@@ -148,7 +147,7 @@ impl Decoder<'_> {
         items: &[Item<'_>],
         out: &mut String,
     ) -> Printed {
-        let mut entries = BTreeMap::new();
+        let mut entries = SortedMap::new();
         for item in items.chunks(1) {
             let items = self.only_known(entry, item)?;
             let name = match key_slot.holds.scalar() {

@@ -1,9 +1,8 @@
 //! Parses options, whose values are in Protobuf's text format.
 
-use std::collections::BTreeMap;
 use std::mem;
 
-use types::ColdSort;
+use types::{ColdSort, SortedMap};
 
 use super::tokens::Tokens;
 use crate::protobuf::Checked;
@@ -76,7 +75,7 @@ impl Tokens<'_> {
     /// The values of a name that is repeated become one list.
     fn members(&mut self, end: &str, depth: usize) -> Checked<Value> {
         self.take();
-        let (mut members, mut positions) = (Vec::<(String, Value)>::new(), BTreeMap::new());
+        let (mut members, mut positions) = (Vec::<(String, Value)>::new(), SortedMap::new());
         while !self.eat(end) {
             let name = self.member_name()?;
             self.eat(":");

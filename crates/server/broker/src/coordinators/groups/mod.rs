@@ -14,7 +14,6 @@ mod jobs;
 mod known;
 mod why;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
@@ -24,7 +23,7 @@ use group_coordinator::{
     ListedGroup,
 };
 use metadata::{MetadataImage, TopicChange};
-use types::{ColdCollect, NodeId, PartitionIndex, TopicName, Uuid};
+use types::{NodeId, PartitionIndex, SortedMap, TopicName, Uuid};
 
 use super::{Asked, Coordinator, CoordinatorParts, EndOfTransaction, NotificationKind, ShardCall};
 use crate::fetch::DelayedFetches;
@@ -203,7 +202,7 @@ impl GroupCoordinator {
 
     /// Notifies the loaded shards of the cluster that [`Self::set_cluster`] has set.
     pub(crate) fn cluster_changed(&self, changes: &[TopicChange]) {
-        let changed = Arc::new(changes.iter().map(cluster_view::changed_name).cold_collect());
+        let changed = Arc::new(changes.iter().map(cluster_view::changed_name).collect());
         let has_new_topics = changes.iter().any(|change| matches!(change, TopicChange::Created(_)));
         let cluster = ClusterView::new(self.cluster.load_full());
         self.shards.notify_all(NotificationKind::State, || GroupRequest::ClusterChanged {
@@ -214,7 +213,7 @@ impl GroupCoordinator {
     }
 
     /// Notifies the shards that topics have been deleted.
-    pub(crate) fn topics_deleted(&self, topics: &BTreeMap<TopicName, Uuid>) {
+    pub(crate) fn topics_deleted(&self, topics: &SortedMap<TopicName, Uuid>) {
         self.shards
             .notify_all(NotificationKind::Event, || GroupRequest::TopicsDeleted { topics: topics.clone() });
     }

@@ -1,13 +1,12 @@
 //! Reads the records whose keys and values are copied into dead letters.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use record::{AnyHeader, Batches, Limits};
 use remote_storage::Cause;
 use storage::IoMode;
-use types::Offset;
+use types::{Offset, SortedMap};
 
 use crate::partition::{Isolation, Partition, PartitionReadError, ReadRequest, Source, TierError};
 use crate::share_groups::ShareGroups;
@@ -16,7 +15,7 @@ use crate::share_groups::ShareGroups;
 const READ_BYTES: usize = 1 << 20;
 
 /// The keys and values of the original records, by offset.
-pub(super) type Originals = BTreeMap<i64, (Option<Vec<u8>>, Option<Vec<u8>>)>;
+pub(super) type Originals = SortedMap<i64, (Option<Vec<u8>>, Option<Vec<u8>>)>;
 
 /// Why the originals were not read.
 pub(super) enum ReadFailure {

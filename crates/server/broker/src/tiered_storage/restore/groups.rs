@@ -1,7 +1,5 @@
 //! Commits the offsets of the catalog's groups, before any member could read a restored topic and reset its position.
 
-use std::collections::BTreeMap;
-
 use protocol::messages::alter_share_group_offsets_request::{
     AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,
 };
@@ -10,7 +8,7 @@ use protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
 use protocol::private_messages::catalog::{CatalogGroup, CatalogOffset};
-use types::{ColdCollect, ErrorCode, NodeId};
+use types::{ErrorCode, NodeId, SortedMap};
 
 use super::plan::PlannedTopic;
 use super::segments::Built;
@@ -31,8 +29,8 @@ impl Restore<'_> {
         } else {
             "committing the offsets of groups"
         });
-        let numbers: BTreeMap<_, _> =
-            topics.iter().enumerate().map(|(number, it)| (it.source.topic_id, number)).cold_collect();
+        let numbers: SortedMap<_, _> =
+            topics.iter().enumerate().map(|(number, it)| (it.source.topic_id, number)).collect();
         let mut commits = Vec::new();
         for group in groups {
             let earlier = commits.len();

@@ -1,7 +1,6 @@
 //! Looks at this cluster's own backup. A *check* is a dry run of its restore. `milena backup --verify` also reads every object, and looks
 //! for each record that a catalog of the period has called saved.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use backup::{Coverage, Source, partition_in};
@@ -12,7 +11,7 @@ use record::Batches;
 use remote_storage::{Cause, ListedParcel, ParcelKind, StoreError, StoredSegment};
 use storage::OffsetQuery;
 use tiering::RemoteSegment;
-use types::{ColdCollect, ColdSort, Offset, PartitionIndex, TopicIdPartition};
+use types::{ColdSort, Offset, PartitionIndex, SortedSet, TopicIdPartition};
 
 use super::found::Found;
 use super::plan::PlannedTopic;
@@ -79,9 +78,9 @@ impl Restore<'_> {
 
     /// Finds the segments that the ledger had `before` the listing and still has, and that are not `stored`.
     async fn check_tiers(&self, catalog: &Catalog, before: &[Arc<RemoteSegment>], stored: &[StoredSegment]) {
-        let stored: BTreeSet<_> = stored.iter().map(|it| it.id.id).cold_collect();
-        let missed: &BTreeSet<_> =
-            &before.iter().map(|it| it.id.id).filter(|id| !stored.contains(id)).cold_collect();
+        let stored: SortedSet<_> = stored.iter().map(|it| it.id.id).collect();
+        let missed: &SortedSet<_> =
+            &before.iter().map(|it| it.id.id).filter(|id| !stored.contains(id)).collect();
         if missed.is_empty() {
             return;
         }

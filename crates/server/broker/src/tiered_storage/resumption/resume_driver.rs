@@ -1,14 +1,13 @@
 //! Compares the held logs with the store one after another, and refills them side by side. They take turns piece by piece, so a large log
 //! does not hold up a small one.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{FutureExt, StreamExt, stream};
 use tokio::sync::{Semaphore, mpsc};
 use tokio::time::{Instant, timeout};
-use types::{LeaderEpoch, Mutex, TopicIdPartition};
+use types::{LeaderEpoch, Mutex, SortedMap, TopicIdPartition};
 
 use super::PAUSE;
 use super::refill::Refill;
@@ -31,7 +30,7 @@ struct Held {
 
 struct Resumption<'a> {
     tier: &'a TieredStorage,
-    logs: Mutex<BTreeMap<TopicIdPartition, Held>>,
+    logs: Mutex<SortedMap<TopicIdPartition, Held>>,
     turns: Semaphore,
 }
 

@@ -1,6 +1,5 @@
 //! What the store has of the held logs.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use backup::partition_in;
@@ -8,7 +7,7 @@ use protocol::private_messages::catalog::{Catalog, CatalogPartition};
 use protocol::private_messages::tail_index::TailPiece;
 use remote_storage::{ListedParcel, ParcelKind, ParcelPart};
 use tokio::time::Instant;
-use types::{Mutex, TopicIdPartition, Uuid};
+use types::{Mutex, SortedMap, TopicIdPartition, Uuid};
 
 use crate::partition::Partition;
 use crate::tiered_storage::TieredStorage;
@@ -22,7 +21,7 @@ const PACK_MS_MAX: i64 = 120_000;
 
 /// Each with the place of its batches.
 pub(super) type Pieces = Vec<(TailPiece, ParcelPart)>;
-type ByPartition = BTreeMap<TopicIdPartition, Pieces>;
+type ByPartition = SortedMap<TopicIdPartition, Pieces>;
 
 /// Reads each object when a log first needs it.
 pub(super) struct Saved<'a> {

@@ -15,7 +15,6 @@ mod held;
 mod lost;
 mod upkeep;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,7 +22,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use io::Blocking;
 use remote_storage::SharedObjects;
 use tokio::sync::Notify;
-use types::{Mutex, Offset, REMOTE_LOG_METADATA_TOPIC, TopicIdPartition, Uuid};
+use types::{Mutex, Offset, REMOTE_LOG_METADATA_TOPIC, SortedMap, SortedSet, TopicIdPartition, Uuid};
 
 pub(crate) use fill_driver::run;
 
@@ -53,11 +52,11 @@ pub(super) struct Shared {
 
 #[derive(Debug, Default)]
 struct FillState {
-    requested: BTreeSet<(TopicIdPartition, Offset)>,
+    requested: SortedSet<(TopicIdPartition, Offset)>,
     /// The pointers whose fill is under way.
-    claimed: BTreeSet<(TopicIdPartition, Offset)>,
+    claimed: SortedSet<(TopicIdPartition, Offset)>,
     /// For each partition, the first batch whose fill has failed.
-    failed: BTreeMap<TopicIdPartition, (Range<Offset>, TierError)>,
+    failed: SortedMap<TopicIdPartition, (Range<Offset>, TierError)>,
 }
 
 /// The bytes of memory for diskless topics: half for held objects, and half for batches and their uploads.

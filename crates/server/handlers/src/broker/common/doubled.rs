@@ -1,8 +1,9 @@
 //! Requests that name the same item twice. Kafka collects the items of a request in maps, so that each is processed and answered
 //! once.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+use types::sorted::Entry;
+
+use types::SortedMap;
 
 /// One item for each key, at the position of the first. Later items with the same key are passed to `absorb`.
 pub(crate) fn merge<T, K: Ord>(
@@ -13,7 +14,7 @@ pub(crate) fn merge<T, K: Ord>(
     if items.len() < 2 {
         return items;
     }
-    let mut places = BTreeMap::new();
+    let mut places = SortedMap::new();
     let mut kept: Vec<T> = Vec::with_capacity(items.len());
     for item in items {
         match places.entry(key(&item)) {
@@ -34,11 +35,11 @@ pub(crate) fn last_of_each<T, K: Ord>(items: Vec<T>, key: impl Fn(&T) -> K) -> V
 
 /// Where each key has its place in an answer that grows.
 #[derive(Debug)]
-pub(crate) struct Places<K>(BTreeMap<K, usize>);
+pub(crate) struct Places<K>(SortedMap<K, usize>);
 
 impl<K> Default for Places<K> {
     fn default() -> Self {
-        Self(BTreeMap::new())
+        Self(SortedMap::new())
     }
 }
 

@@ -1,6 +1,5 @@
 //! Creates the internal topics of a topology with the rights and quotas of a member. No heartbeat waits for it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use broker::TopicCreation;
@@ -8,7 +7,7 @@ use broker::coordinators::groups::GroupCoordinator;
 use group_coordinator::streams::{InternalTopic, TopicsNotCreated};
 use net::Request;
 use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
-use types::{ColdCollect, ErrorCode, TopicName};
+use types::{ErrorCode, SortedMap, TopicName};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 
@@ -44,25 +43,23 @@ impl InternalTopics {
         });
     }
 
-    fn denied(&self, topics: &[InternalTopic]) -> BTreeMap<TopicName, String> {
+    fn denied(&self, topics: &[InternalTopic]) -> SortedMap<TopicName, String> {
         let (authorizer, connection) = (&self.authorizer, &self.client.connection);
         if authorizer.would_allow(connection, Operation::Create, Resource::Cluster) {
-            return BTreeMap::new();
+            return SortedMap::new();
         }
         let denied = topics
             .iter()
             .filter(|it| !authorizer.allows(&self.client, Operation::Create, Resource::Topic(&it.name)));
-        denied
-            .map(|it| (it.name.clone(), "the application is not allowed to CREATE it".to_owned()))
-            .cold_collect()
+        denied.map(|it| (it.name.clone(), "the application is not allowed to CREATE it".to_owned())).collect()
     }
 
-    async fn ask_controller(&self, topics: &[InternalTopic]) -> BTreeMap<TopicName, String> {
+    async fn ask_controller(&self, topics: &[InternalTopic]) -> SortedMap<TopicName, String> {
         let outcomes =
             match self.creation.create(topics.iter().map(creatable).collect(), Some(&self.client)).await {
                 Ok(outcomes) => outcomes,
                 Err(error) => {
-                    return topics.iter().map(|it| (it.name.clone(), error.to_string())).cold_collect();
+                    return topics.iter().map(|it| (it.name.clone(), error.to_string())).collect();
                 }
             };
         let refused = outcomes.into_iter().filter_map(|(name, refused)| {
@@ -70,7 +67,7 @@ impl InternalTopics {
             // The words may quote a setting of any length, and the group keeps them.
             Some((name.into(), format!("{:.500}", words.as_deref().unwrap_or(error.name()))))
         });
-        refused.cold_collect()
+        refused.collect()
     }
 }
 

@@ -10,7 +10,7 @@ use group_coordinator::streams::{
 };
 use net::Request;
 use protocol::messages::streams_group_heartbeat_request::{self as wire, StreamsGroupHeartbeatRequest};
-use types::{ColdCollect, TopicName};
+use types::TopicName;
 
 use crate::broker::common::peer::{self, is_blank};
 use crate::common::internal_topics::is_internal;
@@ -47,12 +47,10 @@ pub(super) fn heartbeat(
         client_host: peer::client_host(&request.connection),
         rebalance_timeout_ms: Some(body.rebalance_timeout_ms).filter(|timeout_ms| *timeout_ms != -1),
         topology: topology.map(Arc::new),
-        owned: reports_tasks.then(|| owned.cold_collect()),
+        owned: reports_tasks.then(|| owned.collect()),
         process_id: body.process_id,
         endpoint: body.user_endpoint.map(|it| Endpoint { host: it.host, port: it.port }),
-        client_tags: body
-            .client_tags
-            .map(|tags| tags.into_iter().map(|it| (it.key, it.value)).cold_collect()),
+        client_tags: body.client_tags.map(|tags| tags.into_iter().map(|it| (it.key, it.value)).collect()),
         offsets: body.task_offsets.map(offsets).transpose()?,
         end_offsets: body.task_end_offsets.map(offsets).transpose()?,
         shuts_down: body.shutdown_application,
@@ -95,7 +93,7 @@ fn offsets(list: Vec<wire::TaskOffset>) -> Result<Arc<TaskOffsets>, Refusal> {
     let entry = |it: wire::TaskOffset| {
         (Task { subtopology: it.subtopology_id.into(), partition: it.partition }, it.offset)
     };
-    let offsets: TaskOffsets = list.into_iter().map(entry).cold_collect();
+    let offsets: TaskOffsets = list.into_iter().map(entry).collect();
     if offsets.len() == count {
         Ok(Arc::new(offsets))
     } else {

@@ -12,7 +12,6 @@
 
 mod histogram;
 
-use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
@@ -20,7 +19,7 @@ use std::time::Duration;
 use metrics::{Metric, Page, items::requests};
 use protocol::api::{self, Api};
 use tokio::time::Instant;
-use types::{ColdCollect, ErrorCode, Mutex};
+use types::{ErrorCode, Mutex, SortedMap};
 
 use self::histogram::{Distribution, Histogram};
 use super::response_order::Answered;
@@ -76,7 +75,7 @@ const METRICS: [(Stage, &str, &Metric, &Metric); STAGES] = [
 #[derive(Debug)]
 pub(super) struct RequestMetrics {
     shards: Box<[Shard]>,
-    errors: Mutex<BTreeMap<(usize, i16), u64>>,
+    errors: Mutex<SortedMap<(usize, i16), u64>>,
     window: Mutex<Window>,
 }
 
@@ -104,8 +103,8 @@ struct ApiCounts {
 /// The stages of all APIs at two earlier times.
 #[derive(Debug, Default)]
 struct Window {
-    older: BTreeMap<usize, [Distribution; STAGES]>,
-    newer: BTreeMap<usize, [Distribution; STAGES]>,
+    older: SortedMap<usize, [Distribution; STAGES]>,
+    newer: SortedMap<usize, [Distribution; STAGES]>,
     newer_since: Option<Instant>,
 }
 
@@ -178,8 +177,8 @@ impl RequestMetrics {
 
     /// Writes the requests of several servers together onto the page of metrics.
     pub(super) fn write<'a>(servers: impl Iterator<Item = &'a Self>, page: &mut Page) {
-        let mut counts: BTreeMap<usize, ApiCounts> = BTreeMap::new();
-        let mut errors: BTreeMap<(usize, i16), u64> = BTreeMap::new();
+        let mut counts: SortedMap<usize, ApiCounts> = SortedMap::new();
+        let mut errors: SortedMap<(usize, i16), u64> = SortedMap::new();
         let mut first = None;
         for server in servers {
             first = first.or(Some(server));
@@ -211,7 +210,7 @@ impl RequestMetrics {
             let error = ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError);
             page.add(&requests::ERRORS, &[&name(place), error.name()], count);
         }
-        let stages = counts.into_iter().map(|(place, counts)| (place, counts.filled())).cold_collect();
+        let stages = counts.into_iter().map(|(place, counts)| (place, counts.filled())).collect();
         if let Some(first) = first {
             first.window.lock().write(stages, page);
         }
@@ -220,7 +219,7 @@ impl RequestMetrics {
 
 impl Window {
     /// Writes the stages since the start as counters, and those of the last minutes as quantiles.
-    fn write(&mut self, stages: BTreeMap<usize, [Distribution; STAGES]>, page: &mut Page) {
+    fn write(&mut self, stages: SortedMap<usize, [Distribution; STAGES]>, page: &mut Page) {
         let nothing = <[Distribution; STAGES]>::default();
         for (place, stages) in &stages {
             let name = name(*place);

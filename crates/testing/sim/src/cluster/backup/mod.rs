@@ -30,13 +30,12 @@ mod saving;
 mod strangers;
 mod writing;
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
 use io::Entropy;
 use io::disk::SimulatedDisk;
-use types::Uuid;
+use types::{SortedMap, Uuid};
 
 use self::plan::Step;
 use self::promises::Promises;
@@ -53,9 +52,9 @@ struct Operator {
     /// Copies of that cluster's disks from an earlier step.
     older_disks: Vec<SimulatedDisk>,
     /// The topics that were deleted and not erased.
-    deleted: BTreeMap<Uuid, &'static str>,
+    deleted: SortedMap<Uuid, &'static str>,
     /// The deleted topics that older disks or an older catalog have brought back.
-    returned: BTreeMap<Uuid, &'static str>,
+    returned: SortedMap<Uuid, &'static str>,
 }
 
 pub(super) async fn tell(cluster: &Rc<Cluster>) {
@@ -66,8 +65,8 @@ pub(super) async fn tell(cluster: &Rc<Cluster>) {
         entropy: Entropy::from_seed(cluster.entropy.next_u64()),
         promises: Promises::default(),
         older_disks: Vec::new(),
-        deleted: BTreeMap::new(),
-        returned: BTreeMap::new(),
+        deleted: SortedMap::new(),
+        returned: SortedMap::new(),
     };
     operator.take_all(plan::steps(&operator.entropy)).await;
     operator.take_all(plan::further_steps(&cluster.plan, &operator.entropy)).await;

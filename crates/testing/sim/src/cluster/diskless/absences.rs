@@ -1,17 +1,16 @@
 //! As in Kafka, each replica of a local topic cleans its own log. A replica that is away for longer than `delete.retention.ms` can miss the
 //! tombstones of that time, and then keeps their values.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use types::NodeId;
+use types::{NodeId, SortedMap};
 
 #[derive(Default)]
 pub(super) struct Absences {
     /// Since when each replica is out of sync, and the first offset that it may lack.
-    current: BTreeMap<NodeId, (Duration, i64)>,
+    current: SortedMap<NodeId, (Duration, i64)>,
     /// The starts and ends of the offsets that were written during long absences.
-    missed: BTreeMap<i64, i64>,
+    missed: SortedMap<i64, i64>,
 }
 
 impl Absences {

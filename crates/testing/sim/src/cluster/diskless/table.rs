@@ -1,7 +1,6 @@
 //! A compacted topic with tombstones and aborted transactions. One client writes it, and another one reads it from its start, again and again.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
@@ -9,7 +8,7 @@ use std::time::Duration;
 use config::StorageMode;
 use metadata::{ConfigResource, MetadataImage};
 use record::BatchOptions;
-use types::{ProducerEpoch, ProducerId, Sequence};
+use types::{ProducerEpoch, ProducerId, Sequence, SortedMap, SortedSet};
 
 use super::absences::Absences;
 use crate::actors::batch::build_with;
@@ -153,7 +152,7 @@ impl Table {
     }
 
     /// Reads up to the last stable offset. Returns that, and the values whose tombstones were missing.
-    async fn scan(&self, client: &mut Client) -> Result<(i64, BTreeSet<String>), Lost> {
+    async fn scan(&self, client: &mut Client) -> Result<(i64, SortedSet<String>), Lost> {
         let (cluster, mut values, mut position, mut end) = (client.cluster.clone(), Vec::new(), 0, i64::MAX);
         let (id, mut patience) = (partition(&cluster), 0..10);
         while position < end {
@@ -189,7 +188,7 @@ impl Table {
         })
     }
 
-    fn judge(&self, cluster: &Cluster, values: &[String], end: i64) -> Result<BTreeSet<String>, Violation> {
+    fn judge(&self, cluster: &Cluster, values: &[String], end: i64) -> Result<SortedSet<String>, Violation> {
         let written = self.written.borrow();
         let mut later = written.iter();
         if let Some(value) = values.iter().find(|value| !later.any(|it| it.value == **value)) {
@@ -198,11 +197,12 @@ impl Table {
                 if is_repeated { "records_are_there_once" } else { "aborted_records_are_not_seen" };
             return Err(Violation::new(invariant, format!("{TABLE} has {value}")));
         }
-        let seen: BTreeMap<_, _> =
+        let seen: SortedMap<_, _> =
             values.iter().map(|value| (keyed(value).map(|it| it.key), value)).collect();
-        let last: BTreeMap<_, _> = written.iter().map(|it| (keyed(&it.value).map(|it| it.key), it)).collect();
+        let last: SortedMap<_, _> =
+            written.iter().map(|it| (keyed(&it.value).map(|it| it.key), it)).collect();
         let is_tombstone = |value: &str| keyed(value).is_some_and(|it| it.is_tombstone);
-        let (mut undead, mut removed) = (BTreeSet::new(), 0);
+        let (mut undead, mut removed) = (SortedSet::new(), 0);
         for (key, Written { value, offset, .. }) in
             last.into_iter().filter(|(_, it)| it.is_committed && it.offset < end)
         {

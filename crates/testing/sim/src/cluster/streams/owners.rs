@@ -3,8 +3,9 @@
 //! A fenced member runs its tasks until it learns of that. So if two run the same task, one of them has to be fenced already: the
 //! coordinator must not accept later heartbeats of both.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+
+use types::{SortedMap, SortedSet};
 
 use super::topology::Tasks;
 use crate::invariants::Violation;
@@ -16,26 +17,27 @@ struct Overlap {
     /// The coordinator's leader epoch. One that is replaced does not know who is fenced.
     coordinator_epoch: Option<i32>,
     /// Those of the two that may have been fenced.
-    suspects: BTreeSet<String>,
+    suspects: SortedSet<String>,
 }
 
 /// The tasks of all members.
 #[derive(Default)]
 pub(super) struct Owners {
-    running: BTreeMap<String, Tasks>,
+    running: SortedMap<String, Tasks>,
     overlaps: Vec<Overlap>,
     coordinator_epoch: Option<i32>,
 }
 
 impl Owners {
     /// By member id.
-    pub(super) fn running(&self) -> &BTreeMap<String, Tasks> {
+    pub(super) fn running(&self) -> &SortedMap<String, Tasks> {
         &self.running
     }
 
     /// From now on, the member runs these tasks and no others.
     pub(super) fn runs(&mut self, member: &str, tasks: Tasks, now: Duration) {
-        let new = &tasks - &self.running.remove(member).unwrap_or_default();
+        let former = self.running.remove(member).unwrap_or_default();
+        let new: Tasks = tasks.difference(&former).cloned().collect();
         self.overlaps.extend(self.running.iter().filter_map(|(other, held)| {
             Some(Overlap {
                 detail: format!(

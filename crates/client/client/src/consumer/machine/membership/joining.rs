@@ -1,15 +1,13 @@
 //! What the members of a classic group tell each other: their subscriptions, and the assignment that the group
 //! leader computes.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use bytes::Bytes;
 use protocol::messages::join_group_request::JoinGroupRequestProtocol;
 use protocol::messages::join_group_response::{JoinGroupResponse, JoinGroupResponseMember};
 use protocol::messages::sync_group_request::SyncGroupRequestAssignment;
 use protocol::messages::sync_group_response::SyncGroupResponse;
 use tokio::time::Instant;
-use types::{ColdCollect, TopicName, TopicPartition};
+use types::{SortedMap, SortedSet, TopicName, TopicPartition};
 
 use super::{ClassicMembership, GroupTopics};
 use crate::consumer::assignor::{Assignor, MemberSubscription, Members, Offered, StickyMemory};
@@ -21,7 +19,7 @@ use crate::error::ClientError;
 impl ClassicMembership<'_> {
     /// Joins with the subscription, encoded for each assignor.
     pub(super) fn join(&mut self) {
-        let topics: BTreeSet<TopicName> = self.subscription.topics().cloned().cold_collect();
+        let topics: SortedSet<TopicName> = self.subscription.topics().cloned().collect();
         let generation = self.member.generation();
         let member = MemberSubscription {
             instance_id: None,
@@ -88,7 +86,7 @@ impl ClassicMembership<'_> {
         };
         let members = std::mem::take(&mut self.rebalance.members);
         let assignment =
-            if joined.skips_assignment { BTreeMap::new() } else { assignor.assign(&members, &offered) };
+            if joined.skips_assignment { SortedMap::new() } else { assignor.assign(&members, &offered) };
         self.rebalance.led = Some(GroupTopics { topics: topics_of(&members), offered });
         let assignments = assignment.into_iter().map(|(member_id, partitions)| SyncGroupRequestAssignment {
             member_id,
@@ -110,7 +108,7 @@ impl ClassicMembership<'_> {
             Ok(None) => return,
             Err(error) => return self.join_failed(error, now),
         };
-        let kept: BTreeSet<&TopicPartition> = assigned.iter().cold_collect();
+        let kept: SortedSet<&TopicPartition> = assigned.iter().collect();
         let mut gone = self.positions.assignment();
         gone.retain(|partition| !kept.contains(partition));
         if !gone.is_empty() {
@@ -146,11 +144,11 @@ fn subscriptions(members: Vec<JoinGroupResponseMember>) -> Result<Members, Clien
                 Err(ClientError::Malformed { api: "JoinGroup", reason })
             }
         });
-    decoded.try_cold_collect()
+    decoded.collect()
 }
 
-fn topics_of(members: &Members) -> BTreeSet<TopicName> {
-    members.values().flat_map(|member| member.topics.iter().cloned()).cold_collect()
+fn topics_of(members: &Members) -> SortedSet<TopicName> {
+    members.values().flat_map(|member| member.topics.iter().cloned()).collect()
 }
 
 /// The partitions in a SyncGroup response.

@@ -3,10 +3,8 @@
 
 mod joining;
 
-use std::collections::BTreeSet;
-
 use tokio::time::Instant;
-use types::{ColdCollect, TopicName, TopicPartition};
+use types::{SortedSet, TopicName, TopicPartition};
 
 use super::application::{Application, CallbackKind};
 use super::commits::{AwaitedCommit, Commits};
@@ -24,7 +22,7 @@ use crate::metadata::ClusterMetadata;
 /// rebalance.
 #[derive(Clone, Debug, Default)]
 struct GroupTopics {
-    topics: BTreeSet<TopicName>,
+    topics: SortedSet<TopicName>,
     offered: Offered,
 }
 
@@ -34,7 +32,7 @@ pub(super) struct Rebalance {
     /// The commit of the processed offsets, which must end before partitions are revoked.
     commit: Option<AwaitedCommit>,
     /// The topics in the last JoinGroup request.
-    joined_topics: BTreeSet<TopicName>,
+    joined_topics: SortedSet<TopicName>,
     /// The subscriptions of all members, while this member computes the assignment as the group leader.
     members: Members,
     /// The topics of all members, if this member is the group leader.
@@ -140,7 +138,7 @@ impl ClassicMembership<'_> {
         let (kind, gone) = if !self.member.has_generation() {
             (CallbackKind::Lost, owned)
         } else if self.config.is_cooperative() {
-            let topics: BTreeSet<&TopicName> = self.subscription.topics().cold_collect();
+            let topics: SortedSet<&TopicName> = self.subscription.topics().collect();
             let unread = owned.into_iter().filter(|partition| !topics.contains(&partition.topic)).collect();
             (CallbackKind::Revoked, unread)
         } else {

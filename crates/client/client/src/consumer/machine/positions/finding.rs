@@ -2,15 +2,13 @@
 //! `auto.offset.reset` requires. After a change of leader, it validates that the new leader has the records
 //! that were read (KIP-320).
 
-use std::collections::BTreeMap;
-
 use protocol::messages::list_offsets_response::ListOffsetsResponse;
 use protocol::messages::offset_for_leader_epoch_request::{
     OffsetForLeaderEpochRequest, OffsetForLeaderPartition, OffsetForLeaderTopic,
 };
 use protocol::messages::offset_for_leader_epoch_response::OffsetForLeaderEpochResponse;
 use tokio::time::Instant;
-use types::{ColdCollect, ErrorCode, LeaderEpoch, NodeId, Offset, TopicName, TopicPartition};
+use types::{ErrorCode, LeaderEpoch, NodeId, Offset, SortedMap, TopicName, TopicPartition};
 
 use super::{PartitionState, Position, Positions, Stage};
 use crate::consumer::OffsetReset;
@@ -103,7 +101,7 @@ impl Positions {
         output: &mut Output,
     ) {
         let policy = self.config.offset_reset;
-        let mut by_node: BTreeMap<NodeId, Questions> = BTreeMap::new();
+        let mut by_node: SortedMap<NodeId, Questions> = SortedMap::new();
         let mut without_offset = Vec::new();
         let mut without_leader = false;
         let mut wake_at: Option<Instant> = None;
@@ -174,10 +172,8 @@ impl Positions {
     fn ask_leader(&self, node: NodeId, questions: Questions, output: &mut Output) {
         if !questions.offsets.is_empty() {
             let offsets = questions.offsets;
-            let asked = offsets
-                .iter()
-                .map(|(partition, token, ..)| (partition.clone(), *token))
-                .cold_collect::<Asked>();
+            let asked =
+                offsets.iter().map(|(partition, token, ..)| (partition.clone(), *token)).collect::<Asked>();
             let questions =
                 offsets.into_iter().map(|(partition, _, wanted, epoch)| (partition, epoch, wanted));
             let request = list_offsets::request(self.config.isolation_level, questions);
@@ -185,7 +181,7 @@ impl Positions {
         }
         if !questions.epochs.is_empty() {
             let mut asked = Asked::new();
-            let mut topics: BTreeMap<TopicName, OffsetForLeaderTopic> = BTreeMap::new();
+            let mut topics: SortedMap<TopicName, OffsetForLeaderTopic> = SortedMap::new();
             for (partition, token, current, epoch) in questions.epochs {
                 let topic = topics.entry(partition.topic.clone()).or_default();
                 topic.topic = partition.topic.to_string();
@@ -213,9 +209,9 @@ impl Positions {
         has_records: impl Fn(&TopicPartition) -> bool,
         output: &mut Output,
     ) {
-        let found: BTreeMap<TopicPartition, _> = match answer {
+        let found: SortedMap<TopicPartition, _> = match answer {
             Err(error) => return self.all_failed(asked, &error, now, output),
-            Ok(answer) => list_offsets::answers(answer).cold_collect(),
+            Ok(answer) => list_offsets::answers(answer).collect(),
         };
         for (partition, token) in asked {
             let Some(state) = self.answered(partition, *token) else { continue };
@@ -252,7 +248,7 @@ impl Positions {
         now: Instant,
         output: &mut Output,
     ) {
-        let mut found = BTreeMap::new();
+        let mut found = SortedMap::new();
         match answer {
             // Older brokers do not support this request. Then the position is not validated.
             Err(ClientError::UnsupportedApi { .. }) => {

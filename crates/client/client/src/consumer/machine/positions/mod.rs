@@ -2,11 +2,10 @@
 
 mod finding;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use tokio::time::Instant;
-use types::{ColdCollect, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
+use types::{LeaderEpoch, NodeId, Offset, SortedMap, SortedSet, TopicPartition, Uuid};
 
 use super::commits::{OffsetAndMetadata, Offsets};
 use super::effect::Asked;
@@ -117,13 +116,13 @@ impl PartitionState {
 pub(super) struct Positions {
     config: Arc<ConsumerConfig>,
     client: Arc<ClientConfig>,
-    partitions: BTreeMap<TopicPartition, PartitionState>,
+    partitions: SortedMap<TopicPartition, PartitionState>,
     last_token: u64,
 }
 
 impl Positions {
     pub(super) const fn new(config: Arc<ConsumerConfig>, client: Arc<ClientConfig>) -> Self {
-        Self { config, client, partitions: BTreeMap::new(), last_token: 0 }
+        Self { config, client, partitions: SortedMap::new(), last_token: 0 }
     }
 
     /// All assigned partitions.
@@ -378,17 +377,17 @@ impl Positions {
             let metadata = String::new();
             Some((partition.clone(), OffsetAndMetadata { offset, leader_epoch: epoch, metadata }))
         });
-        known.cold_collect()
+        known.collect()
     }
 }
 
 /// Gives `map` exactly the keys `wanted`, and returns those that it did not have.
 fn replace_keys<K: Clone + Ord, V>(
-    map: &mut BTreeMap<K, V>,
+    map: &mut SortedMap<K, V>,
     wanted: &[K],
     mut new_value: impl FnMut() -> V,
 ) -> Vec<K> {
-    let named: BTreeSet<&K> = wanted.iter().cold_collect();
+    let named: SortedSet<&K> = wanted.iter().collect();
     map.retain(|key, _| named.contains(key));
     let mut added = Vec::new();
     for key in wanted {

@@ -3,8 +3,9 @@
 mod applicators;
 mod assertions;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use types::SortedMap;
 
 use super::keywords::{Keyword, Keywords};
 use super::places::{At, Places};
@@ -24,8 +25,8 @@ pub fn constraints(root: Json, references: &[Referenced<'_>]) -> Result<Constrai
         targets: Targets::new(places)?,
         ids: vec![None; places.count()],
         queue: Vec::new(),
-        unused_anchors: BTreeMap::new(),
-        matchers: BTreeMap::new(),
+        unused_anchors: SortedMap::new(),
+        matchers: SortedMap::new(),
         compiling_steps_left: COMPILING_STEPS_MAX,
         constraints: Constraints::default(),
     };
@@ -50,8 +51,8 @@ struct Compiler<'a> {
     /// For each id, its place.
     queue: Vec<At>,
     /// The dynamic anchors that no reference has used so far.
-    unused_anchors: BTreeMap<&'a str, Vec<At>>,
-    matchers: BTreeMap<&'a str, Arc<Matcher>>,
+    unused_anchors: SortedMap<&'a str, Vec<At>>,
+    matchers: SortedMap<&'a str, Arc<Matcher>>,
     compiling_steps_left: usize,
     constraints: Constraints,
 }
