@@ -50,7 +50,7 @@ enum Task {
     Dist(dist::Options),
     /// Writes the licences of all libraries in the two programs to `packaging/licenses*.txt`.
     Licenses,
-    /// Writes a copy of the three libraries and their inner crates that can be published; uploads nothing.
+    /// Writes a copy of the libraries and their inner crates that can be published; uploads nothing.
     Package(package::Options),
     /// Creates the golden bytes again with Apache Kafka's own classes.
     Golden(golden::Options),

@@ -19,6 +19,15 @@ fn the_worker_reuses_the_libraries_of_milena() {
 }
 
 #[test]
+fn the_tests_reuse_the_build_of_a_first_look() {
+    let of_tests = selected(&["--workspace", "--edges=dev"]);
+    let mut differing = selected(&["--package=milena", "--features=as-tested"]);
+    differing.retain(|package, features| of_tests.get(package) != Some(features));
+    let names: Vec<&str> = differing.keys().map(|package| name(package)).collect();
+    assert_eq!(names, ["milena", "shared-features"], "the feature as-tested makes features equal");
+}
+
+#[test]
 fn neither_program_has_the_crates_of_the_other() {
     for (program, folder) in [("milena", "connect"), ("milena-connect", "crates/server")] {
         let folder = format!("({}/", tree::root().join(folder).display());
@@ -46,9 +55,14 @@ fn every_file_of_connect_has_a_header() {
 
 /// The packages that a program links, as `NAME vVERSION (PATH)`, with their features.
 fn packages(program: &str) -> BTreeMap<String, String> {
+    selected(&["--package", program])
+}
+
+fn selected(options: &[&str]) -> BTreeMap<String, String> {
     let asked = Command::new(env!("CARGO"))
         .args(["tree", "--locked", "--edges=normal,no-proc-macro", "--prefix=none", "--format={p}|{f}|"])
-        .args(["--target=x86_64-unknown-linux-gnu", "--package", program])
+        .arg("--target=x86_64-unknown-linux-gnu")
+        .args(options)
         .current_dir(tree::root())
         .output()
         .expect("cargo runs");

@@ -16,7 +16,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("waits", 1, &["types"]),
     ("record", 1, &["types"]),
     ("protocol", 1, &["types"]),
-    ("config", 1, &["types"]),
+    ("config", 1, &["types", "java-pattern"]),
     ("metrics", 1, &[]),
     ("json-reader", 1, &[]),
     ("java-pattern", 1, &[]),
@@ -340,7 +340,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "audit-trail",
         ],
     ),
-    ("shared-features", 7, &[]),
+    ("shared-features", 7, &["kerberos", "quorum"]),
     ("milena", 7, &["command-line", "shared-features"]),
     ("protocol-generator", 0, &[]),
     (
