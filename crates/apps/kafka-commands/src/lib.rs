@@ -23,12 +23,10 @@ mod json_file;
 mod metrics;
 mod offsets;
 pub mod print;
-mod random;
 pub mod releases;
 pub mod scripts;
 mod signals;
 pub mod syntax;
-mod throttle;
 mod tools;
 mod topic_filter;
 

@@ -1,6 +1,6 @@
 //! What commands do for each record: reading input, sending, formatting and matching.
 //!
-//! The other crates of the commands run once for each call, so they are optimised for size. This crate has the loops over
+//! The crates of the commands run once for each call, so they are not optimised for speed. This crate has loops over
 //! records. Its public functions have no type parameters or only pass their arguments on, and its futures are boxed: generic
 //! code is compiled with the settings of the crate that calls it.
 //!

@@ -130,7 +130,7 @@ impl Writer for TopicWriter {
                     value: Some(line.as_bytes()),
                     headers: &[],
                 };
-                deliveries.push(self.producer.send(record).await.map_err(text)?);
+                deliveries.push(record_formats::sending::send(&self.producer, record).await.map_err(text)?);
             }
             self.producer.flush().await;
             for delivery in deliveries {

@@ -1,20 +1,20 @@
 //! `milena log dump`: prints the batches or records of `.log` files, and verifies all checksums.
 
+use std::ffi::OsStr;
 use std::fmt::Display;
 use std::fs::DirEntry;
-use std::io::{self, BufWriter, Write};
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use kafka_node_commands::SegmentFile;
-use record::{AnyBatch, Limits, PREFIX_SIZE, Pointer};
-use record_formats::record_format::{Place, RecordFormat};
+use quorum::METADATA_LOG_DIRECTORY;
+use record::{AnyBatch, PREFIX_SIZE, Pointer};
+use record_formats::record_format::RecordFormat;
+use record_loops::dump::{DumpError, JsonBatch, Output, RecordLines, write_line};
 use terminal::failure::Failure;
 use terminal::output::words;
 use types::ColdSort;
-
-use super::batch::{self, JsonBatch};
-use super::metadata_record;
 
 /// The topic and the partition in the output are the name of the file and the number of its directory.
 const RECORD: &str = "  %o\\t%T\\tkey %K\\tvalue %S\\theaders %H\\n";
@@ -54,7 +54,7 @@ pub enum DumpLayout {
 }
 
 pub(crate) fn dump(arguments: &DumpArguments) -> Result<(), Failure> {
-    let mut output = BufWriter::new(io::stdout().lock());
+    let mut output = Output::lock();
     // An error in one file does not stop the others.
     let mut failures = Vec::new();
     let mut printed = 0;
@@ -91,12 +91,22 @@ fn is_named_log(path: &Path) -> bool {
     path.extension() == Some("log".as_ref())
 }
 
+/// Whether the file contains metadata records: a segment of the metadata log, or a snapshot of it, wherever that is.
+fn has_metadata(file: &Path) -> bool {
+    let is_segment =
+        |file: &Path| file.parent().and_then(Path::file_name) == Some(OsStr::new(METADATA_LOG_DIRECTORY));
+    // A relative path need not name the directory, and a symbolic link may have another name.
+    file.extension() == Some(OsStr::new("checkpoint"))
+        || is_segment(file)
+        || file.canonicalize().is_ok_and(|file| is_segment(&file))
+}
+
 /// Also counts the printed records.
 fn dump_file(
     path: &Path,
     arguments: &DumpArguments,
     printed: &mut i64,
-    output: &mut impl Write,
+    output: &mut Output,
 ) -> Result<(), Failure> {
     let unreadable = |error: io::Error| Failure::unreadable("log-file", &error);
     let no_log =
@@ -115,7 +125,7 @@ fn dump_file(
         (None, true) => Some(RecordFormat::parse(RECORD).expect("its letters mean something")),
         (None, false) => None,
     };
-    let is_metadata = metadata_record::are_in(path);
+    let is_metadata = has_metadata(path);
     let (mut position, mut pointers) = (0_u64, 0);
     while position < size {
         let damaged = |reason: &dyn Display| match position == 0 && !is_named_log(path) {
@@ -134,7 +144,7 @@ fn dump_file(
         let bytes = file.read(position, batch_size).map_err(unreadable)?;
         let batch = AnyBatch::new(bytes.into()).map_err(|error| damaged(&error))?;
         if arguments.format.is_none() && arguments.layout == DumpLayout::Table {
-            batch::write_line(output, position, &batch).map_err(|error| Failure::output(&error))?;
+            write_line(output, position, &batch).map_err(|error| Failure::output(&error))?;
         }
         batch.verify_crc().map_err(|error| damaged(&error))?;
         let is_pointer = Pointer::parse(batch.bytes()).is_some();
@@ -147,19 +157,12 @@ fn dump_file(
         } else if is_pointer {
             pointers += 1;
         } else if let Some(format) = &format {
-            let mut records = batch.records(Limits::default()).map_err(|error| damaged(&error))?;
-            let header = batch.header();
-            while let Some(record) = records.next().map_err(|error| damaged(&error))? {
-                *printed += 1;
-                let place = Place { topic, partition, batch: header.as_batch(), number: *printed };
-                let (record, metadata) =
-                    if is_metadata { metadata_record::shown(record, &batch) } else { (record, None) };
-                let written = match metadata.filter(|_| arguments.format.is_none()) {
-                    Some(text) => writeln!(output, "  {}\t{}\t{text}", record.offset, record.timestamp),
-                    None => format.write(output, place, &record),
-                };
-                written.map_err(|error| Failure::output(&error))?;
-            }
+            let lines =
+                RecordLines { format, topic, partition, is_metadata, decodes: arguments.format.is_none() };
+            lines.write(output, &batch, printed).map_err(|error| match error {
+                DumpError::Damaged(error) => damaged(&error),
+                DumpError::Output(error) => Failure::output(&error),
+            })?;
         }
         position += batch_size;
     }

@@ -1,8 +1,6 @@
 //! `milena log`: segment files, without a node.
 
-mod batch;
 mod dump;
-mod metadata_record;
 
 use clap::Subcommand;
 use terminal::failure::Failure;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use client::consumer::{Consumer, ConsumerConfig, PartitionRecords};
 use client::{ClientError, NetworkClient};
 use record_formats::printer::{Printer, Stop};
+use record_loops::consume::{has_read_all, poll};
 use terminal::failure::Failure;
 use terminal::stop_signals::StopSignals;
 use types::{Offset, TopicPartition};
@@ -40,7 +41,7 @@ async fn read(
         let records = tokio::select! {
             biased;
             () = signals.stop() => return Ok(()),
-            records = reading::poll(consumer) => records?,
+            records = poll(consumer) => records?,
         };
         if let Some(records) = records {
             let end = ends.and_then(|ends| ends.get(&records.partition)).copied().unwrap_or(Offset(i64::MAX));
@@ -87,19 +88,4 @@ async fn print(
         }
     }
     printed.map(|_| printer.filter(|_| !is_stopping))
-}
-
-/// Whether all assigned partitions are read up to these offsets.
-async fn has_read_all(
-    consumer: &Consumer,
-    ends: &BTreeMap<TopicPartition, Offset>,
-) -> Result<bool, ClientError> {
-    let assignment = consumer.assignment();
-    for partition in &assignment {
-        let Some(end) = ends.get(partition) else { continue };
-        if !reading::has_read_to(consumer, partition, *end).await? {
-            return Ok(false);
-        }
-    }
-    Ok(!assignment.is_empty())
 }

@@ -6,6 +6,7 @@ use client::admin::{Admin, OffsetSpec};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset};
 use client::{ClientError, NetworkClient};
 use record_formats::printer::{Printer, Stop};
+use record_loops::consume::print_until;
 use types::{ColdCollect, Offset, TopicPartition};
 
 use super::ConsumeArguments;
@@ -59,27 +60,7 @@ pub(super) async fn print_records(
     let config = ConsumerConfig { offset_reset, ..config };
     let consumer = Consumer::new(client, config);
     consumer.assign_at(positions)?;
-    let Some(mut ends) = ends else {
-        while !printer.is_done() {
-            printer.print(&consumer.poll().await?, Offset(i64::MAX))?;
-        }
-        return Ok(consumer.close().await?);
-    };
-    while !printer.is_done() {
-        for (partition, end) in ends.clone() {
-            if reading::has_read_to(&consumer, &partition, end).await? {
-                ends.remove(&partition);
-            }
-        }
-        if ends.is_empty() {
-            break;
-        }
-        if let Some(records) = reading::poll(&consumer).await?
-            && let Some(end) = ends.get(&records.partition)
-        {
-            printer.print(&records, *end)?;
-        }
-    }
+    print_until(&consumer, ends, printer).await?;
     consumer.close().await?;
     Ok(())
 }

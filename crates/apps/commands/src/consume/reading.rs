@@ -1,20 +1,12 @@
-//! Functions for reading with and without a group: the partitions, the next records, and whether everything is read.
+//! The partitions that are read, with or without a group.
 
-use std::time::Duration;
-
+use client::NetworkClient;
 use client::admin::Admin;
-use client::consumer::{Consumer, PartitionRecords};
-use client::{ClientError, NetworkClient};
 use terminal::failure::Failure;
-use tokio::time::timeout;
-use types::{Offset, PartitionIndex, TopicPartition};
+use types::{PartitionIndex, TopicPartition};
 
 use super::ConsumeArguments;
 use crate::{missing, patterns};
-
-/// How often to check whether everything is read. A check is needed because no record may come at the end of a partition: its
-/// last offsets may be transaction markers or compacted records.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// The requested partitions; all partitions of each topic by default.
 pub(super) async fn partitions(
@@ -33,26 +25,4 @@ pub(super) async fn partitions(
         partitions.extend(indexes.into_iter().map(of_topic));
     }
     Ok(partitions)
-}
-
-/// The next records; none if they do not come soon.
-pub(super) async fn poll(consumer: &Consumer) -> Result<Option<PartitionRecords>, ClientError> {
-    match timeout(LOOK_EVERY, consumer.poll()).await {
-        Ok(polled) => polled.map(Some),
-        Err(_) => Ok(None),
-    }
-}
-
-/// Whether a partition is read up to its end; false for a partition that is not assigned yet.
-pub(super) async fn has_read_to(
-    consumer: &Consumer,
-    partition: &TopicPartition,
-    end: Offset,
-) -> Result<bool, ClientError> {
-    match timeout(LOOK_EVERY, consumer.position(partition)).await {
-        Ok(Ok(position)) => Ok(position >= end),
-        // The group has rebalanced, or the position is not known yet.
-        Err(_) | Ok(Err(ClientError::NotAssigned { .. } | ClientError::CallTimeout { .. })) => Ok(false),
-        Ok(Err(error)) => Err(error),
-    }
 }

@@ -1,12 +1,12 @@
 //! `milena perf consume`.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 use std::time::Duration;
 
 use clap::Args;
 use client::consumer::{Consumer, ConsumerConfig, OffsetReset};
 use record_formats::duration;
+use record_loops::perf;
 use terminal::failure::{Failure, FailureClass};
 use terminal::logging;
 use terminal::output::words;
@@ -73,13 +73,9 @@ async fn read(
             return Err(Failure::new(FailureClass::Unanswered, "too-few-records", message));
         };
         let polled = polled?;
-        let visited = polled.for_each(|record| {
-            records += 1;
-            bytes += record.key.map_or(0, <[u8]>::len) as u64 + record.value.map_or(0, <[u8]>::len) as u64;
-            if records < wanted { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        });
-        // The count shows whether reading stopped early.
-        let _ = visited?;
+        let amount = perf::count(&polled, wanted - records)?;
+        records += amount.records;
+        bytes += amount.bytes;
         if open.get(&polled.partition).is_some_and(|end| polled.next_position >= *end) {
             open.remove(&polled.partition);
         }

@@ -8,15 +8,15 @@ use client::ClientError;
 use client::admin::Admin;
 use client::consumer::{Consumer, ConsumerConfig};
 use client::producer::{Producer, ProducerConfig, ProducerRecord};
-use record_formats::duration;
+use record_formats::{duration, for_each_record, sending};
+use record_loops::perf::{Latencies, Payloads};
 use terminal::failure::{Failure, FailureClass};
 use terminal::logging;
 use tokio::time::{Instant, timeout};
 
 use super::dry_run;
-use super::figures::{Latencies, Stopwatch};
+use super::figures::Stopwatch;
 use super::partitions;
-use super::payload::Payloads;
 use crate::arguments::ChangeArguments;
 use crate::delivery_arguments::DeliveryArguments;
 use crate::{completion, connect, rights};
@@ -67,14 +67,14 @@ pub(crate) fn e2e(arguments: &E2eArguments) -> Result<(), Failure> {
             .linger(Duration::ZERO);
         let producer = Producer::new(client, config, io::Clock::System, connection::entropy()?);
         let mut payloads = Payloads::new(arguments.record_size, 1);
-        let mut latencies = Latencies::new();
+        let mut latencies = Latencies::default();
         let watch = Stopwatch::start();
         for number in 1..=arguments.count {
-            let value = payloads.next();
+            let value = payloads.next_value();
             let begun = Instant::now();
             let record =
                 ProducerRecord { topic: &arguments.topic, value: Some(value), ..ProducerRecord::default() };
-            let delivery = producer.send(record).await?;
+            let delivery = sending::send(&producer, record).await?;
             match timeout(arguments.patience, is_next(&consumer, value)).await {
                 Ok(Ok(true)) => latencies.record(begun.elapsed()),
                 Ok(Ok(false)) => {
@@ -106,7 +106,7 @@ pub(crate) fn e2e(arguments: &E2eArguments) -> Result<(), Failure> {
 async fn is_next(consumer: &Consumer, value: &[u8]) -> Result<bool, ClientError> {
     loop {
         let mut found = None;
-        let visited = consumer.poll().await?.for_each(|record| {
+        let visited = for_each_record(&consumer.poll().await?, |_, record| {
             found = Some(found.is_none() && record.value == Some(value));
             ControlFlow::<()>::Continue(())
         });

@@ -2,14 +2,11 @@
 
 use std::time::Duration;
 
-use hdrhistogram::Histogram;
+use record_loops::perf::Latencies;
 use rustix::time::{ClockId, clock_gettime};
 use terminal::failure::Failure;
 use terminal::output::{Column, Format, Report, Value, View, column};
 use tokio::time::Instant;
-
-/// The longest latency that is recorded exactly.
-const LATENCY_MAX: Duration = Duration::from_secs(600);
 
 const FACTS: &[Column] = &[
     column("records", "records"),
@@ -21,32 +18,6 @@ const FACTS: &[Column] = &[
 ];
 
 const LATENCIES: &[Column] = &[column("LATENCY", "percentile"), column("MS", "ms")];
-
-/// Latencies with a precision of 0.1 %, from one microsecond.
-#[derive(Clone, Debug)]
-pub(super) struct Latencies(Histogram<u64>);
-
-impl Latencies {
-    pub(super) fn new() -> Self {
-        let max = u64::try_from(LATENCY_MAX.as_micros()).unwrap_or(u64::MAX);
-        Self(Histogram::new_with_bounds(1, max, 3).expect("the bounds are in order"))
-    }
-
-    pub(super) fn record(&mut self, latency: Duration) {
-        self.0.saturating_record(u64::try_from(latency.as_micros()).unwrap_or(u64::MAX));
-    }
-
-    fn value(&self) -> Value {
-        let row = |name: &str, us: f64| {
-            Value::object([("percentile", name.into()), ("ms", rounded(us / 1000.0).into())])
-        };
-        let quantiles =
-            [("p50", 0.5), ("p90", 0.9), ("p95", 0.95), ("p99", 0.99), ("p99.9", 0.999), ("max", 1.0)];
-        let quantiles =
-            quantiles.map(|(name, quantile)| row(name, self.0.value_at_quantile(quantile) as f64));
-        Value::List([row("mean", self.0.mean())].into_iter().chain(quantiles).collect())
-    }
-}
 
 /// A running measurement.
 #[derive(Clone, Copy, Debug)]
@@ -110,9 +81,19 @@ impl Figures {
             ("megabytes_per_second", each(self.bytes as f64 / 1e6, seconds).into()),
             ("cpu_seconds", rounded(self.cpu.as_secs_f64()).into()),
             ("cpu_us_per_record", each(self.cpu.as_secs_f64() * 1e6, records).into()),
-            ("latencies", latencies.map_or(Value::Null, Latencies::value)),
+            ("latencies", latencies.map_or(Value::Null, percentiles)),
         ])
     }
+}
+
+fn percentiles(latencies: &Latencies) -> Value {
+    let row = |name: &str, us: f64| {
+        Value::object([("percentile", name.into()), ("ms", rounded(us / 1000.0).into())])
+    };
+    let quantiles =
+        [("p50", 0.5), ("p90", 0.9), ("p95", 0.95), ("p99", 0.99), ("p99.9", 0.999), ("max", 1.0)];
+    let quantiles = quantiles.map(|(name, quantile)| row(name, latencies.quantile_us(quantile) as f64));
+    Value::List([row("mean", latencies.mean_us())].into_iter().chain(quantiles).collect())
 }
 
 fn cpu_time() -> Duration {
@@ -131,11 +112,11 @@ mod tests {
 
     #[test]
     fn percentiles_are_those_of_what_was_recorded() {
-        let mut latencies = Latencies::new();
+        let mut latencies = Latencies::default();
         for ms in 1..=1000 {
             latencies.record(Duration::from_millis(ms));
         }
-        let value = latencies.value();
+        let value = percentiles(&latencies);
         for (row, (name, expected)) in value.items().iter().zip([
             ("mean", 500.5),
             ("p50", 500.0),

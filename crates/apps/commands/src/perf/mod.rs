@@ -4,7 +4,6 @@ mod consume;
 mod dry_run;
 mod e2e;
 mod figures;
-mod payload;
 mod produce;
 
 use clap::Subcommand;

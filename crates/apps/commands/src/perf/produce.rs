@@ -3,19 +3,15 @@
 use std::time::Duration;
 
 use clap::Args;
-use client::ClientError;
 use client::admin::Admin;
-use client::producer::{Delivery, Producer, ProducerConfig, ProducerRecord};
-use io::Task;
+use client::producer::{Producer, ProducerConfig};
 use record_formats::duration;
-use record_formats::sending::UnderWay;
+use record_loops::perf::{Latencies, Load, Payloads};
 use terminal::failure::Failure;
 use terminal::logging;
-use tokio::time::{Instant, sleep_until};
 
 use super::dry_run;
-use super::figures::{Latencies, Stopwatch};
-use super::payload::Payloads;
+use super::figures::Stopwatch;
 use crate::arguments::ChangeArguments;
 use crate::delivery_arguments::DeliveryArguments;
 use crate::{completion, connect, missing};
@@ -74,68 +70,14 @@ pub(crate) fn produce(arguments: &ProduceArguments) -> Result<(), Failure> {
             missing::create_by_use(&client, &arguments.topic).await?;
         }
         let producer = Producer::new(client, config, io::Clock::System, connection::entropy()?);
-        let mut payloads = Payloads::new(arguments.record_size, 1);
-        let (mut under_way, mut latencies) = (UnderWay::new(), Latencies::new());
+        let payloads = Payloads::new(arguments.record_size, 1);
+        let mut load =
+            Load { topic: &arguments.topic, count: arguments.count, rate: arguments.rate, payloads };
+        let mut latencies = Latencies::default();
         let watch = Stopwatch::start();
-        for number in 0..arguments.count {
-            if let Some(rate) = arguments.rate {
-                keep_pace(watch.begun(), number, rate).await;
-            }
-            let begun = Instant::now();
-            let record = ProducerRecord {
-                topic: &arguments.topic,
-                value: Some(payloads.next()),
-                ..ProducerRecord::default()
-            };
-            let delivery = producer.send(record).await?;
-            note_sent(&mut under_way, begun, delivery, &mut latencies).await?;
-        }
-        producer.flush().await;
-        for (batch, _) in under_way.into_rest() {
-            record(batch, &mut latencies).await?;
-        }
+        load.send(&producer, watch.begun(), &mut latencies).await?;
         let figures = watch.stop(arguments.count, arguments.count * arguments.record_size as u64);
         producer.close().await;
         figures.print(&arguments.topic, Some(&latencies), &arguments.change.ask.output.output)
     })
-}
-
-/// Waits until record `number` is due.
-async fn keep_pace(begun: Instant, number: u64, rate: u64) {
-    let due = begun + Duration::from_secs_f64(number as f64 / rate as f64);
-    if due > Instant::now() {
-        sleep_until(due).await;
-    }
-}
-
-/// One batch: when each of its records was sent, and when it was acknowledged.
-struct Batch {
-    begun: Vec<Instant>,
-    acknowledged: Task<Result<Instant, ClientError>>,
-}
-
-async fn note_sent(
-    under_way: &mut UnderWay<Batch>,
-    begun: Instant,
-    delivery: Delivery,
-    latencies: &mut Latencies,
-) -> Result<(), ClientError> {
-    if let Some(batch) = under_way.batch_of(&delivery) {
-        batch.begun.push(begun);
-        return Ok(());
-    }
-    let waited = delivery.clone();
-    // In a separate task: if the sending task received the acknowledgements, its delays would count as latency.
-    let acknowledged = io::spawn(async move { waited.wait_for_batch().await.map(|()| Instant::now()) });
-    under_way.push(Batch { begun: vec![begun], acknowledged }, delivery);
-    while let Some((batch, _)) = under_way.pop_done() {
-        record(batch, latencies).await?;
-    }
-    Ok(())
-}
-
-async fn record(batch: Batch, latencies: &mut Latencies) -> Result<(), ClientError> {
-    let acknowledged = batch.acknowledged.await.expect("waiting does not panic")?;
-    batch.begun.into_iter().for_each(|begun| latencies.record(acknowledged.duration_since(begun)));
-    Ok(())
 }

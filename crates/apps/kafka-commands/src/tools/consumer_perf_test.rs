@@ -1,6 +1,6 @@
 //! `kafka-consumer-perf-test`.
 
-use std::ops::{ControlFlow, Sub};
+use std::ops::Sub;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
@@ -8,6 +8,7 @@ use std::time::Duration;
 use client::consumer::{Callback, Consumer, RebalanceListener};
 use config::Properties;
 use io::Clock;
+use record_loops::perf;
 use types::TopicPartition;
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
@@ -178,14 +179,10 @@ async fn consume(
             );
             break;
         };
-        let counted = records.and_then(|records| {
-            records.for_each(|record| {
-                now.records += 1;
-                now.bytes += (record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len)) as i64;
-                ControlFlow::<()>::Continue(())
-            })
-        });
-        counted.map(drop).map_err(|error| Exception::from(&error))?;
+        let counted = records.and_then(|records| perf::count(&records, u64::MAX));
+        let amount = counted.map_err(|error| Exception::from(&error))?;
+        now.records += amount.records as i64;
+        now.bytes += amount.bytes as i64;
         if let Some(dates) = dates.filter(|_| now.time_ms - reported.time_ms >= interval_ms) {
             say!("{}, 0, {}", dates.format(now.time_ms), now.figures(now - reported));
             reported = now;

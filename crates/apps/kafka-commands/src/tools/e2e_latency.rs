@@ -9,13 +9,14 @@ use client::consumer::{Consumer, RecordView};
 use client::producer::{HeaderRef, Producer, ProducerRecord};
 use config::Properties;
 use io::Clock;
+use record_formats::{for_each_record, sending};
+use record_loops::perf::kafka::Random;
 use tokio::time::{Instant, timeout};
 use types::{ColdSort, TopicPartition};
 
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Exception, Outcome, Stop, all, failed};
 use crate::java::{decimal, fixed};
-use crate::random::Random;
 use crate::say;
 use crate::syntax::plain::Syntax;
 use crate::syntax::{Options, value};
@@ -166,7 +167,7 @@ async fn measure(producer: &Producer, consumer: &Consumer, topic: &str, numbers:
             ..ProducerRecord::default()
         };
         let begun = Instant::now();
-        producer.send(sent).await?.wait().await?;
+        sending::send(producer, sent).await?.wait().await?;
         let late = |_| {
             failed(format!(
                 "poll() timed out before finding a result (timeout:[{}ms])",
@@ -176,7 +177,7 @@ async fn measure(producer: &Producer, consumer: &Consumer, topic: &str, numbers:
         let records = timeout(POLL_TIMEOUT, consumer.poll()).await.map_err(late)?.map_err(thrown)?;
         let latency = begun.elapsed();
         let mut mismatches = Vec::new();
-        let visited = records.for_each(|read| {
+        let visited = for_each_record(&records, |_, read| {
             mismatches.push(mismatch(&sent, &read));
             ControlFlow::<()>::Continue(())
         });

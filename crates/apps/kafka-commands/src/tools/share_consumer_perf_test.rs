@@ -7,6 +7,7 @@ use std::time::Duration;
 use client::share_consumer::ShareConsumer;
 use config::Properties;
 use io::Clock;
+use record_loops::perf;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use types::ColdSort;
@@ -145,13 +146,12 @@ impl Test {
             };
             let Ok(records) = polled else { return Ok(now) };
             let records = records.map_err(|error| Exception::from(&error))?;
-            let (count, parts) =
-                (records.len() as i64, records.iter().flat_map(|record| [&record.key, &record.value]));
-            let bytes = parts.flatten().map(Vec::len).sum::<usize>() as i64;
+            let amount = perf::count_shared(&records);
+            let count = amount.records as i64;
             now = Progress {
                 time_ms: Clock::System.now_ms(),
                 records: now.records + count,
-                bytes: now.bytes + bytes,
+                bytes: now.bytes + amount.bytes as i64,
             };
             if self.left.fetch_sub(count, Ordering::Relaxed) <= count {
                 self.is_done.send_replace(true);

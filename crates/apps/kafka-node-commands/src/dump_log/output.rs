@@ -1,19 +1,20 @@
-//! Standard output with a buffer, for commands that print millions of lines.
+//! Standard output with a buffer, whose errors end a command as they end Kafka's.
 
 use std::fmt::Arguments;
-use std::io::{BufWriter, StdoutLock, Write};
+use std::io::Write;
 
 use kafka_commands::exception::{Outcome, Stop, failed};
+use record_loops::dump;
 use terminal::logging::{self, LogArguments};
 
 /// Written to with `write!` and `writeln!`.
-pub(crate) struct Output(BufWriter<StdoutLock<'static>>);
+pub(crate) struct Output(dump::Output);
 
 impl Output {
     /// Also starts the log lines on standard error.
     pub(crate) fn start() -> Outcome<Self> {
         logging::start(&LogArguments::default(), "warn").map_err(failed)?;
-        Ok(Self(BufWriter::new(std::io::stdout().lock())))
+        Ok(Self(dump::Output::lock()))
     }
 
     /// If nobody reads any more, the command ends: with 0, because Java ignores a failed write.

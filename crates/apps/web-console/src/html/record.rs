@@ -35,7 +35,7 @@ pub(crate) fn rows<'a>(
     records: impl IntoIterator<Item = &'a Found>,
 ) -> Markup {
     let topic = visit.parts.text("topic");
-    let search = request.filter.text();
+    let search = request.matcher.filter.text();
     // The link to a record keeps these URL parameters, so that the record's page uses the same formats and marks the same search text.
     let kept = ["text", "key-as", "value-as"]
         .iter()
@@ -85,10 +85,10 @@ pub(crate) fn headers(record: &Found, search: Option<&TextSearch>) -> Markup {
 
 /// What a folded row shows of its record: the chosen JSON fields and the hits, or else the beginning of the value.
 fn summary(record: &Found, request: &SearchRequest) -> Markup {
-    let search = request.filter.text();
+    let search = request.matcher.filter.text();
     let has_fields = record.fields.iter().any(Option::is_some);
     html! {
-        @for (path, field) in request.fields.paths().iter().zip(&record.fields) {
+        @for (path, field) in request.matcher.fields.paths().iter().zip(&record.fields) {
             @if let Some(field) = field {
                 @let text = String::from_utf8_lossy(&field.bytes);
                 code.chosen { span.quiet { (path) ": " } (marked(&text, search)) @if field.bytes.len() < field.length { "…" } " " }

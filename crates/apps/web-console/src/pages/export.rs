@@ -5,10 +5,8 @@ use std::io;
 
 use record::RecordView;
 use record_formats::filter::check_headers;
-use record_formats::record_json::{self, JsonRecord};
+use record_loops::console::export::{json_line, row_of_fields, whole_row, write_row};
 use terminal::failure::Failure;
-use terminal::output::words;
-use types::base64;
 use web_api::{Response, Sink};
 
 use crate::html::parts::inert;
@@ -24,9 +22,7 @@ const CHUNK_BYTES: usize = 64 * 1024;
 type Write = fn(&mut Vec<u8>, &str, i32, &RecordView<'_>, &ChosenFields) -> io::Result<()>;
 
 pub(crate) fn lines(visit: &Visit) -> Result<Response, Failure> {
-    export(visit, ("jsonl", "application/jsonl"), "", |out, topic, partition, record, _| {
-        record_json::write(out, topic, partition, record)
-    })
+    export(visit, ("jsonl", "application/jsonl"), "", json_line)
 }
 
 pub(crate) fn table(visit: &Visit) -> Result<Response, Failure> {
@@ -36,22 +32,7 @@ pub(crate) fn table(visit: &Visit) -> Result<Response, Failure> {
     }
     // Excel needs the byte-order mark to read UTF-8.
     let head = "\u{feff}topic,partition,offset,timestamp,key,value,headers,key_base64,value_base64\n";
-    export(visit, ("csv", "text/csv; charset=utf-8"), head, |out, topic, partition, record, _| {
-        let [key, key_bytes] = cells(record.key);
-        let [value, value_bytes] = cells(record.value);
-        let headers =
-            serde_json::to_value(JsonRecord::of(&RecordView { key: None, value: None, ..*record }))?;
-        let place = [
-            inert(topic),
-            partition.to_string(),
-            record.offset.0.to_string(),
-            words::time_ms(record.timestamp),
-        ];
-        write_row(
-            out,
-            &[&place[..], &[key, value, headers["headers"].to_string(), key_bytes, value_bytes]].concat(),
-        )
-    })
+    export(visit, ("csv", "text/csv; charset=utf-8"), head, whole_row)
 }
 
 /// A table with a column for each chosen field, in place of the value and the headers.
@@ -64,42 +45,7 @@ fn table_of_fields(visit: &Visit, fields: &ChosenFields) -> Result<Response, Fai
     }
     let mut head = Vec::from("\u{feff}");
     write_row(&mut head, &names).map_err(|error| Failure::output(&error))?;
-    export(
-        visit,
-        ("csv", "text/csv; charset=utf-8"),
-        &String::from_utf8_lossy(&head),
-        |out, topic, partition, record, fields| {
-            let [key, key_bytes] = cells(record.key);
-            let mut row = vec![
-                inert(topic),
-                partition.to_string(),
-                record.offset.0.to_string(),
-                words::time_ms(record.timestamp),
-                key,
-            ];
-            for json in fields.of(record.value) {
-                let json = json.filter(|json| *json != "null").unwrap_or_default();
-                row.push(inert(serde_json::from_str::<String>(json).as_deref().unwrap_or(json)));
-            }
-            row.push(key_bytes);
-            write_row(out, &row)
-        },
-    )
-}
-
-fn write_row(out: &mut Vec<u8>, cells: &[String]) -> io::Result<()> {
-    let mut table = csv::WriterBuilder::new().buffer_capacity(256).from_writer(out);
-    table.write_record(cells)?;
-    table.flush()
-}
-
-/// The two CSV cells for a key or value: the text, and the bytes in Base64. The Base64 cell is empty if the text cell
-/// already has exactly the original bytes.
-fn cells(bytes: Option<&[u8]>) -> [String; 2] {
-    let bytes = bytes.unwrap_or_default();
-    let text = str::from_utf8(bytes).map(inert).unwrap_or_default();
-    let exact = if text.as_bytes() == bytes { String::new() } else { base64::encode(bytes) };
-    [text, exact]
+    export(visit, ("csv", "text/csv; charset=utf-8"), &String::from_utf8_lossy(&head), row_of_fields)
 }
 
 /// Streams all matching records that exist when the export begins. The records of each partition keep their order.
@@ -131,13 +77,13 @@ fn export(
         open(visit, &request)?.without_gaps().read(&ranges, &mut |happened| {
             check_decoding(visit, &request, &happened)?;
             if let Event::Record(partition, record, origin) = happened
-                && request.wants(partition, record, origin)
+                && request.matcher.wants(partition, record, origin)
             {
                 check_headers(partition, record)?;
                 let record = if is_exact { &origin.stored } else { record };
-                write(&mut chunk, topic, partition, record, &request.fields).map_err(failed)?;
+                write(&mut chunk, topic, partition, record, &request.matcher.fields).map_err(failed)?;
             }
-            if let Some((_, reason)) = request.filter.skipped() {
+            if let Some((_, reason)) = request.matcher.filter.skipped() {
                 return Err(Failure::unparsed(reason));
             }
             if chunk.len() >= CHUNK_BYTES || matches!(happened, Event::Tick) {

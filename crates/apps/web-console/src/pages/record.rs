@@ -63,14 +63,15 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
         (
             "time_from",
             reader
+                .feed
                 .attributes
                 .map(
                     |it| if it.timestamp_type() == TimestampType::CreateTime { "producer" } else { "broker" },
                 )
                 .into(),
         ),
-        ("compression", reader.attributes.and_then(|it| Some(it.codec().ok()?.name())).into()),
-        ("is_transactional", reader.attributes.map(|it| it.is_transactional()).into()),
+        ("compression", reader.feed.attributes.and_then(|it| Some(it.codec().ok()?.name())).into()),
+        ("is_transactional", reader.feed.attributes.map(|it| it.is_transactional()).into()),
         ("key_bytes", key.map(|key| Value::bytes(key.length)).into()),
         ("bytes", value.map(|value| Value::bytes(value.length)).into()),
     ]);

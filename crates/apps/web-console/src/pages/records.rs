@@ -63,10 +63,11 @@ fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
     page.data("next", Some(request.next_after(&search, &reader.offline)).filter(|next| !next.is_empty()));
     page.is_partial = !is_complete(&request, &search, &reader.offline);
     page.data("is_complete", !page.is_partial);
-    let undecoded = visit.login.registry.as_ref().map(|_| ("undecoded", request.undecoded.get()));
-    for (key, tally) in [("failed", request.filter.failures()), ("skipped", request.filter.skipped())]
-        .into_iter()
-        .chain(undecoded)
+    let undecoded = visit.login.registry.as_ref().map(|_| ("undecoded", request.matcher.undecoded.get()));
+    for (key, tally) in
+        [("failed", request.matcher.filter.failures()), ("skipped", request.matcher.filter.skipped())]
+            .into_iter()
+            .chain(undecoded)
     {
         let (count, reason) = tally.unzip();
         page.data(
@@ -82,24 +83,24 @@ fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
 fn is_complete(request: &SearchRequest, search: &Search, offline: &[i32]) -> bool {
     search.is_complete()
         && offline.is_empty()
-        && request.filter.skipped().is_none()
-        && !(request.reads_content && request.undecoded.get().is_some())
+        && request.matcher.filter.skipped().is_none()
+        && !(request.reads_content && request.matcher.undecoded.get().is_some())
 }
 
 /// Names the records that were not decoded, and those for which the expression of a search had no result.
 pub(super) fn unjudged(request: &SearchRequest) -> Markup {
     html! {
-        @if let Some((count, reason)) = request.undecoded.get() {
+        @if let Some((count, reason)) = request.matcher.undecoded.get() {
             p.finding {
                 (words::counted(grouped(count), "record")) " with a schema id could not be decoded, so only bytes are searched and shown. "
                 @if request.reads_content { "Matches may be missing, and an export would fail. " }
                 "The first is at " (reason) "."
             }
         }
-        @if let Some((count, reason)) = request.filter.failures() {
+        @if let Some((count, reason)) = request.matcher.filter.failures() {
             p.quiet { "The expression failed for " (words::counted(grouped(count), "record")) ", at first with: " (reason) }
         }
-        @if let Some((count, reason)) = request.filter.skipped() {
+        @if let Some((count, reason)) = request.matcher.filter.skipped() {
             p.finding.bad {
                 "The search has skipped " (words::counted(grouped(count), "record")) " that may match, and an export would fail. "
                 "The first is at " (reason) "."

@@ -36,7 +36,7 @@ fn follow(visit: &Visit, sink: &Sink) -> Result<(), Failure> {
     reader.follow(&request.next.clone().unwrap_or_default(), &mut |happened| {
         match happened {
             Event::Record(partition, record, origin) => {
-                if let Some(found) = request.matched(partition, record, origin) {
+                if let Some(found) = request.matcher.matched(partition, record, origin) {
                     new.truncate(request.limit - 1);
                     new.push_front(found);
                     count += 1;

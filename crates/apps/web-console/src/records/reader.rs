@@ -1,50 +1,18 @@
 //! Reads ranges of offsets from the partitions of a topic.
 
 use std::collections::BTreeMap;
-use std::ops::{ControlFlow, Range};
 use std::time::Duration;
 
 use client::admin::{OffsetSpec, TopicDescription};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, PartitionRecords};
-use record::{Attributes, RecordView};
-use record_formats::for_each_record;
-use registry_client::Part;
+use commands::workers::without_secrets;
+use record_loops::console::{Event, Feed, Listener, Next, PARTITIONS_MAX, Ranges, SchemaDecoder};
 use terminal::failure::{Failure, FailureClass};
 use tokio::time::Instant;
 use types::{ColdCollect, Offset, TopicName, TopicPartition, Uuid};
 
-use super::Ranges;
-use super::decode::{Decoder, Form};
-use super::schemas::{Origin, SchemaDecoder};
 use crate::visit::Visit;
 use crate::watch::Figures;
-
-/// The time between two [`Event::Tick`]s.
-const TICK: Duration = Duration::from_millis(250);
-
-/// The maximum number of partitions that are read at the same time. Each of these partitions takes up to a megabyte of memory.
-pub(super) const PARTITIONS_MAX: usize = 16;
-
-/// An event that a reader reports to its listener.
-pub(crate) enum Event<'a> {
-    /// The index of a partition, a record of it as it is shown, and the origin of that record.
-    Record(i32, &'a RecordView<'a>, &'a Origin<'a>),
-    /// The reader has reached the end of the range in the partition with this index.
-    Finished(i32),
-    /// A periodic event, every 250 ms. The reader sends ticks whether or not records arrive.
-    Tick,
-}
-
-/// The listener's answer to an event: how the reader continues.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Next {
-    Read,
-    /// Skips the rest of the record's partition. This answer is only for [`Event::Record`].
-    Skip,
-    Stop,
-}
-
-pub(crate) type Listener<'a> = dyn FnMut(Event<'_>) -> Result<Next, Failure> + 'a;
 
 type Positions = Vec<(TopicPartition, Offset)>;
 
@@ -54,17 +22,9 @@ pub(crate) struct Reader<'a> {
     topic: TopicName,
     /// The consumer; `None` only while the reader is being dropped.
     consumer: Option<Consumer>,
-    decoder: Option<Decoder>,
-    schemas: Option<SchemaDecoder<'a>>,
-    /// The formats that the user has chosen for keys and for values.
-    forms: [Option<Form>; 2],
-    /// The attributes of the batch that contains the last record read; `None` for the old message formats.
-    pub(crate) attributes: Option<Attributes>,
+    pub(crate) feed: Feed<'a>,
     /// The id of the topic.
     pub(crate) id: Uuid,
-    next_tick: Instant,
-    /// The number of records that were passed to the listener so far.
-    passed: u64,
     /// The partitions with a leader.
     pub(crate) online: Vec<i32>,
     /// The partitions without a leader.
@@ -97,22 +57,18 @@ impl<'a> Reader<'a> {
             max_poll_records: 1 << 30,
             ..ConsumerConfig::default()
         };
+        let forms = ["key-as", "value-as"].map(|name| visit.query.text(name));
+        // The binary records of Kafka's own topics begin with a version, which looks like a schema id.
+        let registry = visit.registry().ok().filter(|_| !Figures::is_internal(topic));
+        let schemas = registry.map(|registry| SchemaDecoder::new(registry, &visit.console.runtime));
+        let check_session =
+            move || if visit.is_logged_in() { Ok(()) } else { Err(crate::access::login_needed()) };
         Ok(Self {
             visit,
             topic: topic.into(),
             consumer: Some(Consumer::new(visit.admin().client(), config)),
-            forms: ["key-as", "value-as"].map(|name| Form::named(visit.query.text(name))),
+            feed: Feed::new(topic, forms, schemas, without_secrets, Box::new(check_session)),
             id,
-            decoder: Some(Decoder::of(topic)),
-            // The binary records of Kafka's own topics begin with a version, which looks like a schema id.
-            schemas: visit
-                .registry()
-                .ok()
-                .filter(|_| !Figures::is_internal(topic))
-                .map(|registry| SchemaDecoder::new(registry, &visit.console.runtime)),
-            next_tick: Instant::now() + TICK,
-            passed: 0,
-            attributes: None,
             online: indexes(true),
             offline: indexes(false),
         })
@@ -132,9 +88,7 @@ impl<'a> Reader<'a> {
 
     /// Switches decoding off, so that the reader returns the original bytes of all records.
     pub(crate) fn undecoded(mut self) -> Self {
-        self.decoder = None;
-        self.schemas = None;
-        self.forms = [None; 2];
+        self.feed.stop_decoding();
         self
     }
 
@@ -201,7 +155,7 @@ impl<'a> Reader<'a> {
             if let Some(records) = &records
                 && let Some(range) = left.get_mut(&records.partition.partition.0)
             {
-                next = self.pass_on(records, range, listen)?;
+                next = self.feed.pass_on(records, range, listen)?;
             }
             for (partition, position) in reached {
                 advanced_at = Instant::now();
@@ -221,7 +175,7 @@ impl<'a> Reader<'a> {
                 let text = format!("no records came from {}", names.join(", "));
                 return Err(Failure::new(FailureClass::Unanswered, "unanswered", text));
             }
-            if next == Next::Stop || self.tick(listen)? == Next::Stop {
+            if next == Next::Stop || self.feed.tick(listen)? == Next::Stop {
                 return Ok(false);
             }
         }
@@ -245,74 +199,9 @@ impl<'a> Reader<'a> {
                     Ok((Some(records), moved))
                 }
                 ends = self.consumer().reached_ends(is_read) => Ok((None, ends)),
-                () = tokio::time::sleep_until(self.next_tick) => Ok((None, Vec::new())),
+                () = tokio::time::sleep_until(self.feed.next_tick) => Ok((None, Vec::new())),
             }
         })
-    }
-
-    /// Passes the records in `range` to the listener, and advances the start of `range` past each record. No record is passed twice, even
-    /// if the consumer returns earlier records again after a log truncation.
-    fn pass_on(
-        &mut self,
-        records: &PartitionRecords,
-        range: &mut Range<i64>,
-        listen: &mut Listener<'_>,
-    ) -> Result<Next, Failure> {
-        let ended = for_each_record(records, |batch, record| match record.offset.0 {
-            offset if offset < range.start => ControlFlow::Continue(()),
-            offset if offset >= range.end => ControlFlow::Break(Ok(Next::Read)),
-            offset => {
-                range.start = offset + 1;
-                self.attributes = batch.map(|batch| batch.attributes);
-                match self.pass(records.partition.partition.0, record, listen) {
-                    Ok(Next::Read) => ControlFlow::Continue(()),
-                    ended => ControlFlow::Break(ended),
-                }
-            }
-        })?;
-        ended.break_value().unwrap_or(Ok(Next::Read))
-    }
-
-    fn pass(
-        &mut self,
-        index: i32,
-        record: RecordView<'_>,
-        listen: &mut Listener<'_>,
-    ) -> Result<Next, Failure> {
-        let chosen = |form: Option<Form>, bytes: Option<&[u8]>| form?.decode(bytes?);
-        let mut origin = Origin { stored: record, decodings: [None, None] };
-        let texts = match self.decoder.and_then(|decoder| decoder.decode(record.key?, record.value)) {
-            Some((key, value)) => [Some(key), value],
-            None => {
-                if let Some(schemas) = &mut self.schemas {
-                    origin.decodings =
-                        [(Part::Key, self.forms[0]), (Part::Value, self.forms[1])].map(|(part, form)| {
-                            if form.is_none() { schemas.decode(&self.topic, part, &record) } else { None }
-                        });
-                }
-                [chosen(self.forms[0], record.key), chosen(self.forms[1], record.value)]
-            }
-        };
-        let [key, value] = [0, 1].map(|at| match &origin.decodings[at] {
-            Some(Ok(decoded)) => Some(decoded.json.as_bytes()),
-            _ => texts[at].as_deref().map(str::as_bytes),
-        });
-        let record = RecordView { key: key.or(record.key), value: value.or(record.value), ..record };
-        self.passed += 1;
-        match listen(Event::Record(index, &record, &origin))? {
-            // The time is checked every 16 records, because a filter expression may take long for each record.
-            Next::Read if self.passed.is_multiple_of(16) => self.tick(listen),
-            next => Ok(next),
-        }
-    }
-
-    /// Sends [`Event::Tick`] to the listener if a tick is due. Fails if the session has ended.
-    fn tick(&mut self, listen: &mut Listener<'_>) -> Result<Next, Failure> {
-        if Instant::now() < self.next_tick {
-            return Ok(Next::Read);
-        }
-        self.next_tick = Instant::now() + TICK;
-        if self.visit.is_logged_in() { listen(Event::Tick) } else { Err(crate::access::login_needed()) }
     }
 
     fn consumer(&self) -> &Consumer {

@@ -4,33 +4,25 @@ use std::collections::BTreeMap;
 
 use client::admin::OffsetSpec;
 use client::consumer::IsolationLevel;
-use record::RecordView;
 use record_formats::filter::{Conditions, Filter};
+use record_loops::console::{ChosenFields, Matcher, Order, Ranges, Search};
 use terminal::failure::Failure;
 
-use super::schemas::{Origin, Undecoded};
-use super::{ChosenFields, Event, Found, Hits, Next, Order, Part, Ranges, Reader, Search};
+use super::Reader;
 use crate::query::{Query, number};
 
 const LIMIT: usize = 50;
 const LIMIT_MAX: usize = 200;
 
-/// A list keeps at most this many bytes of each chosen JSON field.
-const FIELD_BYTES_MAX: usize = 128;
-
 /// The parameters of a search: which records match, and where the search looks.
 #[derive(Debug)]
 pub(crate) struct SearchRequest {
-    pub(crate) filter: Filter,
-    pub(crate) fields: ChosenFields,
+    pub(crate) matcher: Matcher,
     /// Whether it depends on the decoding which records match.
     pub(crate) reads_content: bool,
-    pub(crate) undecoded: Undecoded,
     pub(crate) order: Order,
     pub(crate) limit: usize,
     pub(crate) isolation_level: IsolationLevel,
-    /// The searched key as it was typed, and as a JSON string.
-    key: Option<(String, String)>,
     /// The partitions to search; empty means all partitions.
     partitions: Vec<i32>,
     offset: Option<i64>,
@@ -56,18 +48,16 @@ impl SearchRequest {
             Ok((number("next", partition)?, number("next", offset)?))
         };
         let partitions = query.text("partition").split(',').filter(|it| !it.trim().is_empty());
+        let filter = Filter::new(Conditions {
+            text: query.get("text"),
+            key: query.get("key"),
+            header: query.get("header"),
+            times: from.unwrap_or(i64::MIN)..query.time("until")?.unwrap_or(i64::MAX),
+            expression: query.get("expression"),
+        })?;
         Ok(Self {
-            filter: Filter::new(Conditions {
-                text: query.get("text"),
-                key: query.get("key"),
-                header: query.get("header"),
-                times: from.unwrap_or(i64::MIN)..query.time("until")?.unwrap_or(i64::MAX),
-                expression: query.get("expression"),
-            })?,
-            fields: ChosenFields::parse(query.text("show"))?,
+            matcher: Matcher::new(filter, ChosenFields::parse(query.text("show"))?, query.get("key")),
             reads_content: ["text", "key", "expression"].iter().any(|name| query.has(name)),
-            undecoded: Undecoded::default(),
-            key: query.get("key").map(|key| (key.to_owned(), serde_json::Value::from(key).to_string())),
             order,
             limit: query.number("limit")?.unwrap_or(LIMIT).clamp(1, LIMIT_MAX),
             isolation_level: match query.has("committed") {
@@ -81,32 +71,6 @@ impl SearchRequest {
                 .get("next")
                 .map(|it| it.split('_').map(position).collect::<Result<_, Failure>>())
                 .transpose()?,
-        })
-    }
-
-    /// Whether a record matches. A key that its schema decodes to a string is also found without the quotes.
-    pub(crate) fn wants(&self, partition: i32, record: &RecordView<'_>, origin: &Origin<'_>) -> bool {
-        let key = match (&self.key, &origin.decodings[0]) {
-            (Some((typed, quoted)), Some(Ok(decoded))) if decoded.json == *quoted => Some(typed.as_bytes()),
-            _ => record.key,
-        };
-        self.filter.wants(partition, &RecordView { key, ..*record })
-    }
-
-    /// Copies a record for the list of search results, truncating long keys, values and headers. Returns `None` if the record does not match
-    /// the search's filter.
-    pub(crate) fn matched(
-        &self,
-        partition: i32,
-        record: &RecordView<'_>,
-        origin: &Origin<'_>,
-    ) -> Option<Found> {
-        self.undecoded.note(partition, origin);
-        let field = |json: Option<&str>| json.map(|json| Part::of(json.as_bytes(), FIELD_BYTES_MAX));
-        self.wants(partition, record, origin).then(|| Found {
-            hits: self.filter.text().map(|text| Hits::of(record, text)).unwrap_or_default(),
-            fields: self.fields.of(record.value).into_iter().map(field).collect(),
-            ..Found::of(partition, record, origin, Found::IN_LIST)
         })
     }
 
@@ -166,22 +130,8 @@ impl SearchRequest {
         goes_on: &mut dyn FnMut(&Search) -> bool,
     ) -> Result<(), Failure> {
         while !search.is_complete() {
-            let is_read = reader.read(&search.windows(), &mut |event| match event {
-                Event::Record(partition, record, origin) => {
-                    let bytes = record.key.into_iter().chain(record.value).map(<[u8]>::len).sum();
-                    let matched = self.matched(partition, record, origin);
-                    Ok(if search.take(partition, record.offset.0, bytes, matched) {
-                        Next::Read
-                    } else {
-                        Next::Skip
-                    })
-                }
-                Event::Finished(partition) => {
-                    search.finish(partition);
-                    Ok(Next::Read)
-                }
-                Event::Tick => Ok(if goes_on(search) { Next::Read } else { Next::Stop }),
-            })?;
+            let windows = search.windows();
+            let is_read = reader.read(&windows, &mut *self.matcher.listener(search, goes_on))?;
             if !is_read {
                 break;
             }

@@ -1,22 +1,18 @@
 //! `kafka-producer-perf-test`. Like Kafka's, it ends with 0 when records are refused.
 
 mod records;
-mod statistics;
+mod report;
 
 use std::time::Duration;
 
-use client::producer::{Producer, ProducerRecord, TransactionalProducer};
 use config::Properties;
-use tokio::time::Instant;
+use record_loops::perf::kafka::{Records, Statistics, Test, Throttle};
 use types::Uuid;
 
-use self::records::Records;
-use self::statistics::Statistics;
 use crate::connect::{self, COMMAND_CONFIG, SERVER};
 use crate::exception::{Outcome, failed, illegal};
 use crate::syntax::verbs::{Verb, verb};
 use crate::syntax::{Options, switch, value};
-use crate::throttle::Throttle;
 use crate::{java, metrics, say};
 
 const COMMAND: Verb = verb(
@@ -58,19 +54,10 @@ const COMMAND: Verb = verb(
 const RENAMED: [(&str, &str); 2] =
     [("command-property", "producer-props"), (COMMAND_CONFIG.name, "producer.config")];
 
-/// A measurement.
-struct Test<'a> {
-    topic: &'a str,
-    count: i64,
-    records: Records,
-    throttle: Throttle,
-    statistics: Statistics,
-}
-
 pub(crate) fn run(words: &[String]) -> Outcome {
     let options = COMMAND.options(words)?;
     check(&options)?;
-    let records = Records::new(&options)?;
+    let records = records::of(&options)?;
     let properties = properties(&options)?;
     let client_id = properties.get("client.id").unwrap_or_default().to_owned();
     let duration = options.number("transaction-duration-ms")?.map(Duration::from_millis);
@@ -85,18 +72,19 @@ pub(crate) fn run(words: &[String]) -> Outcome {
         let producer = connect::producer(&options, properties, id.as_deref())?;
         let test = if id.is_some() {
             let producer = producer.init_transactions().await.map_err(|refusal| refusal.error)?;
-            let mut test = Test::start(&options, records)?;
+            let mut test = start(&options, records)?;
             test.send_in_transactions(producer, duration.unwrap_or(Duration::from_secs(3))).await?;
             test
         } else {
-            let mut test = Test::start(&options, records)?;
-            test.send(producer).await?;
+            let mut test = start(&options, records)?;
+            test.send(producer).await;
             test
         };
-        let totals = test.statistics.finish().await?;
+        report::totals(&test.statistics);
         if options.has("print-metrics") {
-            let counts = [("record-error", totals.failed), ("record-send", totals.acknowledged)];
-            metrics::print(&client_id, "producer-metrics", &counts, totals.elapsed);
+            let total = test.statistics.all.total;
+            let counts = [("record-error", test.statistics.failed), ("record-send", total.count)];
+            metrics::print(&client_id, "producer-metrics", &counts, total.begun.elapsed());
         }
         Ok(())
     })
@@ -158,58 +146,19 @@ fn properties(options: &Options) -> Outcome<Properties> {
     Ok(properties)
 }
 
-impl<'a> Test<'a> {
-    fn start(options: &'a Options, records: Records) -> Outcome<Self> {
-        let warmup = options.number::<i64>("warmup-records")?.filter(|count| *count > 0);
-        if let Some(warmup) = warmup {
-            say!(
-                "Warmup first {warmup} records. Steady state results will print after the complete test summary."
-            );
-        }
-        let interval = Duration::from_millis(options.number("reporting-interval")?.unwrap_or(5000));
-        Ok(Self {
-            topic: options.text("topic")?,
-            count: options.number("num-records")?.unwrap_or(0),
-            records,
-            throttle: Throttle::start(options.number("throughput")?.unwrap_or(-1.0)),
-            statistics: Statistics::start(interval, warmup),
-        })
+fn start(options: &Options, records: Records) -> Outcome<Test<'_>> {
+    let warmup = options.number::<i64>("warmup-records")?.filter(|count| *count > 0);
+    if let Some(warmup) = warmup {
+        say!(
+            "Warmup first {warmup} records. Steady state results will print after the complete test summary."
+        );
     }
-
-    /// The record with this number, when it is due.
-    async fn next(&mut self, number: i64) -> ProducerRecord<'_> {
-        self.throttle.wait_for(number).await;
-        let (key, value) = self.records.next(number);
-        self.statistics.sending(number, value.len());
-        ProducerRecord { topic: self.topic, key, value: Some(value), ..ProducerRecord::default() }
-    }
-
-    async fn send(&mut self, producer: Producer) -> Outcome {
-        for number in 0..self.count {
-            let sent = producer.send(self.next(number).await).await;
-            self.statistics.sent(sent).await?;
-        }
-        tokio::join!(producer.close(), self.statistics.drain()).1
-    }
-
-    async fn send_in_transactions(
-        &mut self,
-        mut producer: TransactionalProducer,
-        duration: Duration,
-    ) -> Outcome {
-        let mut numbers = 0..self.count;
-        while !numbers.is_empty() {
-            let (transaction, begun) = (producer.begin().await?, Instant::now());
-            for number in numbers.by_ref() {
-                let delivery = transaction.send(self.next(number).await).await?;
-                self.statistics.sent(Ok(delivery)).await?;
-                if begun.elapsed() >= duration {
-                    break;
-                }
-            }
-            transaction.commit().await?;
-        }
-        producer.close().await;
-        Ok(())
-    }
+    let interval = Duration::from_millis(options.number("reporting-interval")?.unwrap_or(5000));
+    Ok(Test {
+        topic: options.text("topic")?,
+        count: options.number("num-records")?.unwrap_or(0),
+        records,
+        throttle: Throttle::start(options.number("throughput")?.unwrap_or(-1.0)),
+        statistics: Statistics::start(interval, warmup, report::progress),
+    })
 }

@@ -1,80 +1,26 @@
-//! The keys and values that are sent.
-
-use std::io::Write;
+//! The options that choose the keys and values.
 
 use java_pattern::LinearPattern;
+use record_loops::perf::kafka::{Keys, Records, Values};
 
 use crate::exception::{Outcome, failed, illegal};
-use crate::random::Random;
 use crate::syntax::Options;
 use crate::{connect, say};
 
-pub(super) struct Records {
-    values: Values,
-    keys: Keys,
-    random: Random,
-    key: Vec<u8>,
-    value: Vec<u8>,
-}
-
-enum Values {
-    /// This many letters.
-    Letters(usize),
-    /// Never empty.
-    OneOf(Vec<String>),
-    Numbers,
-}
-
-/// With the number of different keys.
-#[derive(Clone, Copy)]
-enum Keys {
-    None,
-    InTurn(u32),
-    Drawn(u32),
-}
-
-impl Records {
-    pub(super) fn new(options: &Options) -> Outcome<Self> {
-        let values = match (options.number("record-size")?, options.one("payload-file")?) {
-            (Some(size), _) => Values::Letters(size),
-            (None, Some(path)) => {
-                Values::OneOf(of_file(path, options.one("payload-delimiter")?.unwrap_or("\n"))?)
-            }
-            (None, None) => Values::Numbers,
-        };
-        let keys = match (options.one("key-distribution")?, options.number("record-key-range")?) {
-            (Some("range"), Some(count)) => Keys::InTurn(count),
-            (Some("random"), Some(count)) => Keys::Drawn(count),
-            _ => Keys::None,
-        };
-        let random = Random::new(options.number("random-seed")?.unwrap_or(0));
-        Ok(Self { values, keys, random, key: Vec::new(), value: Vec::new() })
-    }
-
-    /// The key and the value of the record with this number.
-    pub(super) fn next(&mut self, number: i64) -> (Option<&[u8]>, &[u8]) {
-        let value = match &self.values {
-            Values::Letters(size) => {
-                self.value.resize(*size, 0);
-                self.value.fill_with(|| self.random.letter());
-                &self.value
-            }
-            Values::OneOf(values) => values[self.random.below(values.len() as u32) as usize].as_bytes(),
-            Values::Numbers => digits(number, &mut self.value),
-        };
-        let key = match self.keys {
-            Keys::None => None,
-            Keys::InTurn(count) => Some(number % i64::from(count)),
-            Keys::Drawn(count) => Some(self.random.below(count).into()),
-        };
-        (key.map(|key| digits(key, &mut self.key)), value)
-    }
-}
-
-fn digits(number: i64, buffer: &mut Vec<u8>) -> &[u8] {
-    buffer.clear();
-    let _ = write!(buffer, "{number}");
-    buffer
+pub(super) fn of(options: &Options) -> Outcome<Records> {
+    let values = match (options.number("record-size")?, options.one("payload-file")?) {
+        (Some(size), _) => Values::Letters(size),
+        (None, Some(path)) => {
+            Values::OneOf(of_file(path, options.one("payload-delimiter")?.unwrap_or("\n"))?)
+        }
+        (None, None) => Values::Numbers,
+    };
+    let keys = match (options.one("key-distribution")?, options.number("record-key-range")?) {
+        (Some("range"), Some(count)) => Keys::InTurn(count),
+        (Some("random"), Some(count)) => Keys::Drawn(count),
+        _ => Keys::None,
+    };
+    Ok(Records::new(values, keys, options.number("random-seed")?.unwrap_or(0)))
 }
 
 fn of_file(path: &str, delimiter: &str) -> Outcome<Vec<String>> {

@@ -3,6 +3,8 @@
 use client::ClientError;
 use client::producer::{Delivery, Producer, ProducerRecord};
 use io::Clock;
+use record_formats::sending;
+use record_loops::perf::kafka::Throttle;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -13,7 +15,6 @@ use crate::java;
 use crate::signals::Signals;
 use crate::syntax::verbs::{Verb, verb};
 use crate::syntax::{Options, value};
-use crate::throttle::Throttle;
 
 const COMMAND: Verb = verb(
     "verifiable-producer",
@@ -100,7 +101,7 @@ async fn send(
             value: value_bytes,
             ..ProducerRecord::default()
         };
-        let delivery = producer.send(record).await;
+        let delivery = sending::send(producer, record).await;
         place.send(Sent { key, value, delivery });
         // As in Kafka, each step is as long as the whole run so far.
         timestamp = timestamp.map(|time| time.saturating_add(Clock::System.now_ms() - begun_ms));

@@ -1,10 +1,11 @@
 //! The numbers of Java's `SplittableRandom`, so that a measurement sends the same bytes as with Kafka's command.
 
 /// SplitMix (Steele, Lea and Flood, 2014), with results of 32 bits.
-pub(crate) struct Random(u64);
+pub struct Random(u64);
 
 impl Random {
-    pub(crate) fn new(seed: i64) -> Self {
+    /// The same seed gives the same numbers.
+    pub fn new(seed: i64) -> Self {
         Self(seed.cast_unsigned())
     }
 
@@ -17,7 +18,7 @@ impl Random {
 
     /// A number from 0 to `bound - 1`; `bound` is from 1 to `i32::MAX`.
     #[inline]
-    pub(crate) fn below(&mut self, bound: u32) -> u32 {
+    pub(super) fn below(&mut self, bound: u32) -> u32 {
         if bound.is_power_of_two() {
             return self.next() & (bound - 1);
         }
@@ -32,7 +33,7 @@ impl Random {
 
     /// A capital letter.
     #[inline]
-    pub(crate) fn letter(&mut self) -> u8 {
+    pub fn letter(&mut self) -> u8 {
         b'A' + self.below(26) as u8
     }
 }

@@ -12,11 +12,13 @@ const AFTER: usize = 160;
 
 /// The first hit in each part of a record, with its surroundings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Hits {
-    pub(crate) key: Option<String>,
-    pub(crate) value: Option<String>,
+pub struct Hits {
+    /// The excerpt of the key.
+    pub key: Option<String>,
+    /// The excerpt of the value.
+    pub value: Option<String>,
     /// The first header with a hit, as `NAME=VALUE`.
-    pub(crate) header: Option<String>,
+    pub header: Option<String>,
 }
 
 impl Hits {

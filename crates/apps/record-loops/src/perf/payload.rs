@@ -4,7 +4,7 @@
 const POOL: usize = 1 << 20;
 
 /// Values of one size.
-pub(super) struct Payloads {
+pub struct Payloads {
     pool: Vec<u8>,
     size: usize,
     at: usize,
@@ -12,7 +12,7 @@ pub(super) struct Payloads {
 
 impl Payloads {
     /// Values of `size` bytes; the same seed gives the same values.
-    pub(super) fn new(size: usize, seed: u64) -> Self {
+    pub fn new(size: usize, seed: u64) -> Self {
         let mut state = seed | 1;
         let letter = || {
             // Marsaglia's xorshift: random enough for codecs.
@@ -25,7 +25,7 @@ impl Payloads {
     }
 
     /// The next value.
-    pub(super) fn next(&mut self) -> &[u8] {
+    pub fn next_value(&mut self) -> &[u8] {
         // The step is odd, so every position is used once before one repeats.
         self.at = (self.at + 7919) % POOL;
         &self.pool[self.at..self.at + self.size]
@@ -39,10 +39,10 @@ mod tests {
     #[test]
     fn values_have_their_size_and_differ() {
         let mut payloads = Payloads::new(100, 7);
-        let first = payloads.next().to_vec();
+        let first = payloads.next_value().to_vec();
         assert_eq!(first.len(), 100);
-        assert_ne!(payloads.next(), first);
-        assert_eq!(Payloads::new(100, 7).next(), first);
-        assert_eq!(Payloads::new(0, 7).next(), b"");
+        assert_ne!(payloads.next_value(), first);
+        assert_eq!(Payloads::new(100, 7).next_value(), first);
+        assert_eq!(Payloads::new(0, 7).next_value(), b"");
     }
 }

@@ -8,19 +8,20 @@ use tokio::time::{Instant, sleep};
 const PAUSE_MIN: Duration = Duration::from_millis(1);
 
 /// A limit of records per second, on average since its start.
-pub(crate) struct Throttle {
+pub struct Throttle {
     /// Negative: no limit.
     rate: f64,
     begun: Instant,
 }
 
 impl Throttle {
-    pub(crate) fn start(rate: f64) -> Self {
+    /// Begins now, with `rate` records per second; a negative rate is no limit.
+    pub fn start(rate: f64) -> Self {
         Self { rate, begun: Instant::now() }
     }
 
     /// Waits until the record with this number is due, from 0. With a rate of 0, only the first one ever is.
-    pub(crate) async fn wait_for(&self, number: i64) {
+    pub async fn wait_for(&self, number: i64) {
         if self.rate < 0.0 || number == 0 {
             return;
         }

@@ -12,8 +12,7 @@ use std::ops::Range;
 
 use types::{ColdCollect, ColdSort};
 
-use super::reader::PARTITIONS_MAX;
-use super::{Found, Ranges, length};
+use super::{Found, PARTITIONS_MAX, Ranges, length};
 
 /// The target size in bytes of a window (the range of offsets that is read in one step). If a window has fewer bytes, the next window
 /// covers more offsets. If a window has at least four times as many bytes, the next window covers fewer offsets.
@@ -21,14 +20,16 @@ const WINDOW_BYTES: u64 = 16 << 20;
 
 /// Which records come first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Order {
+pub enum Order {
+    /// Rising offsets.
     Oldest,
+    /// Falling offsets.
     Newest,
 }
 
 /// The state of the search that fills one page of records.
 #[derive(Debug)]
-pub(crate) struct Search {
+pub struct Search {
     order: Order,
     limit: usize,
     partitions: BTreeMap<i32, PartitionSearch>,
@@ -38,7 +39,7 @@ pub(crate) struct Search {
     /// The number of offsets in all ranges when the search began.
     offsets: u64,
     /// The number of records that were read, and the bytes of their keys and values.
-    pub(crate) read: (u64, u64),
+    pub read: (u64, u64),
 }
 
 #[derive(Debug)]
@@ -64,7 +65,8 @@ struct PartitionSearch {
 }
 
 impl Search {
-    pub(crate) fn new(ranges: Ranges, order: Order, limit: usize) -> Self {
+    /// A search in `ranges` for a page of at most `limit` records.
+    pub fn new(ranges: Ranges, order: Order, limit: usize) -> Self {
         let offsets = length(&ranges);
         let width = limit as i64 + 1;
         let state = |left: Range<i64>| PartitionSearch {
@@ -82,7 +84,7 @@ impl Search {
     }
 
     /// The offset ranges (windows) to read next; empty if the page is complete. The partitions with the narrowest windows are read first.
-    pub(super) fn windows(&self) -> Ranges {
+    pub fn windows(&self) -> Ranges {
         let mut open: Vec<_> = self.partitions.iter().filter(|(_, state)| state.is_open()).collect();
         open.cold_sort_by_key(|(_, state)| state.width);
         open.iter()
@@ -150,22 +152,23 @@ impl Search {
     }
 
     /// The records of the page so far.
-    pub(crate) fn found(&self) -> impl ExactSizeIterator<Item = &Found> {
+    pub fn found(&self) -> impl ExactSizeIterator<Item = &Found> {
         self.best.values()
     }
 
-    pub(crate) fn is_complete(&self) -> bool {
+    /// Whether no further record can be on the page.
+    pub fn is_complete(&self) -> bool {
         !self.partitions.values().any(PartitionSearch::is_open)
     }
 
     /// The ranges that are left for further pages.
-    pub(crate) fn rest(&self) -> Ranges {
+    pub fn rest(&self) -> Ranges {
         let left = self.partitions.iter().map(|(partition, state)| (*partition, state.left.clone()));
         left.filter(|(_, range)| !range.is_empty()).cold_collect()
     }
 
     /// The fraction of the offsets that have been searched, from 0 to 1.
-    pub(crate) fn progress(&self) -> f64 {
+    pub fn progress(&self) -> f64 {
         1.0 - length(&self.rest()) as f64 / self.offsets.max(1) as f64
     }
 }

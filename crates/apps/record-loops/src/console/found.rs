@@ -10,47 +10,59 @@ use super::schemas::{Decoding, Origin};
 
 /// A copy of a record. A long key, a long value and long headers are truncated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Found {
-    pub(crate) partition: i32,
-    pub(crate) offset: i64,
+pub struct Found {
+    /// The index of the record's partition.
+    pub partition: i32,
+    /// The record's offset.
+    pub offset: i64,
     /// The record's timestamp in milliseconds since 1970; −1 if the record has no timestamp.
-    pub(crate) timestamp: i64,
-    pub(crate) key: Option<Part>,
-    pub(crate) value: Option<Part>,
-    pub(crate) headers: Vec<(Part, Option<Part>)>,
+    pub timestamp: i64,
+    /// `None` for a null key.
+    pub key: Option<Part>,
+    /// `None` for a null value.
+    pub value: Option<Part>,
+    /// The names and values of the first headers.
+    pub headers: Vec<(Part, Option<Part>)>,
     /// The number of all headers of the record, including the headers that were not kept.
-    pub(crate) header_count: usize,
-    pub(crate) hits: Hits,
+    pub header_count: usize,
+    /// Where the record contains the searched text.
+    pub hits: Hits,
     /// The JSON text of each field that the search has chosen; `None` if the value lacks the field.
-    pub(crate) fields: Vec<Option<Part>>,
+    pub fields: Vec<Option<Part>>,
     /// For the key and for the value, if it has a schema id.
-    pub(crate) schemas: [Option<BySchema>; 2],
+    pub schemas: [Option<BySchema>; 2],
 }
 
 /// What its schema has made of a key or value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum BySchema {
+pub enum BySchema {
     /// The copy of the record has JSON in place of the `stored` bytes.
-    Decoded { id: SchemaId, stored: Part },
+    Decoded {
+        /// The id of the schema.
+        id: SchemaId,
+        /// The bytes in the log.
+        stored: Part,
+    },
     /// The copy has the stored bytes, for this reason.
     Undecoded(String),
 }
 
 /// A copy of a key, a value, or a header's name or value. The copy may be truncated.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Part {
-    pub(crate) bytes: Vec<u8>,
+pub struct Part {
+    /// The first bytes.
+    pub bytes: Vec<u8>,
     /// The length of the whole key or value, in bytes.
-    pub(crate) length: usize,
+    pub length: usize,
 }
 
 impl Found {
     /// A list of records keeps at most this many bytes of each value.
-    pub(crate) const IN_LIST: usize = 4096;
+    pub const IN_LIST: usize = 4096;
 
     /// Copies a record. The copy keeps at most `max` bytes of the value, `max / 4` bytes of the key, and about `max / 4` bytes of all
     /// headers together.
-    pub(crate) fn of(partition: i32, record: &RecordView<'_>, origin: &Origin<'_>, max: usize) -> Self {
+    pub fn of(partition: i32, record: &RecordView<'_>, origin: &Origin<'_>, max: usize) -> Self {
         let mut room = max / 4;
         let headers = record.headers.iter().map_while(|header| {
             let kept = (Part::of(header.key, room), header.value.map(|value| Part::of(value, room)));
@@ -80,7 +92,7 @@ impl Found {
     }
 
     /// The key and the value without the decoding by their schemas.
-    pub(crate) fn stored(&self) -> [Option<&Part>; 2] {
+    pub fn stored(&self) -> [Option<&Part>; 2] {
         [(&self.schemas[0], &self.key), (&self.schemas[1], &self.value)].map(|pair| match pair {
             (Some(BySchema::Decoded { stored, .. }), _) => Some(stored),
             (_, shown) => shown.as_ref(),
@@ -88,7 +100,7 @@ impl Found {
     }
 
     /// Whether the copy has the whole record.
-    pub(crate) fn is_whole(&self) -> bool {
+    pub fn is_whole(&self) -> bool {
         let of_headers = self.headers.iter().flat_map(|(name, value)| [name].into_iter().chain(value));
         let mut parts =
             self.key.iter().chain(&self.value).chain(self.stored().into_iter().flatten()).chain(of_headers);
@@ -96,7 +108,7 @@ impl Found {
     }
 
     /// The record for the JSON API, with the fields of `milena consume --json`. A schema adds fields, and changes none.
-    pub(crate) fn item(&self) -> Value {
+    pub fn item(&self) -> Value {
         let place =
             [("partition", self.partition.into()), ("offset", self.offset), ("timestamp", self.timestamp)];
         let mut fields: Vec<_> =
@@ -121,7 +133,8 @@ impl Found {
         Value::Object(fields)
     }
 
-    pub(crate) fn header_items(&self) -> Value {
+    /// The headers for the JSON API.
+    pub fn header_items(&self) -> Value {
         Value::list(self.headers.iter().map(|(name, value)| {
             let name = ("key".to_owned(), String::from_utf8_lossy(&name.bytes).as_ref().into());
             Value::Object([name].into_iter().chain(field("value", value.as_ref())).collect())
@@ -140,12 +153,13 @@ fn field(name: &str, part: Option<&Part>) -> Vec<(String, Value)> {
 }
 
 impl Part {
-    pub(crate) fn of(bytes: &[u8], max: usize) -> Self {
+    /// Copies at most `max` bytes.
+    pub fn of(bytes: &[u8], max: usize) -> Self {
         Self { bytes: bytes[..bytes.len().min(max)].to_vec(), length: bytes.len() }
     }
 
     /// The bytes as text; `None` if the bytes are not UTF-8, or contain control characters other than tabs and line ends.
-    pub(crate) fn text(&self) -> Option<&str> {
+    pub fn text(&self) -> Option<&str> {
         self.utf8()
             .filter(|text| !text.contains(|letter: char| letter.is_control() && !"\t\n\r".contains(letter)))
     }

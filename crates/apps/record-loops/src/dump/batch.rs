@@ -8,9 +8,10 @@ use serde::Serialize;
 use terminal::output::words;
 
 use super::metadata_record::{self, TypeAndFields};
+use super::output::Output;
 
 /// Writes a line for people.
-pub(super) fn write_line(output: &mut impl Write, position: u64, batch: &AnyBatch) -> io::Result<()> {
+pub fn write_line(output: &mut Output, position: u64, batch: &AnyBatch) -> io::Result<()> {
     let size = batch.size();
     match batch.header() {
         AnyHeader::Batch(header) => {
@@ -66,7 +67,7 @@ fn time(ms: i64) -> String {
 
 /// The JSON object of a batch.
 #[derive(Serialize)]
-pub(super) struct JsonBatch {
+pub struct JsonBatch {
     /// Its position in the file, in bytes.
     position: u64,
     size: usize,
@@ -128,7 +129,8 @@ struct SinceMagic2 {
 }
 
 impl JsonBatch {
-    pub(super) fn of(position: u64, batch: &AnyBatch) -> Self {
+    /// The batch at this byte of its file, without its records.
+    pub fn of(position: u64, batch: &AnyBatch) -> Self {
         let header = batch.header();
         Self {
             position,
@@ -143,8 +145,8 @@ impl JsonBatch {
         }
     }
 
-    /// Including its records.
-    pub(super) fn with_records(self, batch: &AnyBatch, is_metadata: bool) -> Result<Self, RecordError> {
+    /// Including its records. Fails if they are damaged.
+    pub fn with_records(self, batch: &AnyBatch, is_metadata: bool) -> Result<Self, RecordError> {
         let mut records = batch.records(Limits::default())?;
         let mut decoded = Vec::new();
         while let Some(record) = records.next()? {
@@ -155,7 +157,8 @@ impl JsonBatch {
         Ok(Self { records: Some(decoded), ..self })
     }
 
-    pub(super) fn write(&self, output: &mut impl Write) -> io::Result<()> {
+    /// Writes the object and a line feed.
+    pub fn write(&self, output: &mut Output) -> io::Result<()> {
         serde_json::to_writer(&mut *output, self)?;
         output.write_all(b"\n")
     }

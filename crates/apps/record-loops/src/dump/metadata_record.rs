@@ -1,13 +1,10 @@
 //! Records of the metadata log as text: type and fields, such as `TOPIC_RECORD {"name":"orders",...}`, without secrets.
 
-use std::ffi::OsStr;
 use std::fmt;
-use std::path::Path;
 
 use config::NodeKey;
 use internal_records::constant;
 use metadata::{ConfigResourceType, FieldValue, MetadataRecord, decode_fields, decode_record};
-use quorum::METADATA_LOG_DIRECTORY;
 use record::{AnyBatch, RecordView};
 use serde::{Serialize, Serializer};
 use types::base64;
@@ -23,16 +20,6 @@ pub(super) struct TypeAndFields {
 
 /// Is shown for a secret.
 const HIDDEN: &str = "[hidden]";
-
-/// Whether the file contains metadata records: a segment of the metadata log, or a snapshot of it, wherever that is.
-pub(super) fn are_in(file: &Path) -> bool {
-    let is_segment =
-        |file: &Path| file.parent().and_then(Path::file_name) == Some(OsStr::new(METADATA_LOG_DIRECTORY));
-    // A relative path need not name the directory, and a symbolic link may have another name.
-    file.extension() == Some(OsStr::new("checkpoint"))
-        || is_segment(file)
-        || file.canonicalize().is_ok_and(|file| is_segment(&file))
-}
 
 /// What may be shown of a record: all of it, unless it contains a secret; and type and fields of a metadata record. Control records have
 /// another format.

@@ -15,7 +15,7 @@ const PAUSE: Duration = Duration::from_secs(30);
 pub(super) type Decoding = Option<Result<Decoded, RegistryError>>;
 
 /// Decodes the records of one reader.
-pub(super) struct SchemaDecoder<'a> {
+pub struct SchemaDecoder<'a> {
     registry: &'a RegistryClient,
     runtime: &'a Handle,
     /// The last failure of the registry, with its time.
@@ -23,7 +23,8 @@ pub(super) struct SchemaDecoder<'a> {
 }
 
 impl<'a> SchemaDecoder<'a> {
-    pub(super) fn new(registry: &'a RegistryClient, runtime: &'a Handle) -> Self {
+    /// Requests to the registry block the calling thread, and run on `runtime`.
+    pub fn new(registry: &'a RegistryClient, runtime: &'a Handle) -> Self {
         Self { registry, runtime, failure: None }
     }
 
@@ -42,28 +43,28 @@ impl<'a> SchemaDecoder<'a> {
 }
 
 /// Where the key and the value that a reader shows have come from.
-pub(crate) struct Origin<'a> {
+pub struct Origin<'a> {
     /// The record as it is in the log.
-    pub(crate) stored: RecordView<'a>,
+    pub stored: RecordView<'a>,
     /// For the key, and for the value.
     pub(super) decodings: [Decoding; 2],
 }
 
 impl Origin<'_> {
     /// The error if the registry is at fault, and not the record.
-    pub(crate) fn outage(&self) -> Option<&RegistryError> {
+    pub fn outage(&self) -> Option<&RegistryError> {
         self.decodings.iter().flatten().filter_map(|it| it.as_ref().err()).find(|it| !it.is_about_record())
     }
 
     /// Why the record is not decoded. A key counts only in an outage, because many keys are binary numbers that look like an id.
-    pub(crate) fn error(&self) -> Option<&RegistryError> {
+    pub fn error(&self) -> Option<&RegistryError> {
         self.outage().or_else(|| self.decodings[1].as_ref()?.as_ref().err())
     }
 }
 
 /// The records of a search that have a schema id, but were searched and shown as bytes.
 #[derive(Debug, Default)]
-pub(crate) struct Undecoded {
+pub struct Undecoded {
     count: Cell<u64>,
     first: OnceCell<String>,
 }
@@ -78,7 +79,7 @@ impl Undecoded {
     }
 
     /// Their number, and a sentence that names the first.
-    pub(crate) fn get(&self) -> Option<(u64, &str)> {
+    pub fn get(&self) -> Option<(u64, &str)> {
         self.first.get().map(|first| (self.count.get(), first.as_str()))
     }
 }

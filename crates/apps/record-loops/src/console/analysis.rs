@@ -12,7 +12,7 @@ const BITS: u32 = 14;
 
 /// The statistics of the records that were read so far.
 #[derive(Default)]
-pub(crate) struct Analysis {
+pub struct Analysis {
     keys: Parts,
     values: Parts,
     /// The earliest and the latest timestamp.
@@ -34,7 +34,8 @@ struct Parts {
 }
 
 impl Analysis {
-    pub(crate) fn add(&mut self, partition: i32, record: &RecordView<'_>) {
+    /// Counts a record.
+    pub fn add(&mut self, partition: i32, record: &RecordView<'_>) {
         let (records, bytes) = self.partitions.entry(partition).or_default();
         *records += 1;
         *bytes += self.keys.add(record.key) + self.values.add(record.value);
@@ -45,15 +46,18 @@ impl Analysis {
         }
     }
 
-    pub(crate) fn records(&self) -> i64 {
+    /// The number of records.
+    pub fn records(&self) -> i64 {
         self.partitions.values().map(|(records, _)| records).sum()
     }
 
-    pub(crate) fn bytes(&self) -> i64 {
+    /// The bytes of all keys and values.
+    pub fn bytes(&self) -> i64 {
         self.keys.bytes + self.values.bytes
     }
 
-    pub(crate) fn totals(&self) -> Value {
+    /// An object with the counts, and with the earliest and the latest timestamp.
+    pub fn totals(&self) -> Value {
         Value::object([
             ("records", self.records().into()),
             ("bytes", Value::bytes(self.bytes())),
@@ -62,11 +66,13 @@ impl Analysis {
         ])
     }
 
-    pub(crate) fn parts(&self) -> [Value; 2] {
+    /// An object with the statistics of the keys, and one for the values.
+    pub fn parts(&self) -> [Value; 2] {
         [self.keys.item("keys"), self.values.item("values")]
     }
 
-    pub(crate) fn partitions(&self) -> Vec<Value> {
+    /// An object with the counts of each partition.
+    pub fn partitions(&self) -> Vec<Value> {
         let item = |(partition, (records, bytes)): (&i32, &(i64, i64))| {
             let fields = [
                 ("partition", (*partition).into()),

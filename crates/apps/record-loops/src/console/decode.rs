@@ -1,7 +1,6 @@
 //! Decodes the records of Kafka's own topics into JSON: the topics of the coordinators, and the topics of MirrorMaker 2 (KIP-382). This
 //! module also decodes keys and values in a format that the user chooses, such as the numbers of Kafka's serializers.
 
-use commands::workers::without_secrets;
 use internal_records::{Coordinator, Json};
 
 use super::packed;
@@ -13,8 +12,11 @@ pub(super) enum Decoder {
     /// The fields of the key, and the fields of the value.
     Fields(Fields, Fields),
     /// Any other topic may be one of Connect. Those records are JSON already, but have secrets.
-    Connect,
+    Connect(WithoutSecrets),
 }
+
+/// Takes a key and a value, and returns the value with its secrets hidden; `None` if it has none, or is not a record of Connect.
+pub type WithoutSecrets = fn(&[u8], &[u8]) -> Option<String>;
 
 /// The layout of a key or value, as a list of fields. Each entry is the field's name and its type: the size in bytes for an integer, or the
 /// marker [`STRING`] for a string.
@@ -81,14 +83,14 @@ impl Form {
 }
 
 impl Decoder {
-    pub(super) fn of(topic: &str) -> Self {
+    pub(super) fn of(topic: &str, without_secrets: WithoutSecrets) -> Self {
         match topic {
             "__consumer_offsets" => Self::Coordinator(Coordinator::Group),
             "__transaction_state" => Self::Coordinator(Coordinator::Transaction),
             _ if topic == "heartbeats" || topic.ends_with(".heartbeats") => HEARTBEAT,
             _ if topic.ends_with(".checkpoints.internal") => CHECKPOINT,
             _ if topic.starts_with("mm2-offset-syncs.") && topic.ends_with(".internal") => OFFSET_SYNC,
-            _ => Self::Connect,
+            _ => Self::Connect(without_secrets),
         }
     }
 
@@ -102,7 +104,7 @@ impl Decoder {
                 let value = |(version, data)| format!(r#"{{"version":{version},"data":{}}}"#, Json(&data));
                 Some((key, record.value.map(value)))
             }
-            Self::Connect => {
+            Self::Connect(without_secrets) => {
                 let value = without_secrets(key, value?)?;
                 Some((str::from_utf8(key).ok()?.to_owned(), Some(value)))
             }
@@ -153,7 +155,7 @@ mod tests {
 
     #[test]
     fn only_records_in_the_form_of_mirror_maker_are_decoded() {
-        let decoder = Decoder::of("mm2-offset-syncs.west.internal");
+        let decoder = Decoder::of("mm2-offset-syncs.west.internal", |_, _| None);
         let value = [300_i64.to_be_bytes(), (-1_i64).to_be_bytes()].concat();
         let (key, value) = decoder.decode(b"\0\x01\"\0\0\0\x02", Some(&value)).expect("an offset sync");
         assert_eq!(key, r#"{"topic":"\"","partition":2}"#);

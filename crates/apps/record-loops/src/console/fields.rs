@@ -12,11 +12,11 @@ const DEPTH_MAX: usize = 16;
 
 /// Paths such as `id`, `customer.name` and `lines.0.price`.
 #[derive(Debug)]
-pub(crate) struct ChosenFields(Vec<String>);
+pub struct ChosenFields(Vec<String>);
 
 impl ChosenFields {
-    /// Reads paths that are separated by commas.
-    pub(crate) fn parse(text: &str) -> Result<Self, Failure> {
+    /// Reads paths that are separated by commas. Fails if they are too many or too deep.
+    pub fn parse(text: &str) -> Result<Self, Failure> {
         let paths: Vec<_> =
             text.split(',').map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned).collect();
         if paths.len() > FIELDS_MAX || paths.iter().any(|path| path.split('.').count() > DEPTH_MAX) {
@@ -27,12 +27,13 @@ impl ChosenFields {
         Ok(Self(paths))
     }
 
-    pub(crate) fn paths(&self) -> &[String] {
+    /// The paths, in the order in which they were given.
+    pub fn paths(&self) -> &[String] {
         &self.0
     }
 
     /// The JSON text of each chosen field; `None` for a field that the value lacks, and if the value is not JSON.
-    pub(crate) fn of<'a>(&self, value: Option<&'a [u8]>) -> Vec<Option<&'a str>> {
+    pub fn of<'a>(&self, value: Option<&'a [u8]>) -> Vec<Option<&'a str>> {
         let json = value.filter(|_| !self.0.is_empty()).and_then(|value| str::from_utf8(value).ok());
         self.0.iter().map(|path| find(json?, path)).collect()
     }
