@@ -1,15 +1,15 @@
-//! `cargo xtask test`: `cargo test --workspace`, but a failed test with real sockets or processes runs again alone.
+//! `cargo xtask test`: the programs of `cargo test --workspace`, side by side. A failed test with real sockets or processes runs again alone.
 
+mod programs;
+mod runs;
 mod transcript;
 
-use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
-use std::process::Command;
 
 use anyhow::{Context, ensure};
 use clap::Args;
 
-use crate::command::{cargo_program, root};
+use programs::cargo_test;
 use transcript::Transcript;
 
 /// The test programs that the machine can disturb, by the beginning of cargo's options for them. All others give the same result in each
@@ -40,6 +40,9 @@ pub struct Options {
     /// Run only the tests that failed in FILE, which has both outputs of `cargo test --workspace --no-fail-fast`.
     #[arg(long, value_name = "FILE")]
     failed_in: Option<PathBuf>,
+    /// Only print how cargo starts this test program.
+    #[arg(long, hide = true)]
+    describe: Option<String>,
 }
 
 /// Runs the tests of the workspace.
@@ -47,22 +50,37 @@ pub struct Options {
 /// # Errors
 /// When something does not compile, a test program ends without a result, a test without sockets fails, or another one fails twice.
 pub fn run(options: &Options) -> anyhow::Result<()> {
-    let first = match &options.failed_in {
-        Some(path) => Transcript(std::fs::read_to_string(path).with_context(|| path.display().to_string())?),
-        None => match cargo_test(&[])? {
-            (true, _) => return Ok(()),
-            (false, transcript) => transcript,
-        },
-    };
-    let failed = to_repeat(&first)?;
+    if let Some(executable) = &options.describe {
+        println!("{}", programs::describe(executable)?);
+        return Ok(());
+    }
+    if let Some(path) = &options.failed_in {
+        return repeat(&Transcript(
+            std::fs::read_to_string(path).with_context(|| path.display().to_string())?,
+        ));
+    }
+    let runs = runs::side_by_side(programs::build()?)?;
+    let failures: String = runs.iter().filter_map(|run| Some(run.failure.as_ref()?.0.as_str())).collect();
+    let outcome = if failures.is_empty() { Ok(()) } else { repeat(&Transcript(failures)) };
+    println!("The slowest of {} programs:", runs.len());
+    for run in runs.iter().take(10) {
+        println!("{:7.1} s  {}", run.took.as_secs_f64(), run.name);
+    }
+    outcome
+}
+
+/// Runs the failed tests of `first` again, one at a time.
+fn repeat(first: &Transcript) -> anyhow::Result<()> {
+    let failed = to_repeat(first)?;
     // The name of an example in the documentation has spaces, and is no filter: all examples run again.
     let (examples, tests): (Vec<&str>, Vec<&str>) = failed.iter().partition(|name| name.contains(" (line "));
     if !examples.is_empty() {
-        ensure!(cargo_test(&["--doc"])?.0, "examples failed twice");
+        ensure!(runs::shown("the examples", cargo_test(&["--doc"]))?.0, "examples failed twice");
     }
     if !tests.is_empty() {
         let alone = ["--tests", "--", "--test-threads=1", "--exact"];
-        let (has_succeeded, second) = cargo_test(&[&alone[..], &tests].concat())?;
+        let (has_succeeded, second) =
+            runs::shown("the failed tests", cargo_test(&[&alone[..], &tests].concat()))?;
         ensure!(has_succeeded && second.passed() >= tests.len(), "tests failed twice");
     }
     println!("FAILED ONCE, passed when they ran again: {}", failed.join(", "));
@@ -76,26 +94,6 @@ fn to_repeat(run: &Transcript) -> anyhow::Result<Vec<&str>> {
         ensure!(has_sockets, "`cargo test {program}` has failed, and does not run again");
     }
     run.failed().context("the run failed, but not only because of single tests")
-}
-
-/// Whether cargo succeeded, and what it printed. The output is also shown.
-fn cargo_test(arguments: &[&str]) -> anyhow::Result<(bool, Transcript)> {
-    let (output, writer) = std::io::pipe()?;
-    let mut process = Command::new(cargo_program())
-        .args(["test", "--workspace", "--no-fail-fast", "--color=never"])
-        .args(arguments)
-        .current_dir(root())
-        .stdout(writer.try_clone()?)
-        .stderr(writer)
-        .spawn()
-        .context("cannot start cargo")?;
-    let mut text = String::new();
-    for line in BufReader::new(output).split(b'\n') {
-        let line = format!("{}\n", String::from_utf8_lossy(&line?));
-        print!("{line}");
-        text += &line;
-    }
-    Ok((process.wait()?.success(), Transcript(text)))
 }
 
 #[test]

@@ -4,6 +4,14 @@
 pub(super) struct Transcript(pub(super) String);
 
 impl Transcript {
+    /// Adds the lines with which cargo reports that a program has failed, unless cargo has run it and printed them.
+    pub(super) fn of_failed_program(self, name: &str) -> Self {
+        if self.has_ended() {
+            return self;
+        }
+        Self(format!("{}\nerror: test failed, to rerun pass `{name}`\nerror: 1 target failed:\n", self.0))
+    }
+
     /// The number of passed tests.
     pub(super) fn passed(&self) -> usize {
         self.results("passed").sum()
@@ -12,12 +20,10 @@ impl Transcript {
     /// The names of the failed tests. `None` if these do not explain the failure of the run: something did not compile, a test program
     /// ended before its result, or the line of a failed test is garbled.
     pub(super) fn failed(&self) -> Option<Vec<&str>> {
-        let lines = || self.0.lines();
-        let names = lines().filter_map(|line| line.strip_prefix("test ")?.strip_suffix(" ... FAILED"));
+        let names = self.0.lines().filter_map(|line| line.strip_prefix("test ")?.strip_suffix(" ... FAILED"));
         let names: Vec<&str> = names.map(|name| name.trim_end_matches(" - should panic")).collect();
         let failures: Vec<usize> = self.results("failed").filter(|count| *count > 0).collect();
-        let has_ended = lines().any(|line| line.starts_with("error: ") && line.ends_with(" failed:"));
-        let is_explained = has_ended
+        let is_explained = self.has_ended()
             && self.failed_programs().count() == failures.len()
             && names.len() == failures.iter().sum::<usize>();
         is_explained.then_some(names)
@@ -27,6 +33,11 @@ impl Transcript {
     pub(super) fn failed_programs(&self) -> impl Iterator<Item = &str> {
         let errors = self.0.lines().filter(|line| line.starts_with("error: "));
         errors.filter_map(|line| Some(line.split_once(" to rerun pass ")?.1.trim_matches('`')))
+    }
+
+    /// Whether cargo has come to its list of failed programs.
+    fn has_ended(&self) -> bool {
+        self.0.lines().any(|line| line.starts_with("error: ") && line.ends_with(" failed:"))
     }
 
     /// The number before `word` in the result of each test program.
