@@ -44,6 +44,10 @@ impl Service for Console {
         })
     }
 
+    fn is_probe(&self, path: &str) -> bool {
+        matches!(self.address.inner(path), "/livez" | "/readyz")
+    }
+
     fn refuse(&self, refusal: Refusal) -> Response {
         // In the console, 429 means too many failed logins.
         let status = if matches!(refusal, Refusal::Busy(_)) {
@@ -59,7 +63,7 @@ impl Console {
     /// The response to a request that needs neither its body nor a thread.
     fn answer_at_once(&self, request: &Request) -> Option<Response> {
         // A health probe may send any host name, so these paths skip the host check. The response reveals nothing about a cluster.
-        if matches!(self.address.inner(request.path()), "/livez" | "/readyz") {
+        if self.is_probe(request.path()) {
             return Some(response::whole(StatusCode::OK, TEXT, "ok\n"));
         }
         if ![Method::GET, Method::HEAD, Method::POST].contains(&request.method) {

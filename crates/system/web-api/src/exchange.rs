@@ -36,6 +36,12 @@ pub trait Service: Send + Sync {
     fn refuse_event_source(&self, refusal: Refusal) -> Response {
         self.refuse(refusal)
     }
+
+    /// Whether `path` is that of a health probe. It is answered although too many bytes wait for slow readers: its answer is small,
+    /// and a refusal would restart the process.
+    fn is_probe(&self, _path: &str) -> bool {
+        false
+    }
 }
 
 /// What all connections use.
@@ -125,11 +131,8 @@ impl Peer {
         if self.is_excess {
             return Err(Refusal::Busy("connections"));
         }
-        // The answer to a probe is small, and its refusal would restart the node.
-        let is_probe = self.shared.settings.purpose == Purpose::Pages
-            && ["/livez", "/readyz"].iter().any(|end| request.uri().path().ends_with(end));
         // A response cannot be refused after its request has taken effect, so later requests are.
-        if self.shared.unsent.is_exceeded() && !is_probe {
+        if self.shared.unsent.is_exceeded() && !self.shared.service.is_probe(request.uri().path()) {
             return Err(Refusal::Busy("bytes in flight"));
         }
         if self.shared.settings.purpose == Purpose::Api

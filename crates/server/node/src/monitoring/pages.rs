@@ -85,6 +85,10 @@ impl Service for Pages {
         })
     }
 
+    fn is_probe(&self, path: &str) -> bool {
+        matches!(path, "/livez" | "/readyz")
+    }
+
     fn refuse(&self, refusal: Refusal) -> Response {
         refusal.response(TEXT, format!("{refusal}\n"))
     }

@@ -62,6 +62,10 @@ impl Service for App {
         Box::pin(async move { self.route(request).await.unwrap_or_else(|refusal| self.refuse(refusal)) })
     }
 
+    fn is_probe(&self, path: &str) -> bool {
+        path == "/greet/probe"
+    }
+
     fn refuse(&self, refusal: Refusal) -> Response {
         refusal.response(TEXT, format!("sorry: {refusal}"))
     }

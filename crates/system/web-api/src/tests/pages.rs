@@ -93,5 +93,5 @@ async fn slow_readers_keep_no_probe_from_the_application() {
     let server = pages(Limits { unsent_bytes_max: 100_000, ..Limits::default() });
     let _slow = server.open(&head("GET /stream/flood", &[])).await;
     while !server.ask("GET /greet/a", &[]).await.contains("bytes in flight") {}
-    check(&server.ask("GET /greet/livez", &[]).await, 200, &[]);
+    check(&server.ask("GET /greet/probe", &[]).await, 200, &[]);
 }
