@@ -255,11 +255,18 @@ async fn a_connection_that_is_not_used_is_closed_and_opened_again() {
 
 #[tokio::test]
 async fn a_broker_that_throttles_gets_no_request_for_that_time() {
+    const HOUR: Duration = Duration::from_secs(3600);
     let broker = Broker::start().await;
-    let client = NetworkClient::new(ClientConfig::new(vec![broker.address.clone()], "test"));
-    broker.state().throttle_time_ms = 200;
-    let started = tokio::time::Instant::now();
+    let config = ClientConfig::new(vec![broker.address.clone()], "test");
+    let client = NetworkClient::new(config.connections_max_idle(None));
+    broker.state().throttle_time_ms = 10 * 3_600_000;
     client.refresh(&[], AutoCreate::Forbidden).await.expect("answered");
-    client.refresh(&[], AutoCreate::Forbidden).await.expect("answered");
-    assert!(started.elapsed() >= Duration::from_millis(190), "{:?}", started.elapsed());
+    tokio::time::pause();
+    let mut next = Box::pin(client.refresh(&[], AutoCreate::Forbidden));
+    timeout(9 * HOUR, &mut next).await.expect_err("it is neither answered nor given up");
+    assert_eq!(broker.state().metadata_asked, 1);
+    tokio::time::advance(HOUR).await;
+    // A paused clock would jump to the request's timeout while the answer is in the socket.
+    tokio::time::resume();
+    next.await.expect("answered");
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use config::NodeConfig;
-use controller_node::{NewTopic, QuotaAlteration, QuotaChange};
+use controller_node::{QuotaAlteration, QuotaChange};
 use io::disk::SimulatedDisk;
 use io::{Blocking, Clock, Disk, Entropy};
 use net::client::{ApiConnection, ApiConnectionSettings, ConnectionSettings, Connector};
@@ -13,9 +13,11 @@ use protocol::messages::metadata_request::MetadataRequest;
 use protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use record::{BatchBuilder, BatchOptions};
 use tokio::time::Instant;
-use types::Uuid;
+use types::{NodeId, Uuid};
 
 use crate::assembly::Silent;
+use crate::node_test::{self, NOW_MS};
+use crate::simulated_network::Network;
 use crate::{Descriptors, Environment, Node, ServedNode};
 
 /// Bytes a second. Ten times as much is free after some idle time.
@@ -58,18 +60,22 @@ async fn limit_to(node: &Node, key: &str, value: f64) {
 }
 
 pub(crate) async fn open(node: &ServedNode, client_id: &str) -> ApiConnection {
+    open_by(Connector::Tcp, &node.bootstrap(), client_id).await
+}
+
+async fn open_by(connector: Connector, address: &str, client_id: &str) -> ApiConnection {
     let settings = ApiConnectionSettings {
         client_id: client_id.to_owned(),
         connection: ConnectionSettings::default(),
-        connector: Connector::Tcp,
+        connector,
         login: None,
     };
-    ApiConnection::open(&node.bootstrap(), &settings).await.expect("it listens")
+    ApiConnection::open(address, &settings).await.expect("it listens")
 }
 
 fn produce(topic_id: Uuid, bytes: usize) -> ProduceRequest {
     let mut batch = BatchBuilder::new(BatchOptions::default()).expect("no options are wrong");
-    batch.append(Clock::System.now_ms(), None, Some(&vec![b'x'; bytes]), &[]).expect("it fits");
+    batch.append(NOW_MS, None, Some(&vec![b'x'; bytes]), &[]).expect("it fits");
     let records = batch.build().expect("it can be built");
     let partition = PartitionProduceData { index: 0, records, ..Default::default() };
     let topic = TopicProduceData { topic_id, partition_data: vec![partition], ..Default::default() };
@@ -82,18 +88,21 @@ fn fetch(topic_id: Uuid) -> FetchRequest {
     FetchRequest { max_bytes: 10_000_000, topics: vec![topic], session_epoch: -1, ..Default::default() }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn clients_wait_as_long_as_they_are_told() {
-    let served = start().await;
-    let node = served.node().expect("it has a broker");
-    let topic = NewTopic { name: "t".to_owned(), partitions: 1, replication_factor: 1, ..Default::default() };
+    let mut node = node_test::start(&SimulatedDisk::default()).await;
+    node.open(Silent).await.expect("opened");
+    node_test::create_with(&node, "t", 1, &[]).await;
     let controller = node.controller().expect("its controller is here");
-    let created = controller.create_topics(vec![topic], false).await.expect("decided").remove(0);
-    let topic_id = created.result.expect("there is no such topic yet").id;
-    limit(node, "producer_byte_rate").await;
+    let topic_id = controller.image().topics.id_of("t").expect("just created");
+    limit(&node, "producer_byte_rate").await;
 
-    let (busy, other) = (open(&served, "busy").await, open(&served, "other").await);
-    let busy_elsewhere = open(&served, "busy").await;
+    let network = Network::default();
+    network.listen(NodeId(1), "node:9092", "PLAINTEXT", node.handlers().clone());
+    let open = |client_id| open_by(network.connector(NodeId(2)), "node:9092", client_id);
+    let busy = open("busy").await;
+    let busy_elsewhere = open("busy").await;
+    let other = open("other").await;
     let free = LIMIT as usize * 10;
     let since = Instant::now();
     let answer = busy.call(&produce(topic_id, free + LIMIT as usize / 4)).await.expect("answered");
@@ -102,11 +111,11 @@ async fn clients_wait_as_long_as_they_are_told() {
     let answer = other.call(&produce(topic_id, free)).await.expect("answered");
     assert_eq!(answer.throttle_time_ms, 0, "others are not limited");
     busy.call(&produce(topic_id, 1)).await.expect("answered");
-    // A slow machine can only make the wait longer. The time is told in whole milliseconds.
+    // The time is told in whole milliseconds.
     assert!(since.elapsed() + Duration::from_millis(2) >= told, "it has waited only {:?}", since.elapsed());
 
     // A batch that is larger than the consumer may have at once is sent, and nothing more until that is paid for.
-    limit(node, "consumer_byte_rate").await;
+    limit(&node, "consumer_byte_rate").await;
     let read = |answer: FetchResponse| {
         let partitions = answer.responses.into_iter().flat_map(|topic| topic.partitions);
         let bytes: usize = partitions.filter_map(|it| it.records).map(|records| records.len()).sum();
@@ -118,7 +127,6 @@ async fn clients_wait_as_long_as_they_are_told() {
     assert!(bytes == 0 && wait_ms > 0, "{bytes} bytes, {wait_ms} ms");
     let (bytes, wait_ms) = read(other.call(&fetch(topic_id)).await.expect("answered"));
     assert!(bytes > 2 * free && wait_ms == 0, "{bytes} bytes, {wait_ms} ms");
-    served.stop(Duration::ZERO).await.expect("it stops cleanly");
 }
 
 #[tokio::test(flavor = "multi_thread")]

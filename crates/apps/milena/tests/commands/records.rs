@@ -1,11 +1,10 @@
 //! `milena produce` and `milena consume`.
 
 use std::io::{BufRead, BufReader};
+use std::net::TcpListener;
 use std::process::Stdio;
-use std::time::Duration;
 
 use rustix::process::Signal;
-use tokio::time::Instant;
 
 use crate::commands::node::{Node, milena, run};
 use crate::commands::ports;
@@ -110,19 +109,18 @@ fn a_dry_run_sends_nothing_and_says_what_is_wrong() {
 
 #[test]
 fn who_sends_waits_for_a_cluster_no_longer_than_was_said() {
-    let node = node();
-    let file = node.directory().join("lines");
+    let file = tempfile::NamedTempFile::new().expect("a temporary file");
     std::fs::write(&file, "a\n").expect("written");
-    let send = ["produce", "t", file.to_str().expect("text"), "--timeout", "300ms", "--bootstrap-server"];
-    let begun = Instant::now();
+    let send =
+        ["produce", "t", file.path().to_str().expect("text"), "--timeout", "300ms", "--bootstrap-server"];
     let nobody = run(milena().args(send).arg(ports::reserve().to_string()));
-    node.hang();
-    let silent = run(milena().args(send).arg(&node.bootstrap));
-    node.go_on();
     assert_eq!(nobody.code, Some(6), "{}", nobody.err);
-    assert_eq!(silent.code, Some(7), "{}", silent.err);
-    // Kafka's producer waits for up to a minute.
-    assert!(begun.elapsed() < Duration::from_secs(30), "{:?}", begun.elapsed());
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let silent = run(milena().args(send).arg(listener.local_addr().expect("bound").to_string()));
+    assert!(silent.code == Some(7) && silent.err.contains("within 300 ms"), "{silent:?}");
+    // The first attempt uses up the time. Kafka's producer would try again for a minute.
+    listener.set_nonblocking(true).expect("it is open");
+    assert_eq!(listener.incoming().map_while(Result::ok).count(), 1);
 }
 
 #[test]

@@ -181,9 +181,9 @@ async fn sending_waits_no_longer_than_max_block() {
     assert_eq!(offset(send(&impatient, &"z".repeat(180)).await).await, Some(Offset(1)));
 
     let nowhere = ProducerRecord { topic: "nowhere", value: Some(b"v"), ..ProducerRecord::default() };
-    let begun = tokio::time::Instant::now();
-    let refused = impatient.send(nowhere).await.map(|_| ());
-    assert!(refused.is_err() && begun.elapsed() < Duration::from_secs(10), "{refused:?}");
+    tokio::time::pause();
+    let refused = tokio::time::timeout(Duration::from_millis(510), impatient.send(nowhere)).await;
+    assert!(refused.expect("max.block.ms ends first").is_err());
 }
 
 /// Marks records, and notes their outcomes.

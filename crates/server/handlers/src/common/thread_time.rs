@@ -30,15 +30,10 @@ mod tests {
         assert_eq!(measured(waiting).await, ((), Duration::ZERO));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn work_counts() {
         let work = Duration::from_millis(2);
-        let working = async {
-            let started_at = Instant::now();
-            while started_at.elapsed() < work {
-                std::hint::spin_loop();
-            }
-        };
-        assert!(measured(working).await.1 >= work);
+        // `advance` moves the clock while it is polled, as work does.
+        assert_eq!(measured(tokio::time::advance(work)).await, ((), work));
     }
 }

@@ -397,7 +397,19 @@ async fn a_lowered_limit_closes_what_is_above_it() {
     server.shutdown(Duration::ZERO).await;
 }
 
-#[tokio::test]
+/// Waits for real sockets while the paused clock moves in steps. Left alone, it would jump to the next timeout.
+async fn in_steps<T>(step: Duration, work: impl Future<Output = T>) -> T {
+    let mut work = std::pin::pin!(work);
+    loop {
+        tokio::select! {
+            biased;
+            done = &mut work => return done,
+            () = tokio::time::advance(step) => {}
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn connections_above_the_rate_of_a_listener_are_served_later() {
     let limits = ConnectionLimits {
         max_creation_rate_per_listener: [("TEST".to_owned(), 1.0)].into(),
@@ -407,28 +419,38 @@ async fn connections_above_the_rate_of_a_listener_are_served_later() {
     let server = Server::new(ServerSettings {
         connection_limits: limits,
         connection_rate_windows: windows,
+        connections_max_idle: None,
         ..ServerSettings::default()
     });
     let address = listen(&server, "TEST", echo()).await;
     let since = tokio::time::Instant::now();
     for _ in 0..3 {
-        assert!(is_served(&mut connect(address).await).await);
+        let answer = async { connect(address).await.read_u8().await };
+        in_steps(Duration::from_millis(1), answer).await.expect("it is served");
     }
     assert!(since.elapsed() >= windows.size, "{:?}", since.elapsed());
     server.shutdown(Duration::ZERO).await;
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn an_address_above_its_rate_is_turned_away_after_a_moment() {
     let server = Server::new(ServerSettings::default());
     let address = listen(&server, "TEST", echo()).await;
     server.set_address_rates(AddressRates { default: Some(0.1), ..AddressRates::default() });
-    assert!(is_served(&mut connect(address).await).await, "one connection in ten seconds");
-    let since = tokio::time::Instant::now();
-    assert!(!is_served(&mut connect(address).await).await);
-    assert!(since.elapsed() >= Duration::from_millis(990), "{:?}", since.elapsed());
-    assert_eq!(server.counters("TEST").connections_rejected(), 1);
+    let first = async { is_served(&mut connect(address).await).await };
+    assert!(in_steps(Duration::ZERO, first).await, "one connection in ten seconds");
+    let rejected = async |count| {
+        let stream = connect(address).await;
+        while server.counters("TEST").connections_rejected() != count {
+            tokio::task::yield_now().await;
+        }
+        stream
+    };
+    let mut second = in_steps(Duration::ZERO, rejected(1)).await;
+    tokio::time::timeout(Duration::from_millis(990), second.read_u8()).await.expect_err("it is held");
+    tokio::time::advance(Duration::from_millis(20)).await;
+    assert!(!in_steps(Duration::ZERO, is_served(&mut second)).await);
     // A connection that waits for its end does not keep the server from ending.
-    let _waiting = connect(address).await;
-    server.shutdown(Duration::from_secs(600)).await;
+    let _waiting = in_steps(Duration::ZERO, rejected(2)).await;
+    in_steps(Duration::ZERO, server.shutdown(Duration::from_secs(600))).await;
 }
