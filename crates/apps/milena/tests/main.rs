@@ -5,5 +5,6 @@ mod commands;
 mod commands_page;
 mod documents;
 mod few_descriptors;
+mod polling;
 mod start_failures;
 mod supervised;

@@ -130,8 +130,15 @@ fn log_bytes(node: &Node) -> Vec<u8> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_was_acknowledged_survives_whatever_fails() {
-    for seed in 0..100 {
+async fn what_was_acknowledged_survives_whatever_fails_first_half() {
+    for seed in 0..50 {
+        run(seed).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn what_was_acknowledged_survives_whatever_fails_second_half() {
+    for seed in 50..100 {
         run(seed).await;
     }
 }

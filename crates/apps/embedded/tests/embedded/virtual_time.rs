@@ -58,8 +58,8 @@ async fn a_member_that_is_gone_is_a_member_until_its_session_ends() {
 
 #[tokio::test]
 async fn a_group_expires_with_its_offsets() {
-    let node =
-        Milena::builder().virtual_clock().set("offsets.retention.minutes", 30).start().expect("started");
+    let builder = Milena::builder().virtual_clock().set("offsets.topic.num.partitions", 1);
+    let node = builder.set("offsets.retention.minutes", 30).start().expect("started");
     create(&node, "t", &[]).await;
     let commit = OffsetToCommit { offset: Offset(0), leader_epoch: None, metadata: String::new() };
     let offsets = BTreeMap::from([(TopicPartition::new("t", 0), commit)]);

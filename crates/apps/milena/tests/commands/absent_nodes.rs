@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use crate::commands::node::{Node, milena};
+use crate::polling::pause;
 
 #[test]
 fn a_new_broker_does_not_get_the_id_of_one_that_has_the_only_records() {
@@ -19,7 +20,9 @@ fn a_new_broker_does_not_get_the_id_of_one_that_has_the_only_records() {
     }
     first.refused(&["node", "unregister", "2"], 4, "): 2 records, ");
     second.stop();
-    while first.answer(&["node", "list"])[1]["state"] != "fenced" {}
+    while first.answer(&["node", "list"])[1]["state"] != "fenced" {
+        pause();
+    }
     let told = first.ask(&["node", "unregister", "2"]);
     assert_eq!((told.code, told.out.as_str()), (Some(0), "node 2 unregistered\n"), "{told:?}");
     for words in ["node 2 has the only complete replica of 1 partition (single-", "): about 2 records, "] {
@@ -50,7 +53,9 @@ fn a_broker_serves_its_first_producer_while_the_only_controller_is_away() {
     let second = first.joined_by_another();
     second.done(&["topic", "create", "flights", "-p", "1", "--replication-factor", "2"]);
     let troubled = || second.answer(&["partition", "list", "--troubled"]);
-    while troubled().as_array().is_none_or(|partitions| !partitions.is_empty()) {}
+    while troubled().as_array().is_none_or(|partitions| !partitions.is_empty()) {
+        pause();
+    }
     first.stop();
     let sent = second.ask_with_input(&["produce", "flights"], b"LH1\n");
     assert_eq!(sent.code, Some(0), "{}", sent.err);
@@ -61,7 +66,9 @@ fn cancellations_and_elections_that_give_up_records_say_so_first() {
     let first = Node::start();
     let (second, third) = (first.joined_by_another(), first.joined_by_another());
     let await_partition = |field: &str, value: serde_json::Value| {
-        while first.answer(&["partition", "list", "t"])[0][field] != value {}
+        while first.answer(&["partition", "list", "t"])[0][field] != value {
+            pause();
+        }
     };
     first.done(&["topic", "create", "t", "-p", "1", "-r", "1", "-c", "min.insync.replicas=1"]);
     first.done(&["partition", "reassign", "t-0=2"]);
@@ -69,7 +76,9 @@ fn cancellations_and_elections_that_give_up_records_say_so_first() {
     second.ask_with_input(&["produce", "t"], b"a\nb\n");
     third.kill();
     first.done(&["partition", "reassign", "t-0=1,3"]);
-    while first.answer(&["partition", "list", "t"])[0]["in_sync_replicas"][1].is_null() {}
+    while first.answer(&["partition", "list", "t"])[0]["in_sync_replicas"][1].is_null() {
+        pause();
+    }
     second.kill();
     await_partition("in_sync_replicas", json!([1]));
 
@@ -83,7 +92,9 @@ fn cancellations_and_elections_that_give_up_records_say_so_first() {
         let key = "unclean.leader.election.enable";
         first.done(&["config", "set", "topic", "t", &format!("{key}={value}")]);
         let is_set = |line: &str| line.contains(key) && line.contains(value);
-        while !first.done(&["config", "describe", "topic", "t"]).lines().any(is_set) {}
+        while !first.done(&["config", "describe", "topic", "t"]).lines().any(is_set) {
+            pause();
+        }
     };
     allow_unclean("true");
     let told = first.ask(&["partition", "reassign", "t-0="]);

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 
 use crate::commands::node::Node;
+use crate::polling::pause;
 
 /// One field of each item.
 fn each<'a>(items: &'a Value, field: &str) -> Vec<&'a Value> {
@@ -33,7 +34,9 @@ fn a_cluster_that_has_lost_nodes_says_which_and_what_helps() {
     third.kill();
 
     for node in [&first, &second] {
-        while each(&node.answer(&["node", "list"]), "state")[2] != "fenced" {}
+        while each(&node.answer(&["node", "list"]), "state")[2] != "fenced" {
+            pause();
+        }
         let troubled = node.answer(&["partition", "list", "--troubled"]);
         let mut states = each(&troubled, "state");
         states.retain(|state| *state != "under-replicated");

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::commands::node::{Node, milena, run};
 use crate::commands::ports;
+use crate::polling::pause;
 
 fn found<'a>(findings: &'a Value, check: &str) -> Vec<&'a Value> {
     let findings = findings.as_array().expect("a list");
@@ -73,7 +74,7 @@ fn a_group_that_waits_is_told_by_why() {
     // Joins, and is stopped: the group then waits for it when another one comes.
     let mut first = node.command(&["consume", "t", "--group", "g"]).spawn().expect("the binary runs");
     while node.ask(&["group", "describe", "g", "-o", "template={state}"]).out != "Stable\n" {
-        std::thread::yield_now();
+        pause();
     }
     crate::commands::node::signal(&first, rustix::process::Signal::STOP);
     let mut second = node.command(&["consume", "t", "--group", "g"]).spawn().expect("the binary runs");

@@ -2,6 +2,7 @@
 
 use crate::commands::node::{Node, milena, run};
 use crate::commands::ports;
+use crate::polling::pause;
 
 #[test]
 fn a_cluster_whose_controllers_are_not_reached_is_not_joined() {
@@ -48,7 +49,9 @@ fn a_cluster_of_three_loses_a_broker_and_no_record() {
     // The first one continues alone, once it knows that the others will not come back.
     third.kill();
     for lost in ["2", "3"] {
-        while first.ask(&["node", "unregister", lost]).code != Some(0) {}
+        while first.ask(&["node", "unregister", lost]).code != Some(0) {
+            pause();
+        }
     }
     let sent = first.ask_with_input(&["produce", "flights"], b"LH5\n");
     assert_eq!(sent.code, Some(0), "{}", sent.err);
@@ -77,7 +80,9 @@ fn a_broker_that_has_lost_its_disks_is_replaced_unless_it_alone_had_records() {
     assert_eq!(sent.code, Some(0), "{}", sent.err);
     first.done(&["topic", "create", "single", "-p", "3", "--replication-factor", "1"]);
     second.kill();
-    while first.answer(&["node", "list"])[1]["state"] != "fenced" {}
+    while first.answer(&["node", "list"])[1]["state"] != "fenced" {
+        pause();
+    }
 
     let directory = tempfile::tempdir().expect("a temporary directory");
     let data = directory.path().join("data");
@@ -98,7 +103,9 @@ fn a_broker_that_has_lost_its_disks_is_replaced_unless_it_alone_had_records() {
     let _replaced = Node::start_by(&mut replacement());
     // It copies what the other nodes have.
     let troubled = || first.answer(&["partition", "list", "--troubled"]);
-    while troubled().as_array().is_none_or(|partitions| !partitions.is_empty()) {}
+    while troubled().as_array().is_none_or(|partitions| !partitions.is_empty()) {
+        pause();
+    }
     let partitions = first.answer(&["partition", "list", "flights"]);
     let states: Vec<_> = partitions.as_array().into_iter().flatten().map(|it| it["state"].clone()).collect();
     assert_eq!(states, ["in sync"; 3], "{partitions}");
@@ -117,7 +124,9 @@ fn a_topic_from_the_time_of_a_single_node_gets_replicas_on_the_others() {
         let partitions = partitions.as_array().into_iter().flatten();
         partitions.map(|it| it["in_sync_replicas"].as_array().map_or(0, Vec::len)).collect::<Vec<_>>()
     };
-    while in_sync() != [3, 3] {}
+    while in_sync() != [3, 3] {
+        pause();
+    }
 }
 
 #[test]

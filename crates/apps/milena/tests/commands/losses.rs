@@ -1,6 +1,7 @@
 //! Commands say what they will delete, dry runs fail where the commands will, and results with gaps say so.
 
 use crate::commands::node::Node;
+use crate::polling::pause;
 
 /// A node whose retention never runs during a test.
 fn node(options: &[&str]) -> Node {
@@ -83,7 +84,9 @@ fn results_say_what_a_stopped_broker_would_have_added() {
     let on_first = |group: &&str| first.answer(&["group", "describe", group])[0]["coordinator"] == 1;
     let group = ["a", "b"].into_iter().find(on_first).expect("each broker coordinates one of them");
     second.stop();
-    while first.done(&words("partition list t* --troubled -o name")).is_empty() {}
+    while first.done(&words("partition list t* --troubled -o name")).is_empty() {
+        pause();
+    }
     first.refused(
         &words("group list"),
         6,

@@ -6,6 +6,7 @@ use std::process::Child;
 use serde_json::{Value, json};
 
 use crate::commands::node::{Node, milena, run};
+use crate::polling::pause;
 
 /// Creates a topic with 1 MB in each partition, and returns its records.
 fn fill(node: &Node, topic: &str, partitions: usize, factor: &str) -> Vec<String> {
@@ -44,6 +45,7 @@ fn await_disks(node: &Node, expected: &[(u64, &str)]) {
             return;
         }
         assert!(began.elapsed().as_secs() < 120, "{now:?}, and not {expected:?}");
+        pause();
     }
 }
 
@@ -94,7 +96,9 @@ fn a_new_broker_gets_its_share_and_gives_it_back() {
     await_disks(&first, &[(2, "online"), (2, "online")]);
     for resource in [["topic", "t"], ["broker", "2"]] {
         let describe = [&["config", "describe"][..], &resource].concat();
-        while first.done(&describe).contains("throttled") {}
+        while first.done(&describe).contains("throttled") {
+            pause();
+        }
     }
     first.done(&["balance", "--undo"]);
     await_disks(&first, &[(4, "online"), (0, "online")]);
@@ -115,7 +119,9 @@ fn a_drained_broker_stays_empty_and_can_leave() {
     await_disks(&first, &[(1, "online"), (1, "online")]);
     first.done(&["config", "set", "topic", "t", "leader.replication.throttled.replicas=0:2,1:2"]);
     let settings = || first.done(&["config", "describe", "topic", "t"]);
-    while !settings().contains("0:2,1:2") {}
+    while !settings().contains("0:2,1:2") {
+        pause();
+    }
     let own = settings();
     let told = first.ask(&["node", "drain", "2"]);
     assert!(told.code == Some(0) && told.err.contains("node 2 is empty"), "{told:?}");
@@ -123,11 +129,15 @@ fn a_drained_broker_stays_empty_and_can_leave() {
     await_disks(&first, &[(6, "online"), (0, "cordoned")]);
     assert_eq!(settings(), own);
     second.stop();
-    while first.answer(&["node", "list"])[1]["state"] != "fenced" {}
+    while first.answer(&["node", "list"])[1]["state"] != "fenced" {
+        pause();
+    }
     first.refused(&["balance", "--undo"], 4, " needs node 2");
     let found = first.ask(&["doctor"]).out;
     assert!(found.contains("remove it: milena node unregister 2"), "{found}");
-    while first.ask(&["node", "unregister", "2"]).code != Some(0) {}
+    while first.ask(&["node", "unregister", "2"]).code != Some(0) {
+        pause();
+    }
     assert_eq!(records(&first, "t"), written);
 }
 
@@ -141,14 +151,18 @@ fn balancing_elects_the_leaders_of_its_plan_and_is_not_undone_without_leaders() 
         |field: &str, value: Value| while first.answer(&["node", "list"])[1][field] != value {};
     await_second("in_sync_replicas", 2.into());
     // A plan reads the topics from either broker.
-    while second.answer(&["node", "list"])[1]["in_sync_replicas"] != 2 {}
+    while second.answer(&["node", "list"])[1]["in_sync_replicas"] != 2 {
+        pause();
+    }
     let plan = first.answer(&["balance"]);
     assert_eq!((&plan["moves"], &plan["elections"]), (&json!([]), &json!(["t-1"])), "{plan}");
     await_second("leaders", 1.into());
 
     first.done(&["partition", "reassign", "t-0=1", "t-1=1"]);
     await_second("replicas", 0.into());
-    while second.answer(&["node", "list"])[1]["replicas"] != 0 {}
+    while second.answer(&["node", "list"])[1]["replicas"] != 0 {
+        pause();
+    }
     first.done(&["balance"]);
     second.kill();
     await_second("state", "fenced".into());

@@ -8,6 +8,7 @@ use tokio::time::Instant;
 
 use crate::commands::node::{Node, Told, run};
 use crate::commands::queues::worker::{REJECT, Worker};
+use crate::polling::pause;
 
 const SMALL: [&str; 6] = [
     "--override=offsets.topic.num.partitions=1",
@@ -40,6 +41,7 @@ fn until(node: &Node, line: &str, text: &str) -> Told {
             return told;
         }
         assert!(began.elapsed() < Duration::from_secs(60), "{line}: {told:?}");
+        pause();
     }
 }
 

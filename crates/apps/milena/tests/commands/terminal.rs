@@ -11,6 +11,7 @@ use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{LocalModes, tcgetattr};
 
 use crate::commands::node::{Node, milena, signal};
+use crate::polling::pause;
 
 /// A pseudoterminal: the side of the user, and that of the programs.
 pub(super) struct Terminal {
@@ -122,7 +123,9 @@ fn a_person_is_asked_before_the_node_with_an_only_replica_is_unregistered() {
     let second = first.joined_by_another();
     first.done(&["topic", "create", "t", "-p", "2", "--replication-factor", "1"]);
     second.kill();
-    while first.answer(&["node", "list"])[1]["state"] != "fenced" {}
+    while first.answer(&["node", "list"])[1]["state"] != "fenced" {
+        pause();
+    }
     for (answer, code) in [("\n", 2), ("y\n", 0)] {
         let mut terminal = Terminal::new();
         let end = || Stdio::from(terminal.program.try_clone().expect("a descriptor is free"));

@@ -8,6 +8,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::node::Node;
+use crate::polling::pause;
 
 pub(super) fn words(line: &str) -> Vec<&str> {
     line.split(' ').collect()
@@ -43,7 +44,7 @@ pub(super) fn wait_until(what: &str, is_reached: &dyn Fn() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(120);
     while !is_reached() {
         assert!(Instant::now() < deadline, "{what}");
-        std::thread::yield_now();
+        pause();
     }
 }
 

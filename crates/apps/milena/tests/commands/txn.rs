@@ -17,6 +17,7 @@ use types::{ErrorCode, ProducerEpoch, ProducerId, Sequence};
 
 use crate::commands::node::Node;
 use crate::commands::wire::Wire;
+use crate::polling::pause;
 
 /// A transactional producer with the oldest protocol that every broker supports: it adds partitions to its transaction
 /// explicitly.
@@ -179,7 +180,9 @@ fn what_ends_in_markers_and_aborted_records_is_read_to_its_end() {
         producer.produce(partition);
         producer.end(committed);
         let ending = ["txn", "list", "--state", "PrepareCommit,PrepareAbort", "-o", "name"];
-        while !node.done(&ending).is_empty() {}
+        while !node.done(&ending).is_empty() {
+            pause();
+        }
     }
     let read = ["consume", "t", "--from-beginning", "--exit-at-end", "--read-committed"];
     assert_eq!(node.done(&read), "value\n");

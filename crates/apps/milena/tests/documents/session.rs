@@ -21,6 +21,7 @@ use tokio::time::Instant;
 use crate::documents::fence::Fence;
 use crate::documents::pages;
 use crate::documents::transcript::{self, Step};
+use crate::polling::pause;
 
 /// A time limit for slow machines; a successful test does not need it.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -206,6 +207,7 @@ impl Session {
             if fits || begun.elapsed() > TIMEOUT {
                 return (fits, ended, printed);
             }
+            pause();
         }
     }
 

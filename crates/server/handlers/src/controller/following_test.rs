@@ -298,18 +298,23 @@ fn log_bytes(disk: &Disk) -> Vec<u8> {
     segments.iter().flat_map(|name| disk.read(&Path::new(DIRECTORY).join(name)).expect("there")).collect()
 }
 
-#[tokio::test(start_paused = true)]
-async fn a_follower_ends_with_the_controllers_metadata_whatever_fails() {
-    let mut snapshots_fetched = 0;
-    for seed in 0..15 {
-        let mut world = World::new(seed).await;
-        for step in 0..30 {
-            world.step(step).await;
-        }
-        world.settle(seed).await;
-        let first = Path::new(DIRECTORY).join("00000000000000000000.log");
-        snapshots_fetched += usize::from(!Disk::Simulated(world.disk.clone()).exists(&first));
+/// Plays a seed, and returns whether the follower's log begins with a snapshot.
+#[tokio::main(flavor = "current_thread", start_paused = true)]
+async fn play(seed: u64) -> bool {
+    let mut world = World::new(seed).await;
+    for step in 0..30 {
+        world.step(step).await;
     }
+    world.settle(seed).await;
+    let first = Path::new(DIRECTORY).join("00000000000000000000.log");
+    !Disk::Simulated(world.disk.clone()).exists(&first)
+}
+
+#[test]
+fn a_follower_ends_with_the_controllers_metadata_whatever_fails() {
+    let threads: Vec<_> = (0..15).map(|seed| std::thread::spawn(move || play(seed))).collect();
+    let snapshots_fetched: usize =
+        threads.into_iter().map(|it| usize::from(it.join().expect("no seed fails"))).sum();
     assert!(snapshots_fetched > 0, "some logs begin with a snapshot");
 }
 

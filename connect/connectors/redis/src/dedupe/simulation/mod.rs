@@ -25,7 +25,10 @@ const TURNS_MAX: i64 = 20_000;
 #[test]
 fn no_commit_passes_an_id_that_is_not_delivered() {
     let repeats = |seed: &u64| play(*seed, 600).state.lock().delivered.iter().any(|count| *count > 1);
-    assert!((0..1000).filter(repeats).count() > 100, "the faults cause doubt");
+    let threads = [0..250, 250..500, 500..750, 750..1000]
+        .map(|seeds| std::thread::spawn(move || seeds.filter(repeats).count()));
+    let repeating: usize = threads.into_iter().map(|it| it.join().expect("no seed fails")).sum();
+    assert!(repeating > 100, "the faults cause doubt");
 }
 
 #[test]

@@ -9,6 +9,7 @@ use super::visitor::{Visitor, form};
 use super::{logins, node_with};
 use crate::commands::node::{Node, milena, signal};
 use crate::commands::ports;
+use crate::polling::pause;
 
 const REGISTRY: &str = "--override=milena.registry.listener=127.0.0.1:0";
 
@@ -137,7 +138,9 @@ fn users_have_their_own_rights_at_the_registry() {
 
     let ann = log_in("ann", password);
     // The registry learns of a new ACL after a while.
-    while ann.api("/subjects")["subjects_count"] == 0 {}
+    while ann.api("/subjects")["subjects_count"] == 0 {
+        pause();
+    }
     assert_eq!(ann.api("/topics/t/records/0/0")["record"]["value_schema_id"], 1);
     assert!(ann.api("/topics/t/records/0/3")["record"]["value_error"].is_string());
     assert_eq!(

@@ -3,6 +3,7 @@
 use super::Site;
 use crate::commands::node::{milena, run};
 use crate::commands::ports;
+use crate::polling::pause;
 
 #[test]
 fn the_option_comes_before_the_variable_the_context_and_the_file() {
@@ -67,7 +68,9 @@ fn the_login_of_the_cluster_is_used_and_a_dry_run_knows_its_rights() {
     site.ends("schema list", 5, "--command-config");
     site.done("topic create t --command-config admin");
     site.done("acl allow ann read --topic t --command-config admin");
-    while site.done("topic list -o name --command-config ann").is_empty() {}
+    while site.done("topic list -o name --command-config ann").is_empty() {
+        pause();
+    }
     site.refused("schema register t-value order.avsc --command-config ann", 5, "");
     site.done("schema register t-value order.avsc --command-config admin --dry-run");
     site.done("schema register t-value order.avsc --command-config admin");

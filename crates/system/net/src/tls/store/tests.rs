@@ -36,55 +36,66 @@ fn common_names(certificates: &[rustls::pki_types::CertificateDer<'_>]) -> Vec<S
     certificates.iter().map(|der| read(der)).collect()
 }
 
+/// RC2 and 3DES.
+#[test]
+fn what_keytool_wrote_in_java_8_to_15_is_read() {
+    // The switch `legacy` would also fix the number of rounds.
+    let algorithms = "-storetype PKCS12 -J-Dkeystore.pkcs12.certProtectionAlgorithm=PBEWithSHA1AndRC2_40 \
+                      -J-Dkeystore.pkcs12.macAlgorithm=HmacPBESHA1";
+    check_keytool("old", "-storetype PKCS12 -J-Dkeystore.pkcs12.legacy", algorithms);
+}
+
+/// AES.
 #[test]
 fn what_keytool_writes_is_read() {
+    check_keytool("new", "-storetype PKCS12", "-storetype PKCS12");
+}
+
+/// The default of Java 8.
+#[test]
+fn what_keytool_writes_as_jks_is_read() {
+    check_keytool("jks", "-storetype JKS", "-storetype JKS");
+}
+
+/// Reads a key store that keytool makes with the options `kind`, and a trust store with `trust_kind`.
+fn check_keytool(name: &str, kind: &str, trust_kind: &str) {
+    // The trust store is read many times, so only the key store has Java's up to 100,000 rounds of hashing.
+    const FEW_ROUNDS: &str =
+        "-J-Dkeystore.pkcs12.certPbeIterationCount=10 -J-Dkeystore.pkcs12.macIterationCount=10";
     let directory = tempfile::tempdir().unwrap();
     let run = |command: &str| run(directory.path(), command);
-    // As Java 8 to 15 wrote PKCS12 (RC2 and 3DES), as later ones do (AES), and as Java 8 did by default.
-    let kinds = [
-        ("-storetype PKCS12 -J-Dkeystore.pkcs12.legacy", "old"),
-        ("-storetype PKCS12", "new"),
-        ("-storetype JKS", "jks"),
-    ];
-    for (kind, name) in kinds {
-        let store = format!("{kind} -keystore {name} -storepass {PASSWORD}");
-        let key_password = if name == "jks" { "key-secret" } else { PASSWORD };
-        let made = run(&format!(
-            "keytool -genkeypair -alias node -keyalg EC -groupname secp256r1 -dname CN=kafka1,O=Example {store} -keypass {key_password}"
-        ));
-        if !made {
-            return;
-        }
-        run(&format!("keytool -exportcert -rfc -alias node -file {name}.pem {store}"));
-        run(&format!(
-            "keytool -importcert -noprompt -alias friend -file {name}.pem {kind} -keystore {name}.trust -storepass {PASSWORD}"
-        ));
+    let store = format!("{kind} -keystore {name} -storepass {PASSWORD}");
+    let key_password = if name == "jks" { "key-secret" } else { PASSWORD };
+    let made = run(&format!(
+        "keytool -genkeypair -alias node -keyalg EC -groupname secp256r1 -dname CN=kafka1,O=Example {store} -keypass {key_password}"
+    ));
+    if !made {
+        return;
+    }
+    run(&format!("keytool -exportcert -rfc -alias node -file {name}.pem {store}"));
+    run(&format!(
+        "keytool -importcert -noprompt -alias friend -file {name}.pem {trust_kind} {FEW_ROUNDS} -keystore {name}.trust -storepass {PASSWORD}"
+    ));
 
-        let bytes = std::fs::read(directory.path().join(name)).unwrap();
-        let read = Store::read(&bytes, Some(PASSWORD), Some(key_password))
-            .unwrap_or_else(|error| panic!("{name}: {error}"));
-        assert_eq!(read.keys.len(), 1, "{name}");
-        assert_eq!(common_names(&read.keys[0].certificates), ["kafka1"]);
-        assert!(read.trusted.is_empty(), "the certificate of a key is no entry of its own");
-        KeyManager::new(read, &crate::tls::provider()).unwrap_or_else(|error| panic!("{name}: {error}"));
-        assert_eq!(
-            Store::read(&bytes, Some("wrong"), None).map(drop),
-            Err(StoreError::WrongPassword),
-            "{name}"
-        );
+    let bytes = std::fs::read(directory.path().join(name)).unwrap();
+    let read = Store::read(&bytes, Some(PASSWORD), Some(key_password))
+        .unwrap_or_else(|error| panic!("{name}: {error}"));
+    assert_eq!(read.keys.len(), 1, "{name}");
+    assert_eq!(common_names(&read.keys[0].certificates), ["kafka1"]);
+    assert!(read.trusted.is_empty(), "the certificate of a key is no entry of its own");
+    KeyManager::new(read, &crate::tls::provider()).unwrap_or_else(|error| panic!("{name}: {error}"));
+    assert_eq!(Store::read(&bytes, Some("wrong"), None).map(drop), Err(StoreError::WrongPassword), "{name}");
 
-        let trust = std::fs::read(directory.path().join(format!("{name}.trust"))).unwrap();
-        let read =
-            Store::read(&trust, Some(PASSWORD), None).unwrap_or_else(|error| panic!("{name}: {error}"));
-        assert_eq!(common_names(&read.into_trusted()), ["kafka1"], "{name}");
-        // Cut anywhere, and with a byte changed anywhere, it is refused or read, and nothing worse.
-        for at in (0..trust.len()).step_by(7) {
-            assert!(Store::read(&trust[..at], Some(PASSWORD), None).is_err(), "{name} {at}");
-            let mut changed = trust.clone();
-            changed[at] ^= 0x55;
-            if at % 35 == 0 {
-                let _ = Store::read(&changed, Some(PASSWORD), None);
-            }
+    let trust = std::fs::read(directory.path().join(format!("{name}.trust"))).unwrap();
+    let read = Store::read(&trust, Some(PASSWORD), None).unwrap_or_else(|error| panic!("{name}: {error}"));
+    assert_eq!(common_names(&read.into_trusted()), ["kafka1"], "{name}");
+    // Cut anywhere, and with a byte changed anywhere, it is refused or read, and nothing worse.
+    for at in (0..trust.len()).step_by(7) {
+        assert!(Store::read(&trust[..at], Some(PASSWORD), None).is_err(), "{name} {at}");
+        let mut changed = trust.clone();
+        changed[at] ^= 0x55;
+        if at % 35 == 0 {
+            let _ = Store::read(&changed, Some(PASSWORD), None);
         }
     }
 }

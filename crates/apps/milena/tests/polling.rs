@@ -1,0 +1,6 @@
+//! Waiting for a state that other processes only show when they are asked.
+
+/// Leaves the cores to the nodes before a condition is checked again: most checks start a process. No result may depend on this time.
+pub(crate) fn pause() {
+    std::thread::park_timeout(std::time::Duration::from_millis(100));
+}
