@@ -92,11 +92,18 @@ impl Controller {
             return Vec::new();
         }
         let cleared: Vec<ClearElrRecord> = altered.iter().filter_map(forgets_eligible).collect();
-        let is_cleared = |name: &str| {
-            cleared.iter().any(|record| record.topic_name.is_empty() || record.topic_name == name)
+        let topics = &self.image().topics;
+        let names = types::SortedSet::from_iter(cleared.iter().map(|record| record.topic_name.as_str()));
+        // The empty name means all topics.
+        let kept: Vec<MetadataRecord> = if names.contains("") {
+            topics.iter().flat_map(|topic| kept_eligible(topic)).collect()
+        } else {
+            names
+                .iter()
+                .filter_map(|name| topics.by_name(name))
+                .flat_map(|topic| kept_eligible(topic))
+                .collect()
         };
-        let topics = self.image().topics.iter().filter(|topic| is_cleared(&topic.name));
-        let kept: Vec<MetadataRecord> = topics.flat_map(|topic| kept_eligible(topic)).collect();
         cleared.into_iter().map(MetadataRecord::from).chain(kept).collect()
     }
 
