@@ -90,6 +90,8 @@ jobs:
         with:
           persist-credentials: false
       - run: cargo build --profile simulation --package sim
+      - name: the first seeds keep every promise
+        run: target/simulation/sim 0 ${{ matrix.mode }} --seeds $((${{ matrix.seeds }} / 10)) --keep-going
       - name: new seeds keep every promise, and repeat their runs
         run: |
           sim() { target/simulation/sim "$((GITHUB_RUN_NUMBER * 10000))" ${{ matrix.mode }} "$@"; }

@@ -15,39 +15,34 @@ use sim::{
 
 use crate::repetition::twice;
 
-/// Seeds of the test tier: so many in each of the tests below, so that they run in parallel.
-const SEEDS_PER_TEST: u64 = 40;
+/// Enough to find the bugs above.
+const SEEDS: u64 = 20;
 
-fn check(part: u64, run: fn(u64) -> Result<Report, Box<Failure>>) -> Counts {
+fn check(run: fn(u64) -> Result<Report, Box<Failure>>) -> Counts {
     let mut counts = Counts::default();
-    for seed in part * SEEDS_PER_TEST..(part + 1) * SEEDS_PER_TEST {
+    for seed in 0..SEEDS {
         match run(seed) {
             Ok(report) => counts.add(&report.counts),
             Err(failure) => panic!("{failure}"),
         }
     }
     // Events that did not happen prove nothing.
-    assert!(counts.deaths > 15 && counts.power_cuts > 1 && counts.connections_cut > 15, "{counts:?}");
-    assert!(counts.records_acknowledged > 1_000 && counts.commits > 100, "{counts:?}");
-    assert!(counts.transactions_committed > 20 && counts.transactions_aborted > 5, "{counts:?}");
+    assert!(counts.deaths > 7 && counts.power_cuts > 0 && counts.connections_cut > 7, "{counts:?}");
+    assert!(counts.records_acknowledged > 500 && counts.commits > 50, "{counts:?}");
+    assert!(counts.transactions_committed > 10 && counts.transactions_aborted > 2, "{counts:?}");
     counts
 }
 
 #[test]
-fn a_cluster_keeps_every_promise_first_half() {
-    check(0, run_cluster);
-}
-
-#[test]
-fn a_cluster_keeps_every_promise_second_half() {
-    check(1, run_cluster);
+fn a_cluster_keeps_every_promise() {
+    check(run_cluster);
 }
 
 #[test]
 fn a_cluster_with_several_controllers_keeps_every_promise() {
-    let counts = check(0, run_quorum);
-    assert!(counts.voter_changes > 10 && counts.topics_made_and_deleted > 80, "{counts:?}");
-    assert!(counts.power_cuts > 20 && counts.clock_jumps > 5, "{counts:?}");
+    let counts = check(run_quorum);
+    assert!(counts.voter_changes > 5 && counts.topics_made_and_deleted > 40, "{counts:?}");
+    assert!(counts.power_cuts > 10 && counts.clock_jumps > 2, "{counts:?}");
 }
 
 #[test]

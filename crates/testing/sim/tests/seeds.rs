@@ -1,4 +1,4 @@
-//! Some hundred short runs of one node. The nightly workflow runs new seeds.
+//! A hundred short runs of one node. The nightly workflow runs new seeds.
 //!
 //! Bugs that were inserted into the coordinator for a test, and the invariant that found each within a hundred seeds: a
 //! reply before its records are committed, an append that is dropped, a batch that is lost in replay
@@ -14,12 +14,10 @@
 
 use sim::{Counts, Size, run};
 
-/// Seeds of the test tier: `SEEDS_PER_TEST` in each of the tests below, so that they run in parallel.
-const SEEDS_PER_TEST: u64 = 100;
-
-fn check(part: u64) {
+#[test]
+fn every_promise_is_kept() {
     let mut counts = Counts::default();
-    for seed in part * SEEDS_PER_TEST..(part + 1) * SEEDS_PER_TEST {
+    for seed in 0..100 {
         match run(seed, Size::Short) {
             Ok(report) => counts.add(&report.counts),
             Err(failure) => panic!("{failure}"),
@@ -29,38 +27,13 @@ fn check(part: u64) {
     assert!(counts.shares > 40 && counts.commits > 40 && counts.stable_groups > 20, "{counts:?}");
     assert!(counts.consumer_group_shares > 40 && counts.stable_consumer_groups > 20, "{counts:?}");
     assert!(counts.transactions_committed > 40 && counts.transactions_aborted > 12, "{counts:?}");
-}
-
-#[test]
-fn every_promise_is_kept_first_quarter() {
-    check(0);
-}
-
-#[test]
-fn every_promise_is_kept_second_quarter() {
-    check(1);
-}
-
-#[test]
-fn every_promise_is_kept_third_quarter() {
-    check(2);
-}
-
-#[test]
-fn every_promise_is_kept_fourth_quarter() {
-    check(3);
+    assert!(counts.starts_on_failing_disks > 0, "{counts:?}");
 }
 
 /// A member that still reads a deleted topic commits by its name, after a member that reads the new topic of that name.
 #[test]
 fn a_late_commit_by_name_is_no_loss() {
     run(2376, Size::Short).unwrap_or_else(|failure| panic!("{failure}"));
-}
-
-#[test]
-fn clients_are_there_when_the_disk_fails_during_a_start() {
-    let served = |seed| run(seed, Size::Short).unwrap_or_else(|failure| panic!("{failure}")).counts;
-    assert!((0..50).any(|seed| served(seed).starts_on_failing_disks > 0));
 }
 
 #[test]
