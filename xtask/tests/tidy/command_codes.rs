@@ -13,6 +13,7 @@ const COMMANDS: &[&str] = &[
     "crates/apps/commands/src/",
     "crates/apps/connection/src/",
     "crates/apps/record-formats/src/",
+    "crates/apps/record-loops/src/",
     "crates/apps/command-line/src/completions",
     "crates/apps/command-line/src/doctor/",
     "crates/apps/command-line/src/explain",

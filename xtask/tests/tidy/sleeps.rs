@@ -3,6 +3,10 @@
 
 use crate::tree;
 
+/// Files that pause between two looks at a condition which nothing announces. The condition ends the wait, not the time.
+const POLLING: [&str; 2] =
+    ["crates/apps/milena/tests/polling.rs", "crates/system/state-store/tests/compactions.rs"];
+
 #[test]
 fn tests_sleep_only_in_paused_time() {
     let mut breaches = Vec::new();
@@ -11,7 +15,8 @@ fn tests_sleep_only_in_paused_time() {
     {
         let text = tree::text(&path).unwrap_or_default();
         let tests = tests_of(&path, &text);
-        if tests.contains("sleep(") {
+        if (tests.contains("sleep(") || tests.contains("park_timeout(")) && !POLLING.contains(&path.as_str())
+        {
             seen += 1;
             breaches.extend(impatient(tests).map(|line| format!("{path}: {line}")));
         }
@@ -49,6 +54,8 @@ fn impatient(tests: &str) -> impl Iterator<Item = &str> {
         if line.starts_with("#[tokio::test") || *line == "#[test]" {
             is_paused = line.contains("start_paused = true");
         }
-        line.contains("thread::sleep(") || line.contains("sleep(") && !is_paused
+        line.contains("thread::sleep(")
+            || line.contains("park_timeout(")
+            || line.contains("sleep(") && !is_paused
     })
 }

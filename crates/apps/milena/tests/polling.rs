@@ -2,5 +2,5 @@
 
 /// Leaves the cores to the nodes before a condition is checked again: most checks start a process. No result may depend on this time.
 pub(crate) fn pause() {
-    std::thread::park_timeout(std::time::Duration::from_millis(100));
+    std::thread::sleep(std::time::Duration::from_millis(100));
 }

@@ -26,7 +26,7 @@ fn await_merge(folder: &Path) {
         if has_merged(folder) {
             return;
         }
-        std::thread::park_timeout(Duration::from_millis(10));
+        std::thread::sleep(Duration::from_millis(10));
     }
     panic!("no compaction has begun");
 }
