@@ -93,7 +93,7 @@ impl Controller {
         }
         let cleared: Vec<ClearElrRecord> = altered.iter().filter_map(forgets_eligible).collect();
         let topics = &self.image().topics;
-        let names = types::SortedSet::from_iter(cleared.iter().map(|record| record.topic_name.as_str()));
+        let names = SortedSet::from_iter(cleared.iter().map(|record| record.topic_name.as_str()));
         // The empty name means all topics.
         let kept: Vec<MetadataRecord> = if names.contains("") {
             topics.iter().flat_map(|topic| kept_eligible(topic)).collect()
