@@ -49,7 +49,7 @@ pub fn run(options: &Options) -> anyhow::Result<()> {
     let mut excess = compare("crate | kB of code", &kilobytes, &limits.crate_kilobytes);
 
     let linked = functions::read(&artifacts.program)?;
-    let count = |name: &String| linked.iter().filter(|function| function.name == *name).count() as u64;
+    let count = |name: &String| linked.iter().filter(|function| function.name.ends_with(name)).count() as u64;
     let copies = limits.copies.keys().map(|name| (name.clone(), count(name))).collect();
     excess.extend(compare("function | copies in the program", &copies, &limits.copies));
 

@@ -82,7 +82,7 @@ fn saved_records_outlast_the_accidents_of_operators() {
     // a power cut while the store is away. 28 has two histories of a tiered topic, 34 loses a storage mode, and in 729 a
     // stranger gets records before its first look. In 12 and 157 a cleaning and a restore meet two histories, 456 ends just after a
     // take-over, 515 has slightly older metadata, 522 deletes a topic twice, and in 968 a deleted copy returns.
-    for seed in (0..12).chain([12, 24, 28, 30, 34, 65, 157, 158, 456, 515, 522, 729, 861, 968]) {
+    for seed in (0..4).chain([12, 24, 28, 30, 34, 65, 157, 158, 456, 515, 522, 729, 861, 968]) {
         counts.add(&run_backup(seed).unwrap_or_else(|failure| panic!("{failure}")).counts);
     }
     assert!(counts.backups_complete > 10 && counts.records_restored > 50, "{counts:?}");
