@@ -2,7 +2,7 @@
 //!
 //! Bugs that were inserted into the program for a test, and the invariants that found them: a high watermark that does
 //! not wait for the followers (`offset_keeps_its_record`, in one of five seeds); a broker that stays in the in-sync
-//! replicas after a power failure (`positions_stay`, `offset_keeps_its_record` and `acknowledged_commits_stay`, in most
+//! replicas after a power failure (the controller's own invariants, in even
 //! seeds of `last-replica-standing`); replicas that count records before they have synced them (`milena.replica.durability` is
 //! `page-cache`, in most seeds of `power-fails-everywhere`). With several controllers: a leader that commits what only it has
 //! (`committed_metadata_stays`, in one of ten seeds); controllers that do not sync what they fetch (`nodes_come_up_again` and
@@ -113,7 +113,9 @@ fn a_machine_has_one_process() {
 #[test]
 fn failures_that_others_have_met_break_nothing() {
     for scenario in Scenario::ALL {
-        for seed in 0..2 {
+        // A run without faults is much longer than the others.
+        let seeds = if matches!(scenario, Scenario::NothingFails) { 1 } else { 2 };
+        for seed in 0..seeds {
             run_scenario(scenario, seed).unwrap_or_else(|failure| panic!("{failure}"));
         }
     }

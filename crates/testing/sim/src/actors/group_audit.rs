@@ -6,6 +6,7 @@ use std::time::Duration;
 use io::Entropy;
 use protocol::messages::consumer_group_describe_request::ConsumerGroupDescribeRequest;
 use protocol::messages::consumer_group_describe_response::{ConsumerGroupDescribeResponse, Member};
+use protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use tokio::time::sleep;
 use types::{SortedSet, Uuid};
@@ -95,6 +96,36 @@ pub(crate) async fn settle(simulation: &Rc<Simulation>) {
     let after = (simulation.now() - begun).as_millis();
     simulation.trace.line("settling", &format!("stable after {after} ms"));
     audit(simulation).await;
+    for group in consumer_groups(simulation) {
+        if keeps_a_visitor(&mut connection, &group).await == Ok(true) {
+            simulation.fail(Violation::new(
+                "groups_become_stable",
+                format!("{group} keeps a member that has left"),
+            ));
+        }
+    }
+}
+
+/// The members of the run left in earlier lives, and their sessions have ended since. This one leaves now.
+async fn keeps_a_visitor(connection: &mut Connection, group: &str) -> Result<bool, Lost> {
+    let leave = ConsumerGroupHeartbeatRequest {
+        group_id: group.to_owned(),
+        member_id: "visitor".to_owned(),
+        member_epoch: -1,
+        ..Default::default()
+    };
+    let join = ConsumerGroupHeartbeatRequest {
+        member_epoch: 0,
+        rebalance_timeout_ms: 1_000,
+        subscribed_topic_names: Some(vec!["unknown".to_owned()]),
+        topic_partitions: Some(Vec::new()),
+        ..leave.clone()
+    };
+    connection.call(&join, 1).await?;
+    connection.call(&leave, 1).await?;
+    let describe = ConsumerGroupDescribeRequest { group_ids: vec![group.to_owned()], ..Default::default() };
+    let described = connection.call(&describe, 0).await?;
+    Ok(described.groups.iter().flat_map(|group| &group.members).any(|it| it.member_id == leave.member_id))
 }
 
 async fn is_stable(

@@ -281,7 +281,16 @@ pub fn measure(what: Measurement, seed: u64, show: impl FnMut(String)) -> Result
 /// As [`run_cluster`].
 pub fn run_scenario(scenario: Scenario, seed: u64) -> Result<Report, Box<Failure>> {
     let options = format!(" --scenario {}", scenario.name());
-    run(seed, Plan::of_scenario, options, async |cluster| scenario.happen(cluster).await)
+    let draw = |entropy: &Entropy| {
+        let mut plan = Plan::of_scenario(entropy);
+        if matches!(scenario, Scenario::LastReplicaStanding) && seed.is_multiple_of(2) {
+            // A replica that syncs has all acknowledged records after the power cut, so no election could be wrong.
+            plan.settings.push(("milena.replica.durability", "page-cache"));
+            plan.settings.retain(|(key, _)| *key != "log.flush.interval.messages");
+        }
+        plan
+    };
+    run(seed, draw, options, async |cluster| scenario.happen(cluster).await)
 }
 
 fn run(
