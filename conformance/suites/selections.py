@@ -149,6 +149,7 @@ SUITES = [
 # For each change, on programs without optimisation.
 CI = [
     "clients",
+    "connect_postgres",
     "bus_routing",
     "connect_faults",
     "console",
@@ -157,6 +158,7 @@ CI = [
     "connect_pages",
     "replicas",
     "crash",
+    "bus_corners",
     "kcat",
     "full_disk",
 ]

@@ -15,10 +15,12 @@ SERVER |= {"max_prepared_transactions": 1}
 
 
 def run(world: Any) -> None:
-    for play in (beside_debezium, alone):
+    for play in [beside_debezium] if world.ci else [beside_debezium, alone]:
         title = f"{play.__name__.replace('_', ' ')}: everything starts, and all was tried"
         with case(title), world.Node(overrides=BROKER) as node, Postgres(**SERVER) as database:
             play(world, Stage(node, database))
+    if world.ci:
+        return
     with world.Node(overrides=BROKER) as node:
         full_disk.play(node)
 
@@ -27,8 +29,9 @@ def beside_debezium(world: Any, stage: Stage) -> None:
     java = stage.new_worker("java")
     with workers.running([stage.worker, java]):
         oracle.play(stage, java.rest, transactions=world.amount(200, 5))
-        moves.play(stage, java)
-        moves.by_topics(stage, java)
+        if not world.ci:
+            moves.play(stage, java)
+            moves.by_topics(stage, java)
 
 
 def alone(world: Any, stage: Stage) -> None:

@@ -58,6 +58,27 @@ async fn a_commit_passes_records_that_are_filtered_out_or_skipped() {
     assert_eq!(cluster.values(TOPIC, 1).await, ["a"]);
 }
 
+#[tokio::test]
+async fn the_topic_of_a_connector_has_precedence_over_that_of_the_workers() {
+    let mut cluster = Cluster::start().await;
+    let worker = Worker::start(&cluster, &[]).await;
+    let own_topic = [SOURCE, &[("offsets.storage.topic", "shop-offsets")]];
+    worker.configure(&own_topic).await;
+    let [mut task] = cluster.tasks.sources().await;
+    assert!(task.commit(vec![record("a")], 1).await);
+    drop(task);
+
+    worker.configure(&[SOURCE]).await;
+    let [mut task] = cluster.tasks.sources().await;
+    assert_eq!(task.position, Some(1), "the topic of the workers has a copy");
+    assert!(task.commit(vec![record("b")], 2).await);
+    drop(task);
+
+    worker.configure(&own_topic).await;
+    let [task] = cluster.tasks.sources().await;
+    assert_eq!(task.position, Some(1));
+}
+
 fn bad_record() -> Record {
     Record { topic: "no topic has this name".into(), ..record("bad") }
 }

@@ -63,6 +63,7 @@ fn a_lost_node_comes_back_with_its_tail_and_its_groups_and_says_what_is_missing(
     }
     ["d", "l"].iter().for_each(|topic| produce(&old, topic, "a\nb\n"));
     old.done(&words("group reset g --execute -t d --to-offset 1"));
+    old.done(&words("group reset ahead --execute -t l --to-offset 2"));
     old.refused(&["backup", "--require-all"], 1, "the records of local topics are not saved: l;");
     let saved = old.answer(&words("backup"));
     assert_eq!(saved["complete"], false);
@@ -80,6 +81,9 @@ fn a_lost_node_comes_back_with_its_tail_and_its_groups_and_says_what_is_missing(
     assert_eq!(extents(&new, &restore), json!([]));
     assert_eq!(first(&new, "d", 4), "a\nb\nc\nd\n");
     assert_eq!(new.done(&words("consume d --group g --count 1")), "b\n");
+    // With its old offset, the group would skip two new records.
+    produce(&new, "l", "x\ny\nz\n");
+    assert_eq!(new.done(&words("consume l --group ahead --count 1")), "x\n");
 }
 
 #[test]
