@@ -14,6 +14,19 @@ fn no_crate_is_shipped_without_optimisation() {
     assert!(shipped.is_empty(), "[profile.dist.package] needs a line for each of {shipped:?}");
 }
 
+/// Cargo forgets the profile's `strip` for a package with a line of its own.
+#[test]
+fn the_programs_have_no_level_of_their_own() {
+    let manifest = tree::text("Cargo.toml").expect("the manifest");
+    for profile in ["release", "dist"] {
+        let named = levels(&manifest, profile);
+        assert!(
+            ["milena", "milena-connect", "connect"].iter().all(|it| !named.contains_key(it)),
+            "{profile}"
+        );
+    }
+}
+
 /// The level of optimisation of each crate that a profile names.
 fn levels<'a>(manifest: &'a str, profile: &str) -> BTreeMap<&'a str, &'a str> {
     let heading = format!("[profile.{profile}.package]");
