@@ -21,6 +21,7 @@ fn has_merged(folder: &Path) -> bool {
 }
 
 /// fjall has no event for a compaction.
+#[allow(clippy::disallowed_methods, reason = "a condition ends the wait, and no event announces it")]
 fn await_merge(folder: &Path) {
     for _ in 0..12_000 {
         if has_merged(folder) {
