@@ -403,6 +403,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         ],
     ),
     ("testkit", 0, &["types", "coordinator", "io"]),
+    ("hard-values", 0, &[]),
     ("xtask", 0, &["types"]),
 ];
 

@@ -9,6 +9,7 @@ mod content;
 mod pool;
 mod proxy;
 mod reach;
+mod verdict;
 
 use std::convert::Infallible;
 use std::error::Error;
@@ -30,6 +31,7 @@ pub use hyper::{Method, Request, Response, StatusCode, header};
 pub use pool::Pool;
 pub use proxy::{Proxy, ProxySettings};
 pub use reach::Reach;
+pub use verdict::{Verdict, retry_after};
 
 const BODY_BYTES_MAX: usize = 1 << 20;
 const HEAD_BYTES_MAX: usize = 64 << 10;
