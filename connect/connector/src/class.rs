@@ -11,6 +11,7 @@ use connect_model::settings::{Config, Plugin, Problems};
 use crate::directories::Directories;
 use crate::fault::{Step, done};
 use crate::lookup::Lookup;
+use crate::notices::Notices;
 use crate::offsets::Offsets;
 use crate::sink::Sink;
 use crate::source::Source;
@@ -126,6 +127,8 @@ pub struct Context {
     pub secrets: Vec<String>,
     /// The records in the topics of a sink.
     pub lookup: Arc<dyn Lookup>,
+    /// Takes what this job drops or warns of, for the log and the status.
+    pub notices: Notices,
 }
 
 /// What a task knows at its start.

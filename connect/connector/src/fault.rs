@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Display};
 use std::pin::Pin;
+use std::time::Duration;
 
 use connect_model::settings::Problems;
 
@@ -17,12 +18,14 @@ pub struct Fault {
     pub remedy: Option<String>,
     /// The server's code for the error, such as an SQLSTATE. Connectors decide by the code, never by the words of the cause.
     pub code: Option<Box<str>>,
+    /// The least time before the next attempt; see [`Self::after`].
+    pub pause: Option<Duration>,
 }
 
 impl Fault {
     /// A fault without a code, which is temporary unless it has a remedy.
     pub fn new(cause: String, remedy: Option<String>) -> Self {
-        Self { cause, remedy, code: None }
+        Self { cause, remedy, code: None, pause: None }
     }
 
     /// A fault that needs a person. The state becomes FAILED.
@@ -48,6 +51,12 @@ impl Fault {
     /// Adds the server's code for the error.
     pub fn with_code(self, code: &str) -> Self {
         Self { code: Some(code.into()), ..self }
+    }
+
+    /// Asks for at least this pause before the next attempt, as a server does with `Retry-After`. The longest of several pauses
+    /// holds. The worker waits a day at most.
+    pub fn after(self, pause: Option<Duration>) -> Self {
+        Self { pause: self.pause.max(pause), ..self }
     }
 
     /// Whether the server has sent this code.

@@ -102,7 +102,8 @@ pub struct Feedback {
     /// That happens after the call. A sink that keeps offsets in its target must therefore not store an offset behind such a record
     /// until the `positions` of a later flush are behind it.
     pub rejected: Vec<(Arc<Origin>, DataError)>,
-    /// Bad records that the sink skips because of its own settings. Only a sink around this one acts on them.
+    /// Bad records that the sink skips because of its own settings. Only a sink around this one acts on them: the sink itself
+    /// counts them with [`crate::Notices::dropped`].
     pub dropped: Vec<Arc<Origin>>,
     /// Where reading continues. Records of these partitions that the sink has not taken are discarded.
     pub seeks: Positions,
@@ -115,6 +116,4 @@ pub struct Feedback {
     pub topic_ids: BTreeMap<TopicName, Uuid>,
     /// The next flush comes after this time at the latest.
     pub flush_within: Option<Duration>,
-    /// The least pause after a temporary fault, as a target asks with `Retry-After`. Times above a day count as a day.
-    pub retry_after: Option<Duration>,
 }
