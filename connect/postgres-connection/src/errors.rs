@@ -5,8 +5,9 @@ use std::str::FromStr;
 use connector::Fault;
 use net::tls::TlsHandshakeError;
 
-/// Beginnings of SQLSTATE: connections, conflicts, resources, a slot in use, a lock, and a server that stops or starts.
-const TEMPORARY: [&str; 7] = ["0800", "25P03", "40", "53", "55006", "55P03", "57"];
+/// Beginnings of SQLSTATE: connections, conflicts, resources, a slot in use, a lock, a server that stops or starts, and a
+/// snapshot that is too old.
+const TEMPORARY: [&str; 8] = ["0800", "25P03", "40", "53", "55006", "55P03", "57", "72000"];
 
 /// The fault for an answer that cannot be read.
 pub fn malformed() -> Fault {

@@ -16,19 +16,24 @@ use crate::tls::Tls;
 use crate::{Connection, Reader, malformed, within};
 
 const LOGIN_TIME: Duration = Duration::from_secs(30);
+/// The SQLSTATE of a login that `pg_hba.conf` does not allow.
+const NOT_AUTHORIZED: &str = "28000";
 const IDLE_TIME_BEFORE_PROBES: Duration = Duration::from_secs(60);
 
 /// These settings make the text of values independent of the server's settings.
-const SESSION: [(&str, &str); 9] = [
+const SESSION: [(&str, &str); 5] = [
     ("application_name", "milena-connect"),
-    ("bytea_output", "hex"),
     ("client_encoding", "UTF8"),
-    ("client_min_messages", "warning"),
     ("DateStyle", "ISO"),
-    ("extra_float_digits", "3"),
-    ("IntervalStyle", "iso_8601"),
     ("standard_conforming_strings", "on"),
     ("TimeZone", "UTC"),
+];
+/// Further such settings, which PgBouncer refuses in a login.
+const DIRECT_SESSION: [(&str, &str); 4] = [
+    ("bytea_output", "hex"),
+    ("client_min_messages", "warning"),
+    ("extra_float_digits", "3"),
+    ("IntervalStyle", "iso_8601"),
 ];
 
 /// The server, the database and the user of a session.
@@ -59,6 +64,8 @@ pub struct Server {
 pub enum Purpose {
     /// Only SQL.
     Queries,
+    /// Only SQL, perhaps through a pooler. The caller sets the formats of bytes, floats and intervals in each transaction.
+    Pooled,
     /// Queries and the commands of logical replication.
     Replication,
 }
@@ -66,22 +73,33 @@ pub enum Purpose {
 impl Server {
     /// Logs in. The fault is temporary if the server is away, and lasting if it refuses the login or TLS fails.
     pub async fn connect(&self, purpose: Purpose) -> Result<Connection, Fault> {
-        within(LOGIN_TIME, Box::pin(self.open(purpose))).await
+        let open = |tls| within(LOGIN_TIME, Box::pin(self.open(purpose, tls)));
+        let allows_plain_text = self.tls.as_ref().is_some_and(|tls| !tls.is_required);
+        match open(self.tls.as_ref()).await {
+            // A server with TLS can have only a line `hostnossl` for this user.
+            Err(first) if allows_plain_text && first.has_code(NOT_AUTHORIZED) => open(None)
+                .await
+                .map_err(|second| if second.has_code(NOT_AUTHORIZED) { first } else { second }),
+            result => result,
+        }
     }
 
-    async fn open(&self, purpose: Purpose) -> Result<Connection, Fault> {
+    async fn open(&self, purpose: Purpose, tls: Option<&Tls>) -> Result<Connection, Fault> {
         let Login { address, database, user, query_time, .. } = &self.login;
         let socket = connect_tcp(address, LOGIN_TIME).await.map_err(of_socket)?;
         socket.set_nodelay(true).map_err(of_socket)?;
         sockopt::set_socket_keepalive(&socket, true).map_err(Fault::temporary)?;
         sockopt::set_tcp_keepidle(&socket, IDLE_TIME_BEFORE_PROBES).map_err(Fault::temporary)?;
-        let stream: Box<dyn Stream> = match &self.tls {
+        let stream: Box<dyn Stream> = match tls {
             Some(tls) => tls.negotiate(address, socket).await?,
             None => Box::new(socket),
         };
         let mut connection = Connection { stream, received: BytesMut::new(), query_time: *query_time };
         let mut parameters = vec![("user", user.as_str()), ("database", database)];
         parameters.extend(SESSION);
+        if purpose != Purpose::Pooled {
+            parameters.extend(DIRECT_SESSION);
+        }
         parameters.extend((purpose == Purpose::Replication).then_some(("replication", "database")));
         connection.send(|out| frontend::startup_message(parameters, out)).await?;
         self.authenticate(&mut connection).await?;

@@ -22,7 +22,7 @@ pub struct TlsOptions(pub Config);
 /// Loaded certificates, and whether a server without TLS is refused.
 pub struct Tls {
     client: ClientTls,
-    is_required: bool,
+    pub(crate) is_required: bool,
 }
 
 impl TlsOptions {
