@@ -15,7 +15,7 @@ fn json_that_java_reads_as_another_value_is_refused() {
         r#"{"type":"int32"} ~ "1""#,
         r#"{"type":"int32"} ~ 1.5"#,
         r#"{"type":"int32"} ~ 1e999999999"#,
-        "99999999999999999999",
+        r#"{"type":"int64"} ~ 99999999999999999999"#,
     ] {
         assert!(Exact::new().read(input).is_err(), "{input}");
     }

@@ -9,5 +9,6 @@ mod reference_page;
 mod settings;
 mod topics;
 mod transforms;
+mod unchanged;
 #[path = "../../../crates/model/json-reader/tests/reader/unusual.rs"]
 mod unusual;

@@ -21,6 +21,7 @@ pub struct Notices(Arc<Mutex<Board>>);
 
 #[derive(Debug, Default)]
 struct Board {
+    job: String,
     drops: BTreeMap<&'static str, Drops>,
     warnings: BTreeMap<String, String>,
 }
@@ -34,19 +35,24 @@ struct Drops {
 }
 
 impl Notices {
+    /// Notices whose lines in the log name this job.
+    pub fn of(job: impl Display) -> Self {
+        Self(Arc::new(Mutex::new(Board { job: job.to_string(), ..Board::default() })))
+    }
+
     /// Counts items that will never arrive, and logs them at a limited rate. `place` says where they were, such as a partition
     /// and an offset. A count of 0 has no effect.
     pub fn dropped(&self, reason: &'static str, count: u64, place: impl Display) {
         if count == 0 {
             return;
         }
-        let mut board = self.0.lock();
+        let board = &mut *self.0.lock();
         let drops = board.drops.entry(reason).or_default();
         drops.count = drops.count.saturating_add(count);
         drops.last_place = place.to_string();
         if drops.logged.is_none_or(|(at, count)| drops.count / 2 >= count || at.elapsed() >= LOG_INTERVAL) {
             drops.logged = Some((Instant::now(), drops.count));
-            tracing::warn!(reason, count = drops.count, place = drops.last_place, "dropped");
+            tracing::warn!(job = board.job, reason, count = drops.count, place = drops.last_place, "dropped");
         }
     }
 
@@ -56,7 +62,7 @@ impl Notices {
         if let Some(standing) = board.warnings.get_mut(subject) {
             *standing = text.to_string();
         } else if board.warnings.len() < WARNINGS_MAX {
-            tracing::warn!(subject, %text, "a warning");
+            tracing::warn!(job = board.job, subject, %text, "a warning");
             board.warnings.insert(subject.into(), text.to_string());
         } else {
             drop(board);
@@ -66,8 +72,9 @@ impl Notices {
 
     /// Ends the warning about `subject`, if there is one.
     pub fn clear(&self, subject: &str) {
-        if self.0.lock().warnings.remove(subject).is_some() {
-            tracing::info!(subject, "a warning has ended");
+        let mut board = self.0.lock();
+        if board.warnings.remove(subject).is_some() {
+            tracing::info!(job = board.job, subject, "a warning has ended");
         }
     }
 

@@ -24,7 +24,7 @@ pub type Notes = BTreeMap<TopicPartition, String>;
 /// All effects are in the arguments. A sink around another sink can therefore hold records back, see which ones are rejected, and
 /// learn from `committed` which ones are delivered.
 pub trait Sink: Send {
-    /// Whether the sink reads the [`Feedback::notes`] of earlier tasks, which costs a request at each assignment.
+    /// Whether the sink reads the [`Feedback::notes`] of earlier tasks.
     fn reads_notes(&self) -> bool {
         false
     }

@@ -9,6 +9,7 @@ use bytes::Bytes;
 pub use json::{Decimals, JsonFormat};
 
 pub(crate) use self::header::infer;
+pub(crate) use self::json::numbers;
 use crate::settings::{Config, Plugin, Problems, below};
 use crate::{Data, DataError, Type};
 

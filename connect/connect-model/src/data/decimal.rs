@@ -70,6 +70,11 @@ impl Decimal {
         (&self.unscaled % &factor == BigInt::ZERO).then(|| Self { unscaled: &self.unscaled / factor, scale })
     }
 
+    /// Whether both are the same number, as 1.5 and 1.50 are; false if the scales differ by more than 1000.
+    pub fn has_value_of(&self, other: &Self) -> bool {
+        self.with_scale(other.scale).as_ref() == Some(other)
+    }
+
     /// `longValue`: the low 64 bits of the whole part.
     pub(crate) fn wrapped(&self) -> i64 {
         let low = |number: &BigInt| {

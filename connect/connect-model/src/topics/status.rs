@@ -3,7 +3,7 @@
 use super::{Encoded, TaskId, member, object, parsed};
 use crate::error::{DataError, Outcome, fail};
 use crate::json::Json;
-use crate::{Text, Value};
+use crate::{Map, Text, Value};
 
 /// What a connector or a task does. Kafka's state DESTROYED is a tombstone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,6 +34,8 @@ pub struct Status {
     pub state: State,
     /// The cause of a failure.
     pub trace: Option<Text>,
+    /// What the job has dropped, and its warnings. Java's workers ignore this member, which is only written if there are any.
+    pub notices: Vec<Text>,
     /// `HOST:PORT` of the worker.
     pub worker_id: Text,
     /// The generation of the workers' group.
@@ -121,14 +123,18 @@ impl StatusRecord {
 
 impl Status {
     fn value(&self) -> Value {
-        let Self { state, trace, worker_id, generation, version } = self.clone();
-        object([
-            ("state", state.name().into()),
+        let Self { state, trace, notices, worker_id, generation, version } = self.clone();
+        let mut members = Map::from_iter([
+            ("state", Value::from(state.name())),
             ("trace", trace.into()),
             ("worker_id", worker_id.into()),
             ("generation", generation.into()),
             ("version", version.into()),
-        ])
+        ]);
+        if !notices.is_empty() {
+            *members.entry("notices") = Value::Array(notices.into_iter().map(Value::String).collect());
+        }
+        members.into()
     }
 
     fn read(json: &Json<'_>) -> Outcome<Self> {
@@ -137,6 +143,10 @@ impl Status {
                 State::ALL.into_iter().find(|state| name.as_str() == Some(state.name()))
             })?,
             trace: json.get("trace").as_str().map(Text::new),
+            notices: match json.get("notices") {
+                Json::Array(lines) => lines.iter().filter_map(Json::as_str).map(Text::new).collect(),
+                _ => Vec::new(),
+            },
             worker_id: member(json, "worker_id", Json::as_str)?.into(),
             generation: member(json, "generation", Json::number)?,
             version: json.get("version").as_str().map(Text::new),

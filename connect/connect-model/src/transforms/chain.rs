@@ -112,7 +112,7 @@ impl Chain {
             let verdict = (transform.function)(record).map_err(|error| transform.failed(error))?;
             warning = verdict.warning.or(warning);
             if !verdict.is_kept {
-                return Ok(Verdict { is_kept: false, warning });
+                return Ok(verdict);
             }
         }
         Ok(Verdict { is_kept: true, warning })

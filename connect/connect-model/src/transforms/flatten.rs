@@ -5,20 +5,21 @@ use std::mem::take;
 use super::shape::{Shape, shape, values};
 use super::{Created, Side};
 use crate::error::{Outcome, fail};
-use crate::settings::{Key, Settings};
+use crate::settings::{Key, NULLS, Settings};
 use crate::{Field, Map, Nulls, Schema, SchemaCache, Text, Type, Value};
 
 pub(super) const KEYS: &[Key] =
-    &[Key::string("delimiter", "What stands between the parts of a name.").default(".")];
+    &[Key::string("delimiter", "What stands between the parts of a name.").default("."), NULLS];
 
 /// Each name repeats those of its parents, so their sum can be quadratic in the size of a record.
 const NAMES_BYTES_MAX: usize = 16 << 20;
 
 pub(super) fn create(settings: &Settings, side: Side) -> Created {
     let (delimiter, mut schemas) = (settings.get::<Text>("delimiter")?, SchemaCache::default());
+    let nulls: Nulls = settings.get(NULLS.name)?;
     side.unless_null(move |data| {
         let mut names = Names { delimiter: &delimiter, size_bytes: 0 };
-        match shape(data, Nulls::Replace)? {
+        match shape(data, nulls)? {
             Shape::Map(map) => {
                 let mut entries = Vec::new();
                 names.entries("", take(map), &mut entries)?;
@@ -31,7 +32,7 @@ pub(super) fn create(settings: &Settings, side: Side) -> Created {
                     schema.with_fields(fields)
                 })?;
                 let mut flat = Vec::with_capacity(new.fields().len());
-                leaves(schema, take(values), &mut flat)?;
+                leaves(schema, take(values), nulls, &mut flat)?;
                 (*schema, *values) = (new.clone(), flat);
             }
         }
@@ -88,13 +89,13 @@ impl Names<'_> {
 }
 
 /// `row` is empty for a struct that is null.
-fn leaves(schema: &Schema, mut row: Vec<Value>, flat: &mut Vec<Value>) -> Outcome<()> {
-    Nulls::Replace.fill(schema, &mut row);
+fn leaves(schema: &Schema, mut row: Vec<Value>, nulls: Nulls, flat: &mut Vec<Value>) -> Outcome<()> {
+    nulls.fill(schema, &mut row);
     let mut row = row.into_iter();
     for inner in schema.fields().iter().map(Field::schema) {
         match (inner.kind(), row.next().unwrap_or_default()) {
-            (Type::Struct, Value::Null) => leaves(inner, Vec::new(), flat)?,
-            (Type::Struct, mut value) => leaves(inner, take(values(inner, &mut value)?), flat)?,
+            (Type::Struct, Value::Null) => leaves(inner, Vec::new(), nulls, flat)?,
+            (Type::Struct, mut value) => leaves(inner, take(values(inner, &mut value)?), nulls, flat)?,
             (_, value) => flat.push(value),
         }
     }

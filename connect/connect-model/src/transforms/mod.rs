@@ -40,7 +40,7 @@ pub type Predicate = Box<dyn FnMut(&Record) -> Result<bool, DataError> + Send>;
 pub struct Verdict {
     /// Whether the record goes on. The offset of a dropped record is still committed.
     pub is_kept: bool,
-    /// What the worker has to log.
+    /// What the worker has to count and to show.
     pub warning: Option<&'static str>,
 }
 
@@ -49,6 +49,11 @@ impl Verdict {
     pub const KEEP: Self = Self { is_kept: true, warning: None };
     /// The record is dropped, as the settings ask.
     pub const DROP: Self = Self { is_kept: false, warning: None };
+
+    /// The record is dropped, although no setting asks for that.
+    fn lost(reason: &'static str) -> Self {
+        Self { is_kept: false, warning: Some(reason) }
+    }
 }
 
 type Created = Result<Transform, Problems>;

@@ -1,5 +1,6 @@
 //! `JsonConverter`. The text of a schema is written once and read once, however many records repeat it.
 
+pub(crate) mod numbers;
 mod reading;
 mod schemas;
 mod writing;
@@ -105,7 +106,8 @@ impl Converter for JsonConverter {
             Some(bytes) if self.has_envelope && self.fixed_schema.is_none() => self.read_envelope(bytes),
             Some(bytes) if self.has_envelope || !bytes.trim_ascii().is_empty() => {
                 let schema = self.fixed_schema.clone();
-                Ok(Data { value: self.format.read(schema.as_ref(), bytes)?, schema })
+                let mut reader = Reader::new(self.format.nulls, bytes.len());
+                Ok(Data { value: reader.value(schema.as_ref(), &json::parse(bytes)?)?, schema })
             }
             _ => Ok(Data::default()),
         }

@@ -2,31 +2,34 @@
 
 use std::borrow::Cow;
 
-use super::JsonFormat;
+use super::{JsonFormat, numbers};
 use crate::error::{DataError, Outcome, fail};
 use crate::java::DAY_MS;
 use crate::json::{self, Json};
 use crate::{Decimal, Logical, Map, Nulls, Schema, Type, Value};
 
 impl JsonFormat {
-    /// Reads a document. Without a schema, numbers are int64 or float64, and objects are maps in Java's order.
+    /// Reads a document. Without a schema, objects are maps in Java's order, and numbers are int64 or float64, or decimals if those
+    /// types would change them.
     ///
     /// # Errors
     /// The bytes are not JSON, are nested more than 128 levels deep, or do not fit the schema.
     pub fn read(self, schema: Option<&Schema>, bytes: &[u8]) -> Result<Value, DataError> {
-        Reader::new(self.nulls, bytes.len()).value(schema, &json::parse(bytes)?)
+        let mut reader = Reader { untyped_number: numbers::exact, ..Reader::new(self.nulls, bytes.len()) };
+        reader.value(schema, &json::parse(bytes)?)
     }
 }
 
 pub(super) struct Reader {
     nulls: Nulls,
+    untyped_number: fn(&str) -> Option<Value>,
     /// What defaults and missing fields may still add. Without a limit, a large schema and many `{}` would need quadratic memory.
     budget_bytes: usize,
 }
 
 impl Reader {
     pub(super) fn new(nulls: Nulls, input_bytes: usize) -> Self {
-        Self { nulls, budget_bytes: (4 << 20) + 64 * input_bytes }
+        Self { nulls, untyped_number: numbers::rounded, budget_bytes: (4 << 20) + 64 * input_bytes }
     }
 
     pub(super) fn value(&mut self, schema: Option<&Schema>, json: &Json<'_>) -> Outcome<Value> {
@@ -60,9 +63,7 @@ impl Reader {
             (Json::Boolean(value), None) => Ok((*value).into()),
             (Json::String(text), None) => Ok((&**text).into()),
             (Json::Number(text), None) => {
-                let kind = if text.contains(['.', 'e', 'E']) { Type::Float64 } else { Type::Int64 };
-                Value::parse_number(text, kind)
-                    .ok_or_else(|| DataError::new("an integer has more than 64 bits"))
+                (self.untyped_number)(text).ok_or_else(|| DataError::new("a number is too long"))
             }
             (_, None) => Ok(Value::Null),
         }

@@ -1,7 +1,7 @@
 //! The settings `drop.fields.*` of `ExtractNewRecordState`: a header names the fields that a record loses.
 
 use crate::error::{Outcome, fail};
-use crate::settings::{Problems, Settings};
+use crate::settings::{NULLS, Problems, Settings};
 use crate::transforms::shape::{Selection, Shape, shape};
 use crate::{Nulls, Record, SchemaCache, Text, Value};
 
@@ -9,6 +9,7 @@ pub(super) struct DroppedFields {
     header: Option<Text>,
     includes_key: bool,
     keeps_required: bool,
+    nulls: Nulls,
     /// By the sorted positions of the dropped fields.
     selections: SchemaCache<Selection, Vec<usize>>,
 }
@@ -19,6 +20,7 @@ impl DroppedFields {
             header: settings.optional("drop.fields.header.name")?,
             includes_key: settings.get("drop.fields.from.key")?,
             keeps_required: settings.get("drop.fields.keep.schema.compatible")?,
+            nulls: settings.get(NULLS.name)?,
             selections: SchemaCache::default(),
         })
     }
@@ -55,7 +57,7 @@ impl DroppedFields {
             let selection = self.selections.get_with(schema, dropped.clone(), || {
                 Selection::new(schema, |field| Some(field.name()).filter(is_kept))
             })?;
-            Nulls::Replace.fill(schema, values);
+            self.nulls.fill(schema, values);
             selection.apply(schema, values);
         }
         Ok(())

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::NameAdjustment;
-use crate::converters::JsonFormat;
+use crate::converters::{JsonFormat, numbers};
 use crate::error::{Outcome, fail};
 use crate::json::{self, Json};
 use crate::settings::{Problems, Settings};
-use crate::{Data, Field, Schema, Text, Type};
+use crate::{Data, Field, Schema, Text, Type, Value};
 
 /// The name of a struct repeats those of its parents.
 const NAME_BYTES_MAX: usize = 1024;
@@ -58,10 +58,11 @@ impl Expansion {
             Some(Json::Number(_)) if present.clone().all(|number| number.number::<i32>().is_some()) => {
                 Some(Type::Int32.into())
             }
-            Some(Json::Number(_)) if present.all(|number| number.number::<i64>().is_some()) => {
+            Some(Json::Number(_)) if present.clone().all(|number| number.number::<i64>().is_some()) => {
                 Some(Type::Int64.into())
             }
-            Some(Json::Number(_)) => Some(Type::Float64.into()),
+            Some(Json::Number(_)) if present.all(|number| fits_double(number)) => Some(Type::Float64.into()),
+            Some(Json::Number(_)) => return fail("no type keeps all of the numbers"),
             Some(Json::Array(_)) => self.array(name, samples, names)?,
             Some(Json::Object(_)) => Some(self.structure(name, samples, names)?),
         };
@@ -106,5 +107,14 @@ impl Expansion {
             fields.extend(schema.map(|schema| Field::new(field, schema)));
         }
         Ok(Schema::structure(fields)?.named(name))
+    }
+}
+
+/// A decimal is no way out for other numbers, because `JsonConverter` writes it as Base64 by default.
+fn fits_double(sample: &Json<'_>) -> bool {
+    let Json::Number(text) = sample else { return false };
+    match numbers::exact(text) {
+        Some(Value::Int64(_)) => numbers::exact_double(text).is_some(),
+        other => matches!(other, Some(Value::Float64(_))),
     }
 }

@@ -140,7 +140,10 @@ impl Rules {
         let parts = values(envelope, &mut event)?;
         let is_delete = parts[plan.after.at].is_null();
         let row = if is_delete { &plan.before } else { &plan.after };
-        if parts[row.at].is_null() || is_delete && self.deletes == Deletes::Drop {
+        if parts[row.at].is_null() {
+            return Ok(Verdict::lost("a change event without a row, such as a truncation"));
+        }
+        if is_delete && self.deletes == Deletes::Drop {
             return Ok(Verdict::DROP);
         }
         let mut columns = take(values(&row.old, &mut parts[row.at])?);

@@ -1,7 +1,7 @@
 //! The settings of `EventRouter`, and where a table has the columns that they name.
 
 use crate::error::{Outcome, fail};
-use crate::settings::{FromSetting, Key, Problems, Settings};
+use crate::settings::{FromSetting, Key, NULLS, Problems, Settings};
 use crate::transforms::NameAdjustment;
 use crate::{Data, Nulls, Schema, Text, Value};
 
@@ -38,6 +38,7 @@ pub(in crate::transforms) const KEYS: &[Key] = &[
     Key::string("route.topic.replacement", "The topic.").default("outbox.event.${routedByValue}"),
     Key::boolean("route.tombstone.on.empty.payload", "Whether an empty payload gives a tombstone.")
         .default("false"),
+    NULLS,
 ];
 
 #[derive(Clone, Copy, PartialEq)]
@@ -72,6 +73,7 @@ impl FromSetting for Placement {
 pub(super) struct Names {
     settings: Settings,
     placements: Vec<Placement>,
+    nulls: Nulls,
 }
 
 /// The columns of one table.
@@ -92,22 +94,24 @@ pub(super) struct Columns {
 pub(super) struct Column {
     pub(super) at: usize,
     pub(super) schema: Schema,
+    nulls: Nulls,
 }
 
 impl Names {
     pub(super) fn new(settings: &Settings) -> Result<Self, Problems> {
         Ok(Self {
             settings: settings.clone(),
+            nulls: settings.get(NULLS.name)?,
             placements: settings.optional("table.fields.additional.placement")?.unwrap_or_default(),
         })
     }
 
     pub(super) fn locate(&self, envelope: &Schema) -> Outcome<Columns> {
-        let after = Column::of(envelope, "after")?;
-        let column = |key| Column::of(&after.schema, self.settings.text(key).unwrap_or_default());
+        let after = self.column(envelope, "after")?;
+        let column = |key| self.column(&after.schema, self.settings.text(key).unwrap_or_default());
         let optional = |key| self.settings.text(key).map(|_| column(key)).transpose();
         let additional = self.placements.iter().map(|Placement { column, place, name }| {
-            Ok((*place, name.clone(), Column::of(&after.schema, column)?))
+            Ok((*place, name.clone(), self.column(&after.schema, column)?))
         });
         let needs_all = self.settings.text("table.field.additional.missing") == Some("error");
         Ok(Columns {
@@ -122,6 +126,14 @@ impl Names {
             after,
         })
     }
+
+    fn column(&self, schema: &Schema, name: &str) -> Outcome<Column> {
+        schema.required_field(name).map(|(at, schema)| Column {
+            at,
+            schema: schema.clone(),
+            nulls: self.nulls,
+        })
+    }
 }
 
 impl Columns {
@@ -132,13 +144,9 @@ impl Columns {
 }
 
 impl Column {
-    fn of(schema: &Schema, name: &str) -> Outcome<Self> {
-        schema.required_field(name).map(|(at, schema)| Self { at, schema: schema.clone() })
-    }
-
-    /// With the column's default. Debezium uses none for the topic, the partition, the timestamp and the version.
+    /// Null can become the column's default. Debezium uses none for the topic, the partition, the timestamp and the version.
     pub(super) fn value<'a>(&'a self, row: &'a [Value]) -> &'a Value {
-        Nulls::Replace.resolve(&self.schema, &row[self.at])
+        self.nulls.resolve(&self.schema, &row[self.at])
     }
 
     pub(super) fn data(&self, row: &[Value]) -> Data {

@@ -43,16 +43,11 @@ pub(in crate::transforms) fn create(settings: &Settings) -> Created {
         }
         let Some(schema) = envelope(&record.value) else { return Ok(Verdict::KEEP) };
         match record.value.field("op").and_then(Value::as_str) {
-            Some("d") => return Ok(Verdict::DROP),
+            Some("d" | "t") => return Ok(Verdict::DROP),
             Some("u") if refuses_updates => {
                 return fail("a row of the outbox table was updated, and table.op.invalid.behavior is fatal");
             }
-            Some("u") => {
-                return Ok(Verdict {
-                    is_kept: false,
-                    warning: Some("an update of the outbox table is dropped"),
-                });
-            }
+            Some("u") => return Ok(Verdict::lost("an update of the outbox table")),
             _ => {}
         }
         record.timestamp_ms = record.value.field("ts_ms").and_then(Value::as_i64);
@@ -97,7 +92,7 @@ impl Router {
                 Some(expanded) => record.value = expanded,
                 None => {
                     verdict.warning =
-                        Some("a payload is not expanded: it is not JSON that a schema can describe")
+                        Some("a payload is not expanded: it is not JSON, or no schema keeps its values")
                 }
             }
         }

@@ -1,0 +1,32 @@
+//! The type of a number that has no schema. An integer is an int64 if it fits, and else a decimal.
+
+use crate::{Decimal, Value};
+
+/// A number with a fraction or an exponent is a float64 only if that keeps its value. `None` beyond the limits of a decimal.
+pub(crate) fn exact(text: &str) -> Option<Value> {
+    let narrow = if is_integer(text) {
+        text.parse().ok().map(Value::Int64)
+    } else {
+        exact_double(text).map(Value::Float64)
+    };
+    narrow.or_else(|| Decimal::parse(text).map(Value::Decimal))
+}
+
+/// As in Kafka's `JsonConverter`, a number with a fraction or an exponent is the nearest float64.
+pub(super) fn rounded(text: &str) -> Option<Value> {
+    if is_integer(text) { exact(text) } else { text.parse().ok().map(Value::Float64) }
+}
+
+/// The double that is written with the value of `text`, if there is one.
+pub(crate) fn exact_double(text: &str) -> Option<f64> {
+    let double: f64 = text.parse().ok()?;
+    if text.len() <= f64::DIGITS as usize && double.is_normal() {
+        return Some(double);
+    }
+    let written = crate::java::float_text(double);
+    (written == text || Decimal::parse(&written)?.has_value_of(&Decimal::parse(text)?)).then_some(double)
+}
+
+fn is_integer(text: &str) -> bool {
+    !text.contains(['.', 'e', 'E'])
+}

@@ -1,0 +1,199 @@
+//! The hard values pass converters and transforms unchanged, except where Kafka's own class changes them.
+
+use connect_model::converters::JsonFormat;
+use connect_model::transforms::{Chain, Verdict};
+use connect_model::{Data, Decimal, Field, Logical, Record, Schema, Type, Value};
+use types::rfc3339;
+
+use crate::golden::{config, converter};
+
+const KEEP_NULLS: &str = "replace.null.with.default=false";
+
+fn numbers() -> Vec<String> {
+    [hard_values::integers(), hard_values::decimals()].concat()
+}
+
+fn samples() -> Vec<Data> {
+    let seeded = || hard_values::seeded(1).take(100);
+    let mut all = vec![Data::new(Type::Boolean, false)];
+    for long in hard_values::longs().into_iter().chain(seeded().map(u64::cast_signed)) {
+        all.extend([
+            Data::new(Type::Int64, long),
+            Data::new(Type::Int32, long as i32),
+            Data::new(Type::Int16, long as i16),
+        ]);
+    }
+    for double in hard_values::doubles().into_iter().chain(seeded().map(f64::from_bits)) {
+        all.extend([Data::new(Type::Float64, double), Data::new(Type::Float32, double as f32)]);
+    }
+    for number in numbers().iter().map(|digits| Decimal::parse(digits).unwrap()) {
+        all.push(Data::new(Logical::Decimal { scale: number.scale() }, number));
+    }
+    for date in hard_values::dates() {
+        all.push(Data::new(Logical::Date, Value::Date(rfc3339::days(&date).unwrap() as i32)));
+    }
+    for time in hard_values::instants().iter().map(|text| rfc3339::instant(text).unwrap()) {
+        all.push(Data::new(
+            Logical::Timestamp,
+            Value::Timestamp(time.seconds * 1000 + time.nanos / 1_000_000),
+        ));
+    }
+    all.extend(hard_values::bytes().into_iter().map(|it| Data::new(Type::Bytes, Value::Bytes(it.into()))));
+    all.extend(hard_values::texts().into_iter().map(|text| Data::new(Type::String, text)));
+    all.push(Data::new(Schema::from(Type::Int32).optional().with_default(7), Value::Null));
+    all
+}
+
+/// Unlike `==`, this tells the two zeros apart, and finds NaN equal to itself.
+#[track_caller]
+fn assert_same(got: &Value, wanted: &Value, way: &str) {
+    assert_eq!(format!("{got:?}"), format!("{wanted:?}"), "{way}");
+}
+
+fn structure<const N: usize>(fields: [(&str, Data); N]) -> Data {
+    let schema =
+        Schema::structure(fields.iter().map(|(name, it)| Field::new(*name, it.schema.clone().unwrap())));
+    Data::new(schema.unwrap().optional(), Value::Struct(fields.map(|(_, it)| it.value).into()))
+}
+
+fn string(text: &str) -> Data {
+    Data::new(Schema::from(Type::String).optional(), text)
+}
+
+fn outbox_row(payload: Data) -> Data {
+    structure([
+        ("id", string("1")),
+        ("aggregatetype", string("order")),
+        ("aggregateid", string("a")),
+        ("payload", payload),
+    ])
+}
+
+fn event(op: &str, after: Data) -> Data {
+    let before = Data { value: Value::Null, ..after.clone() };
+    let event = structure([("before", before), ("after", after), ("op", string(op))]);
+    Data { schema: event.schema.map(|schema| schema.named("shop.Envelope")), ..event }
+}
+
+/// `settings` are a class and its keys. The record has the header `old`, which names the field `id`.
+fn transform(settings: &str) -> impl FnMut(Data) -> (Verdict, Data) + use<> {
+    let own = format!("transforms=t transforms.t.type={}", settings.replace(' ', " transforms.t."));
+    let mut chain = Chain::new(&config(&own)).unwrap();
+    let blank = crate::transforms::record("null", &mut crate::golden::Exact::new());
+    move |value| {
+        let mut record = Record { value, ..blank.clone() };
+        (chain.apply(&mut record).unwrap(), record.value)
+    }
+}
+
+#[test]
+fn each_converter_reads_what_it_has_written() {
+    let samples = samples();
+    for (class, keys, only) in [
+        ("Json", KEEP_NULLS, None),
+        ("Json", &format!("{KEEP_NULLS} decimal.format=NUMERIC"), None),
+        ("Json", "schemas.enable=false", Some("int64")),
+        ("Json", "schemas.enable=false", Some("string")),
+        ("String", "", Some("string")),
+        ("String", "converter.encoding=UTF-16", Some("string")),
+        ("String", "converter.encoding=UTF-16LE", Some("string")),
+        ("ByteArray", "", Some("bytes")),
+        ("Boolean", "", Some("boolean")),
+        ("Short", "", Some("int16")),
+        ("Integer", "", Some("int32")),
+        ("Long", "", Some("int64")),
+        ("Float", "", Some("float32")),
+        ("Double", "", Some("float64")),
+    ] {
+        let mut converter = converter(class, &config(keys));
+        for data in samples.iter().filter(|it| only.is_none_or(|name| it.value.type_name() == name)) {
+            let bytes = converter.write(data, &mut Vec::new()).unwrap().map(bytes::Bytes::copy_from_slice);
+            assert_same(&converter.read(bytes.as_ref()).unwrap().value, &data.value, class);
+        }
+    }
+}
+
+#[test]
+fn numbers_without_a_schema_keep_their_values() {
+    let read = |text: &str| JsonFormat::default().read(None, text.as_bytes()).unwrap();
+    for digits in numbers().iter().map(String::as_str).chain(["1e400", "1e-400"]) {
+        let printed = Data::schemaless(read(digits)).to_string();
+        assert!(Decimal::parse(&printed).unwrap().has_value_of(&Decimal::parse(digits).unwrap()), "{digits}");
+    }
+    for double in hard_values::doubles().into_iter().filter(|it| it.is_finite()).map(Value::Float64) {
+        assert_same(&read(&Data::schemaless(double.clone()).to_string()), &double, "JSON");
+    }
+}
+
+#[test]
+fn converters_keep_long_integers_and_round_fractions_as_kafka_does() {
+    for (class, keys, third) in
+        [("Json", "schemas.enable=false", "0.3333333333333333"), ("SimpleHeader", "", "0.33333334")]
+    {
+        let mut converter = converter(class, &config(keys));
+        let mut read = |text: &str| converter.read(Some(&text.to_owned().into())).unwrap().to_string();
+        hard_values::integers().iter().for_each(|digits| assert_eq!(read(digits), *digits));
+        assert_eq!(read("0.33333333333333333333"), third);
+    }
+}
+
+#[test]
+fn a_transform_keeps_the_values_that_it_only_moves() {
+    let samples = samples();
+    let row: fn(Data) -> Data = outbox_row;
+    let insert: fn(Data) -> Data = |payload| event("c", outbox_row(payload));
+    for (settings, input, field) in [
+        ("Cast$Value spec=id:int32", row, Some("payload")),
+        ("ExtractField$Value field=payload", row, None),
+        ("HeaderFrom$Value fields=id headers=id operation=move", row, Some("payload")),
+        ("InsertField$Value topic.field=topic", row, Some("payload")),
+        ("MaskField$Value fields=id", row, Some("payload")),
+        ("ReplaceField$Value renames=payload:new", row, Some("new")),
+        ("SetSchemaMetadata$Value schema.version=2", row, Some("payload")),
+        ("TimestampConverter$Value field=id target.type=unix format=d", row, Some("payload")),
+        ("ValueToKey fields=payload", row, Some("payload")),
+        ("Flatten$Value", insert, Some("after.payload")),
+        ("ExtractNewRecordState delete.tombstone.handling.mode=rewrite", insert, Some("payload")),
+        ("ExtractNewRecordState drop.fields.header.name=old", insert, Some("payload")),
+        ("EventRouter", insert, None),
+    ] {
+        let mut apply = transform(&format!("{settings} {KEEP_NULLS}"));
+        for data in &samples {
+            let result = apply(input(data.clone())).1;
+            assert_same(
+                field.map_or(&result.value, |name| result.field(name).unwrap()),
+                &data.value,
+                settings,
+            );
+        }
+    }
+}
+
+#[test]
+fn a_payload_is_expanded_only_if_its_numbers_keep_their_values() {
+    let mut apply = transform("EventRouter table.expand.json.payload=true");
+    for (json, expanded) in [
+        ("1234567890123456789", Some(Value::Int64(1_234_567_890_123_456_789))),
+        ("19.90", Some(19.9.into())),
+        ("[1,0.5]", Some(Value::Array(vec![1.0.into(), 0.5.into()]))),
+        ("12345678901234567891", None),
+        ("100000000000000000000", None),
+        ("1.123456789012345678", None),
+        ("1e400", None),
+        ("[9007199254740993,0.5]", None),
+        (r#"[0.5,"NaN"]"#, None),
+    ] {
+        let payload = format!(r#"{{"ticket":{json}}}"#);
+        let (verdict, result) = apply(event("c", outbox_row(string(&payload))));
+        assert_eq!(verdict.warning.is_some(), expanded.is_none(), "{json}");
+        assert_eq!(result.value, expanded.map_or(payload.into(), |it| Value::Struct(vec![it])));
+    }
+}
+
+#[test]
+fn a_truncation_is_a_loss_for_a_table_but_not_for_an_outbox() {
+    let truncation = event("t", Data { value: Value::Null, ..outbox_row(string("")) });
+    assert_eq!(transform("EventRouter")(truncation.clone()).0, Verdict::DROP);
+    let verdict = transform("ExtractNewRecordState")(truncation).0;
+    assert!(!verdict.is_kept && verdict.warning.is_some());
+}
