@@ -1,5 +1,7 @@
 //! Whether a record or the registry is at fault. Only a bad record may be skipped.
 
+use std::time::Duration;
+
 use connect_model::DataError;
 use registry_client::RegistryError;
 
@@ -10,8 +12,8 @@ use crate::shape::failed;
 pub enum ConversionError {
     /// The record is bad; the next one can succeed.
     Record(DataError),
-    /// The registry does not answer now.
-    Unavailable(String),
+    /// The registry does not answer now; with the pause that it asks for.
+    Unavailable(String, Option<Duration>),
     /// The registry refuses the login or the schema.
     Refused(String),
 }
@@ -24,12 +26,8 @@ impl From<DataError> for ConversionError {
 
 impl From<RegistryError> for ConversionError {
     fn from(error: RegistryError) -> Self {
-        use RegistryError::{NotAsked, Refused, Unanswered, Unreachable};
         match error {
-            // After many unknown ids the client stops asking for a while. The record may be good, so it waits.
-            NotAsked(_) | Unreachable(_) | Unanswered(_) | Refused { status: 408 | 429 | 500.., .. } => {
-                Self::Unavailable(error.to_string())
-            }
+            _ if error.is_passing() => Self::Unavailable(error.to_string(), error.retry_after()),
             _ if error.is_about_record() => Self::Record(failed(error)),
             _ => Self::Refused(error.to_string()),
         }

@@ -30,6 +30,14 @@ macro_rules! keys {
             Key::boolean("ignore.default.for.nullables", "Whether null is written as null, and not as the default.").default("false"),
             Key::boolean("ignore.unknown.fields", "Whether a field that the registered schema lacks is dropped. Otherwise the record is bad.").default("false"),
             Key::boolean("schemas.enable", "For files that once named `JsonConverter`. A record here always has a schema."),
+            Key::int("http.connect.timeout.ms", "How long a connection to the registry may take.").default("5000"),
+            Key::int("http.read.timeout.ms", "How long its answer may take.").default("30000"),
+            Key::boolean("latest.compatibility.strict", "Each record is checked against the registered schema.").refused_unless(&["true", "false"]),
+            Key::boolean("id.compatibility.strict", "Each record is checked against the registered schema.").refused_unless(&["true", "false"]),
+            Key::int("schemas.cache.config", "The cache has a fixed limit.").refused_unless(&["1000"]),
+            Key::int("max.schemas.per.subject", "The cache has a fixed limit.").refused_unless(&["1000"]),
+            Key::boolean("scrub.invalid.names", "Names are written as they are.").refused_unless(&["false"]),
+            Key::boolean("generalized.sum.type.support", "Each language has its own names for unions.").refused_unless(&["false"]),
             $($own),*
         ]
     };
@@ -42,7 +50,9 @@ pub static CONVERTERS: &[Plugin<RegistryConverter>] = &[
         summary: "An enum is read as a string, and a union of several types as a struct with a field for each.",
         keys: keys![
             Key::boolean("connect.meta.data", "Whether schemas get properties such as `connect.name`.")
-                .default("true")
+                .default("true"),
+            Key::boolean("enhanced.avro.schema.support", "An enum is a plain string.")
+                .refused_unless(&["false"])
         ],
         create: |settings| RegistryConverter::new(Language::Avro, settings),
     },
@@ -52,7 +62,11 @@ pub static CONVERTERS: &[Plugin<RegistryConverter>] = &[
         keys: keys![
             Key::string("decimal.format", "Decimals are written as numbers. Base64 is read, too.")
                 .one_of(&["NUMERIC"])
-                .default("NUMERIC")
+                .default("NUMERIC"),
+            Key::boolean("use.optional.for.nonrequired", "A property that is not required is optional.")
+                .refused_unless(&["true", "false"]),
+            Key::boolean("object.additional.properties", "New schemas allow further properties.")
+                .refused_unless(&["true"])
         ],
         create: |settings| RegistryConverter::new(Language::Json, settings),
     },
@@ -64,7 +78,12 @@ pub static CONVERTERS: &[Plugin<RegistryConverter>] = &[
                 "optional.for.nullables",
                 "Whether optional fields get the label `optional`. Otherwise null becomes 0 or empty."
             )
-            .default("true")
+            .default("true"),
+            Key::boolean("enhanced.protobuf.schema.support", "An enum is a plain string.")
+                .refused_unless(&["false"]),
+            Key::boolean("int.for.enums", "An enum is a plain string.").refused_unless(&["false"]),
+            Key::boolean("wrapper.for.nullables", "Use `optional.for.nullables`.").refused_unless(&["false"]),
+            Key::boolean("flatten.unions", "A oneof is a struct.").refused_unless(&["false"])
         ],
         create: |settings| RegistryConverter::new(Language::Protobuf, settings),
     },

@@ -15,6 +15,8 @@ mod reading;
 mod round_trip_test;
 mod scalars;
 mod shape;
+#[cfg(test)]
+mod unchanged_test;
 mod writing;
 
 pub use avro::AvroWriter;

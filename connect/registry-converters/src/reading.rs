@@ -51,19 +51,7 @@ impl Reader {
                 .map(|entry| self.entry(parts, [entry.get("key"), entry.get("value")]))
                 .collect::<Outcome<Map>>()
                 .map(Value::Map),
-            (Form::Union(branches), _) if self.rules.language == Language::Json => {
-                self.spend(branches.len())?;
-                let found = branches
-                    .iter()
-                    .enumerate()
-                    .find_map(|(at, branch)| Some((at, self.value(&branch.shape, json).ok()?)));
-                let ((at, value), mut values) = (
-                    found.ok_or_else(|| failed("the value fits no branch"))?,
-                    vec![Value::Null; branches.len()],
-                );
-                values[at] = value;
-                Ok(Value::Struct(values))
-            }
+            (Form::Union(branches), _) if self.rules.language == Language::Json => self.union(branches, json),
             (Form::Struct(members) | Form::Union(members), Json::Object(all)) => {
                 self.spend(all.len())?;
                 let mut unread = all.iter().map(|(name, value)| (name.as_str(), value)).collect();
@@ -77,6 +65,27 @@ impl Reader {
             }
             _ => Err(misfit()),
         }
+    }
+
+    /// JSON does not name its branch. One that keeps all members comes before one that drops some.
+    fn union(&mut self, branches: &[Member], json: &Json) -> Outcome<Value> {
+        self.spend(branches.len())?;
+        let first_fit = |reader: &mut Self| {
+            branches
+                .iter()
+                .enumerate()
+                .find_map(|(at, branch)| Some((at, reader.value(&branch.shape, json).ok()?)))
+        };
+        let drops_unknown = std::mem::replace(&mut self.rules.drops_unknown, false);
+        let mut found = first_fit(self);
+        self.rules.drops_unknown = drops_unknown;
+        if found.is_none() && drops_unknown {
+            found = first_fit(self);
+        }
+        let (at, value) = found.ok_or_else(|| failed("the value fits no branch"))?;
+        let mut values = vec![Value::Null; branches.len()];
+        values[at] = value;
+        Ok(Value::Struct(values))
     }
 
     fn entry(

@@ -10,11 +10,11 @@ use crate::converter::{shape_of, text_of};
 use crate::shape::{Language, Rules};
 use crate::{reading, writing};
 
-fn rules(language: Language) -> Rules {
+pub(crate) fn rules(language: Language) -> Rules {
     Rules { language, nulls: Nulls::Replace, drops_unknown: false, has_labels: true, marks_optional: true }
 }
 
-fn through_bytes(language: Language, text: &str, json: &str) -> String {
+pub(crate) fn through_bytes(language: Language, text: &str, json: &str) -> String {
     let (codec, mut bytes, mut decoded) =
         (Codec::new(&language.schema_type(), text, &[]).unwrap(), Vec::new(), String::new());
     codec.write_id(SchemaId::Number(1), &mut bytes);

@@ -1,5 +1,8 @@
 //! Values without parts, in the JSON of each language.
 
+use std::str::FromStr;
+
+use connect_model::java::float_text;
 use connect_model::{Data, Decimal, Logical, Schema, Type, Value};
 use schemas::json::Json;
 use types::calendar::{Date, DateTime};
@@ -7,7 +10,7 @@ use types::{base64, rfc3339};
 
 use crate::shape::{Language, object};
 
-/// `None` for a value with parts, and for a decimal that would lose digits in `schema`.
+/// `None` for a value with parts, and for one that `schema` would change.
 pub(crate) fn to_json(language: Language, schema: &Schema, value: &Value) -> Option<Json> {
     let numbers =
         |members: &[(&str, i64)]| object(members.iter().map(|&(name, number)| (name, number.into())));
@@ -23,6 +26,9 @@ pub(crate) fn to_json(language: Language, schema: &Schema, value: &Value) -> Opt
                 ("scale", i64::from(number.scale()).into()),
             ]),
         });
+    }
+    if value.kind() != Some(schema.kind()) && is_changed(value, schema.kind()) {
+        return None;
     }
     Some(match (value, language) {
         (Value::Boolean(truth), _) => Json::Bool(*truth),
@@ -57,6 +63,22 @@ pub(crate) fn to_json(language: Language, schema: &Schema, value: &Value) -> Opt
     })
 }
 
+/// Whether a registered schema of another type would take the value as a different one.
+fn is_changed(value: &Value, registered: Type) -> bool {
+    if !matches!(registered, Type::Float32 | Type::Float64) {
+        return matches!(value, Value::Bytes(_));
+    }
+    let digits = Data::schemaless(value.clone()).to_string();
+    let stored = match (registered, value) {
+        (_, Value::Float32(_)) => return false,
+        (_, &Value::Float64(double)) if f64::from(double as f32) == double => return false,
+        (Type::Float32, _) => digits.parse().map(float_text::<f32>),
+        _ => digits.parse().map(float_text::<f64>),
+    };
+    let stored = stored.ok().and_then(|text| Decimal::parse(&text));
+    Decimal::parse(&digits).is_some_and(|number| stored.is_none_or(|stored| !stored.has_value_of(&number)))
+}
+
 /// `None` if the JSON is no value of the schema.
 pub(crate) fn to_value(language: Language, schema: &Schema, json: &Json) -> Option<Value> {
     let member = |name| i64::from(crate::labels::integer(json, name).unwrap_or(0));
@@ -71,7 +93,10 @@ pub(crate) fn to_value(language: Language, schema: &Schema, json: &Json) -> Opti
             Decimal::parse(text)?.with_scale(scale)?.into()
         }
         (Some(Logical::Decimal { scale }), Json::Object(_)) => {
-            let bytes = json.get("value").map_or(Some(vec![0]), |value| to_bytes(language, value))?;
+            let bytes = json
+                .get("value")
+                .filter(|value| value.as_str() != Some(""))
+                .map_or(Some(vec![0]), |value| to_bytes(language, value))?;
             Decimal::from_bytes(&bytes, member("scale") as i32)?.with_scale(scale)?.into()
         }
         (Some(Logical::Decimal { scale }), _) => {
@@ -89,22 +114,33 @@ pub(crate) fn to_value(language: Language, schema: &Schema, json: &Json) -> Opti
         (Some(Logical::Timestamp), Json::String(text)) => {
             rfc3339::instant(text).map(|it| Value::Timestamp(it.seconds * 1000 + it.nanos / 1_000_000))?
         }
-        (Some(Logical::Date), _) => Value::Date(word?.parse().ok()?),
-        (Some(Logical::Time), _) => Value::Time(word?.parse().ok()?),
-        (Some(Logical::Timestamp), _) => Value::Timestamp(word?.parse().ok()?),
+        (Some(Logical::Date), _) => Value::Date(integer(word?)?),
+        (Some(Logical::Time), _) => Value::Time(integer(word?)?),
+        (Some(Logical::Timestamp), _) => Value::Timestamp(integer(word?)?),
         (None, _) => match schema.kind() {
-            Type::Int8 => Value::Int8(word?.parse().ok()?),
-            Type::Int16 => Value::Int16(word?.parse().ok()?),
-            Type::Int32 => Value::Int32(word?.parse().ok()?),
-            Type::Int64 => Value::Int64(word?.parse().ok()?),
-            Type::Float32 => Value::Float32(word?.parse().ok()?),
-            Type::Float64 => Value::Float64(word?.parse().ok()?),
+            Type::Int8 => Value::Int8(integer(word?)?),
+            Type::Int16 => Value::Int16(integer(word?)?),
+            Type::Int32 => Value::Int32(integer(word?)?),
+            Type::Int64 => Value::Int64(integer(word?)?),
+            Type::Float32 => Value::Float32(float(word?)?),
+            Type::Float64 => Value::Float64(float(word?)?),
             Type::Boolean => json.as_bool().or_else(|| word?.parse().ok())?.into(),
             Type::String => json.as_str().or(word.filter(|_| language == Language::Protobuf))?.into(),
             Type::Bytes => Value::Bytes(to_bytes(language, json)?.into()),
             Type::Array | Type::Map | Type::Struct => return None,
         },
     })
+}
+
+/// For JSON Schema, 5.0 and 1e3 are integers, too.
+fn integer<T: FromStr + TryFrom<i128>>(text: &str) -> Option<T> {
+    text.parse().ok().or_else(|| Decimal::parse(text)?.with_scale(0)?.unscaled()?.try_into().ok())
+}
+
+/// `None` for digits beyond the range of the type, which would be read as an infinity.
+fn float<T: FromStr + Copy + Into<f64>>(text: &str) -> Option<T> {
+    let number: T = text.parse().ok()?;
+    (number.into().is_finite() || text.ends_with(char::is_alphabetic)).then_some(number)
 }
 
 /// The default of a schema, unless it has parts.

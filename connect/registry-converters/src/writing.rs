@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use connect_model::converters::JsonFormat;
-use connect_model::{Data, Schema, Value};
+use connect_model::{Data, Logical, Schema, Value};
 use schemas::json::{Comments, Json};
 
 use crate::scalars::to_json;
@@ -17,6 +17,7 @@ pub(crate) fn write(rules: Rules, shape: &Shape, schema: Option<&Schema>, value:
     let item = |shape, value| write(rules, shape, schema.and_then(Schema::items), value);
     Ok(match (&shape.form, value) {
         (_, Value::Null) => Json::Null,
+        (Form::Scalar, Value::Int64(_)) if counts_finer(schema, &shape.schema) => return Err(misfit()),
         (Form::Fixed(size), _) if shape.schema.logical().is_some() => {
             let Some(Json::String(digits)) = to_json(rules.language, &shape.schema, value) else {
                 return Err(misfit());
@@ -53,6 +54,14 @@ pub(crate) fn write(rules: Rules, shape: &Shape, schema: Option<&Schema>, value:
         }
         _ => return Err(misfit()),
     })
+}
+
+/// Whether Debezium's microseconds or nanoseconds would be taken for milliseconds.
+fn counts_finer(own: Option<&Schema>, registered: &Schema) -> bool {
+    matches!(registered.logical(), Some(Logical::Time | Logical::Timestamp))
+        && own
+            .and_then(|schema| schema.name()?.strip_prefix("io.debezium.time."))
+            .is_some_and(|name| name.starts_with("Micro") || name.starts_with("Nano"))
 }
 
 type Fields<'a> = BTreeMap<&'a str, (Option<&'a Schema>, &'a Value)>;

@@ -1,0 +1,101 @@
+//! A value arrives unchanged, or is refused.
+
+use connect_model::{Decimal, Field, Logical, Nulls, Schema, Type, Value};
+use types::rfc3339;
+
+use crate::converter::{shape_of, text_of};
+use crate::round_trip_test::{rules, through_bytes};
+use crate::shape::{Language, Outcome, Rules};
+use crate::{reading, writing};
+
+const LANGUAGES: [Language; 3] = [Language::Avro, Language::Json, Language::Protobuf];
+
+/// Writes values as the fields of one record, and reads them again.
+fn round_trip(language: Language, own: &Schema, registered: &Schema, values: &[Value]) -> Outcome<Value> {
+    let row = |field: &Schema| {
+        Schema::structure((0..values.len()).map(|at| Field::new(format!("c{at}"), field.clone())))
+    };
+    let rules = Rules { nulls: Nulls::Keep, ..rules(language) };
+    let text = text_of(rules, &row(registered)?)?.text;
+    let shape = shape_of(language, &text, &[], &[])?;
+    let json = writing::write(rules, &shape, Some(&row(own)?), &Value::Struct(values.into()))?;
+    reading::read(rules, &shape, &through_bytes(language, &text, &json.to_string()))
+}
+
+/// Checks required fields, and optional ones with a default. The texts tell the two zeros apart, and find NaN equal to itself.
+fn check(language: Language, schema: impl Into<Schema>, values: impl IntoIterator<Item: Into<Value>>) {
+    let required: Schema = schema.into();
+    let mut values: Vec<Value> = values.into_iter().map(Into::into).collect();
+    for schema in [required.clone(), required.optional().with_default(values[0].clone())] {
+        values.extend(schema.is_optional().then_some(Value::Null));
+        let read = round_trip(language, &schema, &schema, &values).unwrap();
+        assert_eq!(format!("{read:?}"), format!("{:?}", Value::Struct(values.clone())), "{language:?}");
+    }
+}
+
+#[test]
+fn the_hard_values_come_back_in_every_language() {
+    let seeded = || hard_values::seeded(2).take(100);
+    for language in LANGUAGES {
+        let is_possible = |number: f64| number.is_finite() || language != Language::Json;
+        let doubles = || hard_values::doubles().into_iter().chain(seeded().map(f64::from_bits));
+        let floats = doubles().map(|it| it as f32).chain(seeded().map(|bits| f32::from_bits(bits as u32)));
+        check(language, Type::Float64, doubles().filter(|it| is_possible(*it)));
+        check(language, Type::Float32, floats.filter(|it| is_possible((*it).into())));
+        check(language, Type::Boolean, [true, false]);
+        check(language, Type::Int64, seeded().map(u64::cast_signed).chain(hard_values::longs()));
+        check(language, Type::String, hard_values::texts());
+        check(language, Type::Bytes, hard_values::bytes().into_iter().map(bytes::Bytes::from));
+        let days = hard_values::dates().into_iter().map(|text| rfc3339::days(&text).unwrap() as i32);
+        check(language, Logical::Date, days.map(Value::Date));
+        let times = hard_values::instants().into_iter().map(|text| rfc3339::instant(&text).unwrap());
+        check(
+            language,
+            Logical::Timestamp,
+            times.map(|it| Value::Timestamp(it.seconds * 1000 + it.nanos / 1_000_000)),
+        );
+        for digits in [hard_values::integers(), hard_values::decimals()].concat() {
+            let number = Decimal::parse(&digits).unwrap();
+            check(language, Logical::Decimal { scale: number.scale() }, [number]);
+        }
+    }
+}
+
+#[test]
+fn a_registered_schema_of_another_type_takes_only_what_it_keeps() {
+    let micros = Schema::from(Type::Int64).named("io.debezium.time.MicroTimestamp");
+    for language in LANGUAGES {
+        for (value, registered, kept) in [
+            (Value::Int64(7), Type::Float64, Some(Value::Float64(7.0))),
+            (Value::Float64(0.1), Type::Float32, Some(Value::Float32(0.1))),
+            (Value::Float64(0.1_f32.into()), Type::Float32, Some(Value::Float32(0.1))),
+            (Value::Int64(9_007_199_254_740_993), Type::Float64, None),
+            (Value::Int32(16_777_217), Type::Float32, None),
+            (Value::Float64(0.123_456_789_012), Type::Float32, None),
+            (Value::Float64(1e300), Type::Float32, None),
+            (Value::Bytes("é".into()), Type::String, None),
+        ] {
+            let read = round_trip(language, &value.kind().unwrap().into(), &registered.into(), &[value]);
+            assert_eq!(read.ok(), kept.map(|it| Value::Struct(vec![it])), "{language:?}");
+        }
+        assert!(round_trip(language, &micros, &Logical::Timestamp.into(), &[Value::Int64(1)]).is_err());
+    }
+}
+
+#[test]
+fn json_is_read_by_its_value_and_into_the_branch_that_keeps_it() {
+    let read = |schema, json| {
+        let rules = Rules { drops_unknown: true, ..rules(Language::Json) };
+        reading::read(rules, &shape_of(Language::Json, schema, &[], &[]).unwrap(), json).ok()
+    };
+    for json in ["1000", "1000.0", "1e3"] {
+        assert_eq!(read(r#"{"type":"integer"}"#, json), Some(Value::Int64(1000)));
+    }
+    assert_eq!(read(r#"{"type":"integer"}"#, "1.5"), None);
+    assert_eq!(read(r#"{"type":"number"}"#, "1e400"), None);
+    let union =
+        r#"{"anyOf":[{"properties":{"a":{"type":"string"}}},{"properties":{"b":{"type":"string"}}}]}"#;
+    let branch = || Value::Struct(vec!["x".into()]);
+    assert_eq!(read(union, r#"{"b":"x"}"#), Some(Value::Struct(vec![Value::Null, branch()])));
+    assert_eq!(read(union, r#"{"a":"x","c":1}"#), Some(Value::Struct(vec![branch(), Value::Null])));
+}
