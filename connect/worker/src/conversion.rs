@@ -6,7 +6,7 @@ use connect_model::settings::{Config, Plugin, Problems, below};
 use connect_model::transforms::Chain;
 use connect_model::{Data, DataError, Header, Record, Text, Value};
 use connector::clients::check_tls_keys;
-use connector::{Fault, Origin};
+use connector::{Fault, Notices, Origin};
 use registry_converters::{ConversionError, Part, RegistryConverter};
 
 pub(crate) struct Conversion {
@@ -14,6 +14,9 @@ pub(crate) struct Conversion {
     value: Format,
     header: Format,
     chain: Chain,
+    /// Gets the warnings of transforms.
+    pub(crate) notices: Notices,
+    /// The records that have gone on with a warning.
     warnings: u64,
 }
 
@@ -48,7 +51,7 @@ impl Conversion {
             .map(|role| problems.gather(Format::new(role, connector, worker)));
         match (formats, problems.gather(Chain::new(connector))) {
             ([Some(key), Some(value), Some(header)], Some(chain)) => {
-                Ok(Self { key, value, header, chain, warnings: 0 })
+                Ok(Self { key, value, header, chain, notices: Notices::default(), warnings: 0 })
             }
             _ => Err(problems),
         }
@@ -61,11 +64,14 @@ impl Conversion {
             class: failed.class,
             error: DataError::new(format!("{}: {}", failed.alias, failed.error)),
         })?;
-        if let Some(warning) = verdict.warning {
-            self.warnings += 1;
-            if self.warnings.is_power_of_two() {
-                tracing::warn!(warning, count = self.warnings, "a transform warns");
+        match verdict.warning {
+            Some(warning) if verdict.is_kept => {
+                self.warnings += 1;
+                self.notices
+                    .warn(warning, format_args!("{} so far (last: {:.300})", self.warnings, record.topic));
             }
+            Some(reason) => self.notices.dropped(reason, 1, format_args!("{:.300}", record.topic)),
+            None => {}
         }
         Ok(verdict.is_kept)
     }
@@ -199,7 +205,9 @@ impl Format {
             (self.role.key(), ["KEY_CONVERTER", "VALUE_CONVERTER", "HEADER_CONVERTER"][self.role as usize]);
         match error {
             ConversionError::Record(error) => Unconverted::Bad(BadRecord { stage, class: self.class, error }),
-            ConversionError::Unavailable(cause) => Unconverted::Registry(Fault::temporary(cause).about(key)),
+            ConversionError::Unavailable(cause, pause) => {
+                Unconverted::Registry(Fault::temporary(cause).after(pause).about(key))
+            }
             ConversionError::Refused(cause) => Unconverted::Registry(
                 Fault::lasting(
                     cause,

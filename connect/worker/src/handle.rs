@@ -7,14 +7,21 @@ use std::time::Duration;
 use connect_model::Text;
 use connect_model::assignment::Job;
 use connect_model::topics::State;
-use connector::Fault;
+use connector::{Fault, Notices};
 use tokio::sync::{Notify, watch};
+use tokio::time::sleep;
 use types::Mutex;
 
 use crate::definition::Definition;
 use crate::settings::Secrets;
 
 const RETRY_DELAY_MIN: Duration = Duration::from_millis(200);
+/// Longer times of a connector could overflow the clock.
+pub(crate) const DELAY_MAX: Duration = Duration::from_secs(86_400);
+const NOTICES_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Each change of the shown notices is a record in the status topic.
+const NOTICES_CHANGE_INTERVAL: Duration = Duration::from_secs(10);
+const NOTICES_SHOWN_MAX: usize = 20;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Wish {
@@ -38,6 +45,9 @@ pub(crate) enum Counter {
 
 pub(crate) struct Handle {
     pub(crate) job: Job,
+    pub(crate) notices: Notices,
+    /// The notices for the status, without secrets.
+    shown_notices: Mutex<Vec<Text>>,
     wish: watch::Sender<Wish>,
     /// The state and the trace; `None` while the job starts.
     report: Mutex<Option<(State, Option<Text>)>>,
@@ -53,10 +63,21 @@ impl Handle {
             watch::Sender::new(wish),
             Mutex::new((Secrets::default(), [RETRY_DELAY_MIN, Duration::from_secs(10)])),
         );
-        Self { job, wish, report: Mutex::default(), reported, settings, counters: Default::default() }
+        Self {
+            notices: Notices::of(&job),
+            shown_notices: Mutex::default(),
+            job,
+            wish,
+            report: Mutex::default(),
+            reported,
+            settings,
+            counters: Default::default(),
+        }
     }
 
-    pub(crate) fn adopt(&self, definition: &Definition) {
+    /// Takes the settings of an attempt, and gives it the notices of the earlier ones.
+    pub(crate) fn adopt(&self, definition: &mut Definition) {
+        definition.context.notices = self.notices.clone();
         let (own, max) = (definition.connector.first_retry_delay(), definition.errors.retry_delay_max);
         let delays = own.map_or([RETRY_DELAY_MIN, max], |first| [first, first.max(max)]);
         *self.settings.lock() = (definition.secrets.clone(), delays);
@@ -97,6 +118,34 @@ impl Handle {
         self.report.lock().clone()
     }
 
+    pub(crate) fn shown_notices(&self) -> Vec<Text> {
+        self.shown_notices.lock().clone()
+    }
+
+    /// Passes the notices to the supervisor, at a limited rate. Never returns.
+    pub(crate) async fn show_notices(&self) {
+        loop {
+            let lines = self.notices_for_status();
+            if lines == self.shown_notices() {
+                sleep(NOTICES_CHECK_INTERVAL).await;
+            } else {
+                *self.shown_notices.lock() = lines;
+                self.reported.notify_one();
+                sleep(NOTICES_CHANGE_INTERVAL).await;
+            }
+        }
+    }
+
+    fn notices_for_status(&self) -> Vec<Text> {
+        let mut lines = self.notices.lines();
+        if lines.len() > NOTICES_SHOWN_MAX {
+            let further = lines.split_off(NOTICES_SHOWN_MAX).len();
+            lines.push(format!("and {further} more in the log of the worker"));
+        }
+        let settings = self.settings.lock();
+        lines.iter().map(|line| format!("{:.1000}", settings.0.hide_in(line)).into()).collect()
+    }
+
     pub(crate) fn set_state(&self, state: State) {
         if self.set_report(state, None) {
             tracing::info!(job = %self.job, state = state.name(), "the state has changed");
@@ -126,7 +175,7 @@ impl Handle {
         let [first, max] = self.settings.lock().1;
         let delay = first.saturating_mul(1 << *failures);
         *failures = (*failures + 1).min(20);
-        delay.min(max)
+        delay.min(max).max(fault.pause.unwrap_or_default().min(DELAY_MAX))
     }
 
     pub(crate) fn add(&self, counter: Counter, count: usize) {
@@ -157,5 +206,18 @@ mod tests {
         let mut failures = 0;
         let pauses = [(); 3].map(|()| handle.retry_delay(&Fault::temporary("away"), &mut failures).as_secs());
         assert_eq!(pauses, [3, 6, 10]);
+        for (asked, pause) in [(1, 10), (90, 90), (u64::MAX, 86_400)] {
+            let fault = Fault::temporary("busy").after(Some(Duration::from_secs(asked))).about("shop");
+            assert_eq!(handle.retry_delay(&fault, &mut failures).as_secs(), pause);
+        }
+    }
+
+    #[test]
+    fn the_notices_in_a_status_have_a_bounded_size() {
+        let handle = Handle::new(Job::new("shop", None), Wish::Run, Arc::default());
+        (0..25).for_each(|table| handle.notices.warn(&table.to_string(), "x".repeat(2000)));
+        let lines = handle.notices_for_status();
+        assert_eq!(lines[0].len(), 1000);
+        assert_eq!(lines[20..], ["and 5 more in the log of the worker"]);
     }
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use connect_model::settings::{Config, Form, Key, Plugin, Problems, Settings, names_class};
 use connect_model::transforms::Chain;
 use connector::clients::sole_keytab;
-use connector::{Catalog, Class, Connector, Context, Directories, Kind};
+use connector::{Catalog, Class, Connector, Context, Directories, Kind, Notices};
 
 use crate::conversion::Conversion;
 use crate::lookup::Reader;
@@ -129,6 +129,7 @@ impl Definition {
             destination: clients.producer.0.clone(),
             worker_topics: worker.topic_names(),
             secrets: secrets.values(),
+            notices: Notices::default(),
             lookup: Arc::new(Reader {
                 client: clients.consumer.0.clone(),
                 conversion: (config, worker.converters.clone()),

@@ -4,11 +4,11 @@ mod dead_letters;
 mod delivery;
 mod guard;
 mod planner;
+mod refusals;
 mod router;
 mod running;
 mod sending;
 mod sink;
-mod size_limits;
 mod source;
 
 use std::future::pending;
@@ -85,7 +85,11 @@ pub(crate) async fn run(worker: Arc<Worker>, handle: Arc<Handle>, order: Order) 
     // For the lines of connectors and transforms. A log in JSON has no spans, so the worker's own lines also name the job.
     let (span, stop_time) = (tracing::error_span!("job", %connector, task), worker.settings.stop_time);
     let work = Box::pin(keep_trying(worker, handle.clone(), order).instrument(span.clone()));
-    guard::guard(&handle, stop_time, work).instrument(span).await;
+    tokio::select! {
+        biased;
+        () = guard::guard(&handle, stop_time, work).instrument(span) => {}
+        () = handle.show_notices() => {}
+    }
     handle.job.clone()
 }
 
@@ -129,8 +133,9 @@ async fn attempt(worker: &Worker, handle: &Handle, order: &Order) -> Result<(), 
         Work::Task { number, share, commits } => (*number, share, *commits),
     };
     handle.rest_while_paused().await;
-    let (definition, conversion) = worker.define(config).await?;
-    handle.adopt(&definition);
+    let (mut definition, mut conversion) = worker.define(config).await?;
+    handle.adopt(&mut definition);
+    conversion.notices = handle.notices.clone();
     let task = Running { worker, handle, definition: &definition, number, share };
     match &definition.direction {
         _ if definition.is_router() => router::run(worker, handle).await,

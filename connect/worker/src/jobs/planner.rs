@@ -15,8 +15,8 @@ use crate::worker::Worker;
 
 /// Keeps the tasks in the topic equal to the connector's plan. Returns only with a fault.
 pub(super) async fn plan(worker: &Worker, handle: &Handle, config: &Arc<Config>) -> Result<(), Fault> {
-    let definition = worker.define(config).await?.0;
-    handle.adopt(&definition);
+    let mut definition = worker.define(config).await?.0;
+    handle.adopt(&mut definition);
     let mut configs = worker.configs.watch();
     if configs.borrow().connectors().get(&handle.job.connector).is_some_and(|own| own.tasks.is_empty()) {
         handle.rest_while_paused().await;

@@ -9,7 +9,9 @@ use crate::worker::Worker;
 
 pub(super) async fn run(worker: &Worker, handle: &Handle) -> Result<(), Fault> {
     let report = |round: Round| {
-        handle.set_state(State::Running);
+        if !round.is_waiting {
+            handle.set_state(State::Running);
+        }
         handle.add(Counter::Read, round.events);
         handle.add(Counter::Written, round.results);
         handle.add(Counter::DeadLetters, round.letters);

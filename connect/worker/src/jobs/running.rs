@@ -11,7 +11,7 @@ use connector::{Fault, Offsets, TaskContext};
 use tokio::time::{Instant, sleep};
 
 use crate::conversion::BadRecord;
-use crate::definition::Definition;
+use crate::definition::{Definition, Direction};
 use crate::handle::{Counter, Handle};
 use crate::worker::Worker;
 
@@ -59,14 +59,24 @@ impl<'a> Running<'a> {
         let errors = &self.definition.errors;
         let cause = format!("{place}: {} ({}): {}", bad.stage, bad.class, bad.error);
         self.handle.add(Counter::Bad, 1);
-        let count = self.handle.count(Counter::Bad);
-        if errors.logs_each || errors.tolerates && count.is_power_of_two() {
+        let hidden = self.definition.secrets.hide_in(&cause);
+        if errors.logs_each {
+            let count = self.handle.count(Counter::Bad);
             let value = errors.logs_values.then(|| format!("{:.1000}", value()));
-            let cause = self.definition.secrets.hide_in(&cause);
-            tracing::warn!(job = %self.handle.job, cause, count, value, "a bad record");
+            tracing::warn!(job = %self.handle.job, cause = hidden, count, value, "a bad record");
         }
-        let remedy = "correct the converters, the transforms or the target, or skip such records with errors.tolerance=all";
-        if errors.tolerates { Ok(()) } else { Err(Fault::lasting(cause, remedy)) }
+        if !errors.tolerates {
+            let remedy = "correct the converters, the transforms or the target, or skip such records with errors.tolerance=all";
+            return Err(Fault::lasting(cause, remedy));
+        }
+        let reason = match &self.definition.direction {
+            Direction::Sink(sink) if sink.dead_letter_topic.is_some() => {
+                "a bad record, kept as a dead letter"
+            }
+            _ => "a bad record, skipped by errors.tolerance",
+        };
+        self.handle.notices.dropped(reason, 1, hidden);
+        Ok(())
     }
 
     /// Waits before the next attempt of a converter. Fails if there is none.

@@ -9,8 +9,8 @@ use connect_model::{DataError, Record, Text};
 use connector::Fault;
 use connector::clients::{create_missing, is_about_record};
 
+use super::refusals::Refusals;
 use super::running::{Attempts, Running};
-use super::size_limits::SizeLimits;
 use crate::conversion::{BadRecord, Conversion, Outgoing, Unconverted};
 use crate::definition::SourceSettings;
 use crate::handle::Counter;
@@ -22,17 +22,23 @@ pub(super) struct Sender<'a> {
     conversion: Conversion,
     /// The topics that are checked, and need no creation any more.
     topics: BTreeSet<Text>,
-    /// For a task that has transactions and skips bad records.
-    limits: Option<SizeLimits<'a>>,
+    /// For a task that skips bad records.
+    refusals: Option<Refusals<'a>>,
     /// Oldest first.
     unacknowledged: VecDeque<Delivery>,
 }
 
 impl<'a> Sender<'a> {
     pub(super) fn new(task: Running<'a>, settings: &'a SourceSettings, conversion: Conversion) -> Self {
-        let limits = (task.worker.settings.is_exactly_once && task.definition.errors.tolerates)
-            .then(|| SizeLimits::new(&task.definition.clients));
-        Self { task, settings, conversion, limits, topics: BTreeSet::new(), unacknowledged: VecDeque::new() }
+        let refusals = task.definition.errors.tolerates.then(|| Refusals::new(&task.definition.clients));
+        Self {
+            task,
+            settings,
+            conversion,
+            refusals,
+            topics: BTreeSet::new(),
+            unacknowledged: VecDeque::new(),
+        }
     }
 
     /// The records that are neither filtered out nor skipped.
@@ -90,8 +96,8 @@ impl<'a> Sender<'a> {
                 value: record.value.as_deref(),
                 headers: &headers,
             };
-            if let Some(limits) = &mut self.limits
-                && let Some(cause) = limits.excess(&record).await?
+            if let Some(refusals) = &mut self.refusals
+                && let Some(cause) = refusals.reason(&record).await?
             {
                 self.task.tolerate(
                     &unsendable(cause),

@@ -15,7 +15,7 @@ const TASK: &[&str] = &["connector", "task"];
 
 /// The metrics of a worker.
 #[rustfmt::skip]
-pub static METRICS: [Metric; 15] = [
+pub static METRICS: [Metric; 16] = [
     Metric::gauge("kafka_connect_worker_connector_count", &[], Count, "connectors on this worker"),
     Metric::gauge("kafka_connect_worker_task_count", &[], Count, "tasks on this worker"),
     Metric::gauge("kafka_connect_worker_rebalance_epoch", &[], Count, "the generation of the group"),
@@ -31,12 +31,13 @@ pub static METRICS: [Metric; 15] = [
     Metric::gauge("kafka_connect_task_error_deadletterqueue_produce_requests", TASK, Count, "dead letters since the start of a task"),
     Metric::gauge("kafka_connect_task_error_total_retries", TASK, Count, "temporary faults since the start of a task"),
     Metric::counter("milena_connect_task_commits_total", TASK, Count, "commits of offsets"),
+    Metric::counter("milena_connect_task_dropped_total", TASK, Count, "the sum of the drops in the notices of a task"),
 ];
 
 pub(super) async fn page(call: &Call) -> Answer {
     let [connectors, tasks, epoch, rebalancing, connector_state, task_state, retrying, counters @ ..] =
         &METRICS;
-    let [polled, written, read, sent, bad, dead, retries, commits] = counters;
+    let [polled, written, read, sent, bad, dead, retries, commits, dropped] = counters;
     let (mut page, handles) = (Page::default(), call.worker.handles.lock().clone());
     page.add(connectors, &[], handles.keys().filter(|job| job.task.is_none()).count());
     page.add(tasks, &[], handles.keys().filter(|job| job.task.is_some()).count());
@@ -52,6 +53,7 @@ pub(super) async fn page(call: &Call) -> Answer {
         };
         page.add(task_state, &[name, &task, &status], true);
         page.add(retrying, &[name, &task], state == State::Running && trace.is_some());
+        page.add(dropped, &[name, &task], handle.notices.dropped_count());
         if call.worker.is_router(name) == Some(true) {
             // The page is needed most while the brokers are away.
             _ = timeout_at(deadline, call.worker.buses.add_metrics(name, &mut page)).await;

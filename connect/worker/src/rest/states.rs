@@ -74,8 +74,14 @@ pub(super) fn summary(call: &Call, name: &str, connector: &Connector, changed: &
 
 /// The connector first. A job that has not reported yet is UNASSIGNED, so that a connector with a missing task never looks healthy.
 fn statuses(call: &Call, name: &str, connector: &Connector) -> Vec<(Job, Status)> {
-    let silent =
-        Status { state: State::Unassigned, trace: None, worker_id: "".into(), generation: 0, version: None };
+    let silent = Status {
+        state: State::Unassigned,
+        trace: None,
+        notices: Vec::new(),
+        worker_id: "".into(),
+        generation: 0,
+        version: None,
+    };
     let planned = (0..connector.tasks.len() as u32)
         .map(Some)
         .chain([None])
@@ -108,7 +114,9 @@ fn entry(job: &Job, status: &Status) -> Value {
         job.task.map(|task| ("id", task.into())),
         status.trace.as_deref().map(|trace| ("trace", trace.into())),
     );
-    always.into_iter().chain(id).chain(trace).collect()
+    let notices = (!status.notices.is_empty())
+        .then(|| ("notices", Value::from_iter(status.notices.iter().map(|line| line.as_str()))));
+    always.into_iter().chain(id).chain(trace).chain(notices).collect()
 }
 
 fn require(is_enabled: bool, key: &str) -> Result<(), Error> {

@@ -28,8 +28,14 @@ pub(super) fn corrections(
         else {
             continue;
         };
-        let status =
-            Status { state, trace, worker_id: worker_id.into(), generation, version: Some(VERSION.into()) };
+        let status = Status {
+            state,
+            trace,
+            notices: handle.shown_notices(),
+            worker_id: worker_id.into(),
+            generation,
+            version: Some(VERSION.into()),
+        };
         if table.jobs.get(job).is_none_or(|known| Status { generation, ..known.clone() } != status) {
             records.push(status_record(job, Some(status)));
         }
@@ -58,5 +64,8 @@ pub(super) fn farewell(worker: &Worker) -> Vec<StatusRecord> {
 }
 
 fn unassigned(job: &Job, status: &Status) -> StatusRecord {
-    status_record(job, Some(Status { state: State::Unassigned, trace: None, ..status.clone() }))
+    status_record(
+        job,
+        Some(Status { state: State::Unassigned, trace: None, notices: Vec::new(), ..status.clone() }),
+    )
 }

@@ -89,6 +89,12 @@ impl Cluster {
         .await
     }
 
+    /// Waits for a notice that begins with `start`.
+    pub async fn notice(&self, start: &str) -> String {
+        let wanted = |status: &Status| status.notices.iter().find(|line| line.starts_with(start)).cloned();
+        wanted(&self.find_status(|_, status| wanted(status).is_some()).await).expect("it was found").into()
+    }
+
     /// Waits for the first failure of a job, and returns its trace.
     pub async fn failure(&self, job: &str) -> String {
         let status = self.find_status(|name, status| name == job && status.state == State::Failed).await;

@@ -7,6 +7,7 @@ mod worker;
 
 mod fencing;
 mod handover;
+mod notices;
 mod panics;
 mod secrets;
 mod sink_offsets;

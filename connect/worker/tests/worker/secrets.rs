@@ -62,7 +62,7 @@ async fn no_refusal_of_a_request_has_a_secret() {
 }
 
 #[tokio::test]
-async fn no_dead_letter_has_a_secret() {
+async fn no_dead_letter_and_no_notice_has_a_secret() {
     let mut cluster = Cluster::start().await;
     cluster.produce(&[Some("bad")]).await;
     let vault = Vault::new();
@@ -79,6 +79,7 @@ async fn no_dead_letter_has_a_secret() {
         Some(String::from_iter(letter.headers.iter().map(|header| text(header.value))))
     });
     assert_hidden(&headers.await);
+    assert_hidden(&cluster.notice("dropped 1: a bad record, kept as a dead letter").await);
 }
 
 #[track_caller]

@@ -16,6 +16,7 @@ impl Delivery<'_> {
         self.task.worker.track(&self.task.handle.job, &polled.partition.topic).await?;
         let origins = origins(polled)?;
         self.task.handle.add(Counter::Read, origins.len());
+        self.continuity.follow(&polled.partition, polled.position..polled.next_position);
         self.progress.read.insert(polled.partition.clone(), polled.next_position);
         // The record of the last attempts can have left with its partition.
         self.registry_retry.take_if(|_| self.progress.unconverted.is_empty());

@@ -1,5 +1,6 @@
 //! The calls of a sink, and what follows from them: retries, dead letters, seeks and commits.
 
+mod continuity;
 mod intake;
 mod progress;
 mod topic_ids;
@@ -15,14 +16,13 @@ use tokio::time::Instant;
 use super::dead_letters::DeadLetters;
 use super::running::{Attempts, Running};
 use crate::conversion::{BadRecord, Conversion};
-use crate::handle::{Counter, Wish};
+use crate::handle::{Counter, DELAY_MAX, Wish};
+use continuity::Continuity;
 use progress::Progress;
 use topic_ids::TopicIds;
 
 /// The pause before records are offered again to a sink that took none, and had no fault.
 const IDLE_TIME: Duration = Duration::from_millis(50);
-/// Longer times of a sink could overflow the clock.
-const DELAY_MAX: Duration = Duration::from_secs(86_400);
 
 pub(super) struct Delivery<'a> {
     task: Running<'a>,
@@ -31,6 +31,7 @@ pub(super) struct Delivery<'a> {
     conversion: Conversion,
     dead_letters: DeadLetters<'a>,
     progress: Progress,
+    continuity: Continuity,
     topic_ids: TopicIds,
     /// While the registry is down: when the first unconverted record is tried again, and its attempts so far.
     registry_retry: Option<(Instant, Attempts)>,
@@ -62,7 +63,8 @@ impl<'a> Delivery<'a> {
             conversion,
             dead_letters,
             progress: Progress::default(),
-            topic_ids: TopicIds::new(client),
+            continuity: Continuity::new(task.handle.notices.clone()),
+            topic_ids: TopicIds::new(client, task.handle.notices.clone()),
             registry_retry: None,
             put,
             flush,
@@ -102,19 +104,15 @@ impl<'a> Delivery<'a> {
             let put = self.sink.put(&mut self.progress.pending, &mut feedback).await;
             let taken = offered.saturating_sub(self.progress.pending.len());
             self.task.handle.add(Counter::Written, taken);
-            self.put.follow(
-                self.task,
-                put,
-                &feedback,
-                if taken == 0 { IDLE_TIME } else { Duration::ZERO },
-            )?;
+            self.put.follow(self.task, put, if taken == 0 { IDLE_TIME } else { Duration::ZERO })?;
             self.heed(feedback).await?;
         }
         if self.flush.at <= Instant::now() {
             self.topic_ids.check(&self.consumer.assignment())?;
+            self.continuity.check(self.consumer);
             let (mut positions, mut feedback) = (self.progress.positions(), self.progress.feedback());
             let flushed = self.sink.flush(Flush::Due, &mut positions, &mut feedback).await;
-            self.flush.follow(self.task, flushed, &feedback, self.task.worker.settings.flush_interval)?;
+            self.flush.follow(self.task, flushed, self.task.worker.settings.flush_interval)?;
             let notes = std::mem::take(&mut feedback.notes);
             self.heed(feedback).await?;
             if self.flush.failures == 0 {
@@ -130,10 +128,13 @@ impl<'a> Delivery<'a> {
 
     pub(super) async fn assign(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
         self.topic_ids.learn(partitions).await?;
-        if self.sink.reads_notes() && !partitions.is_empty() {
-            let committed = self.consumer.committed(partitions).await?;
-            let notes = committed.into_iter().map(|(partition, offset)| (partition, offset.metadata));
-            self.progress.notes.extend(notes.filter(|(_, note)| !note.is_empty()));
+        if !partitions.is_empty() {
+            for (partition, committed) in self.consumer.committed(partitions).await? {
+                self.continuity.expected.insert(partition.clone(), committed.offset);
+                if self.sink.reads_notes() && !committed.metadata.is_empty() {
+                    self.progress.notes.insert(partition, committed.metadata);
+                }
+            }
         }
         let mut feedback = Feedback { topic_ids: self.topic_ids.known.clone(), ..self.progress.feedback() };
         self.sink.assigned(partitions, &mut feedback).await?;
@@ -155,7 +156,10 @@ impl<'a> Delivery<'a> {
     }
 
     pub(super) async fn remove(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
-        partitions.iter().for_each(|partition| self.progress.remove(partition));
+        for partition in partitions {
+            self.progress.remove(partition);
+            self.continuity.expected.remove(partition);
+        }
         self.sink.removed(partitions).await
     }
 
@@ -173,6 +177,7 @@ impl<'a> Delivery<'a> {
         }
         for (partition, offset) in feedback.seeks {
             self.consumer.seek(&partition, offset).map_err(Fault::temporary)?;
+            self.continuity.expected.insert(partition.clone(), offset);
             self.progress.seek(partition, offset);
         }
         if let Some(time) = feedback.flush_within.filter(|_| self.flush.failures == 0) {
@@ -203,7 +208,9 @@ impl<'a> Delivery<'a> {
             Ok(()) => {
                 self.task.handle.add(Counter::Commits, 1);
                 match self.sink.committed(&positions).await {
-                    Err(fault) if fault.is_temporary() => self.flush.at = Instant::now(),
+                    Err(fault) if fault.is_temporary() => {
+                        self.flush.at = Instant::now() + fault.pause.unwrap_or_default().min(DELAY_MAX)
+                    }
                     told => told?,
                 }
                 self.progress.confirm(positions, notes);
@@ -223,17 +230,12 @@ impl Schedule {
         &mut self,
         task: Running<'_>,
         result: Result<(), Fault>,
-        feedback: &Feedback,
         interval: Duration,
     ) -> Result<(), Fault> {
         match result {
             Ok(()) => (self.at, self.failures) = (Instant::now() + interval, 0),
             Err(fault) if fault.is_temporary() => {
-                self.at = Instant::now()
-                    + task
-                        .handle
-                        .retry_delay(&fault, &mut self.failures)
-                        .max(feedback.retry_after.unwrap_or_default().min(DELAY_MAX));
+                self.at = Instant::now() + task.handle.retry_delay(&fault, &mut self.failures);
             }
             Err(fault) => return Err(fault),
         }

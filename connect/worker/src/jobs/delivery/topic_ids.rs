@@ -3,18 +3,19 @@
 use std::collections::BTreeMap;
 
 use client::{AutoCreate, NetworkClient, TopicName, TopicPartition, Uuid};
-use connector::Fault;
+use connector::{Fault, Notices};
 
 pub(super) struct TopicIds {
     /// Shares its metadata with the consumer.
     client: NetworkClient,
+    notices: Notices,
     /// As of the first assignment of each topic.
     pub(super) known: BTreeMap<TopicName, Uuid>,
 }
 
 impl TopicIds {
-    pub(super) fn new(client: NetworkClient) -> Self {
-        Self { client, known: BTreeMap::new() }
+    pub(super) fn new(client: NetworkClient, notices: Notices) -> Self {
+        Self { client, notices, known: BTreeMap::new() }
     }
 
     pub(super) async fn learn(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
@@ -33,9 +34,9 @@ impl TopicIds {
         let is_new = |TopicPartition { topic, .. }: &&TopicPartition| {
             self.client.known_topic(topic).zip(self.known.get(topic)).is_some_and(|(now, id)| now.id != *id)
         };
-        match partitions.into_iter().find(is_new) {
-            Some(each) => Err(Fault::temporary(format!("{} was deleted and created again", each.topic))),
-            None => Ok(()),
-        }
+        let Some(TopicPartition { topic, .. }) = partitions.into_iter().find(is_new) else { return Ok(()) };
+        self.notices
+            .warn(topic, "the topic was created again, so any unread records of the old one are lost");
+        Err(Fault::temporary(format!("{topic} was deleted and created again")))
     }
 }

@@ -122,6 +122,11 @@ impl Connector for Scripted {
     }
 
     fn alter_offsets<'a>(&'a self, _: &'a Offsets) -> Step<'a> {
-        Box::pin(async { Err(Fault::lasting(format!("{} is refused", self.login), "keep the offsets")) })
+        Box::pin(async {
+            match self.kind {
+                Kind::Source => Err(Fault::lasting(format!("{} is refused", self.login), "keep the offsets")),
+                Kind::Sink => Ok(()),
+            }
+        })
     }
 }
