@@ -62,7 +62,8 @@ fn report(connector: &Connector, lag: Option<i64>, topics: Option<Vec<String>>) 
     let traces = status.failed().map(|part| format!("{} has failed:\n{}", part.name(), part.trace));
     let bus =
         connector.bus().map(|bus| format!("It routes a bus: see milena bus describe {}", bus.escape_debug()));
-    let texts = [page.trim_end().to_owned()].into_iter().chain(bus).chain(traces).collect();
+    let texts =
+        [page.trim_end().to_owned()].into_iter().chain(bus).chain(status.notices()).chain(traces).collect();
     // Programs get the settings only as `config`.
     Ok(Report::one(list::item(connector, lag, &fields[1..]), View::Texts(texts)))
 }

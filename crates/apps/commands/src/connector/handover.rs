@@ -46,7 +46,13 @@ pub(super) fn stage(
 fn a_move_goes_on_only_from_states_in_which_it_loses_nothing() {
     use crate::workers::status::{FAILED, Part, RUNNING};
     let status = |state: &str, worker: &str| Status {
-        connector: Part { task: None, state: state.into(), worker_id: worker.into(), trace: String::new() },
+        connector: Part {
+            task: None,
+            state: state.into(),
+            worker_id: worker.into(),
+            trace: String::new(),
+            notices: Vec::new(),
+        },
         tasks: Vec::new(),
     };
     for (old, new, expected) in [

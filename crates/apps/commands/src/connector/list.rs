@@ -21,6 +21,7 @@ const COLUMNS: &[Column] = &[
     column("LAG", "lag"),
     column("CLASS", "class"),
     column("CONNECT", "connect"),
+    wide("NOTICES", "notice_count"),
     wide("CAUSE", "cause"),
 ];
 
@@ -65,6 +66,7 @@ pub(super) async fn list(arguments: &ListArguments, session: Session<'_>) -> Res
 pub(super) fn item(connector: &Connector, lag: Option<i64>, more: &[(&str, Value)]) -> Value {
     let (Connector { name, status, .. }, class) = (connector, class_of(&connector.config));
     let running = status.tasks.iter().filter(|task| task.state == RUNNING).count();
+    let notices = status.notices();
     let fields = [
         ("name", Value::from(name.as_str()).in_words(shortened(name))),
         ("type", connector.bus().map_or(connector.kind.as_str(), |_| "router").into()),
@@ -76,6 +78,8 @@ pub(super) fn item(connector: &Connector, lag: Option<i64>, more: &[(&str, Value
         ("class", Value::from(class).in_words(shortened(simple_name(class)))),
         ("connect", connector.worker.url().into()),
         ("cause", status.failed().next().map(Part::failure_in_words).into()),
+        ("notice_count", notices.len().into()),
+        ("notices", Value::list(notices)),
     ];
     Value::Object(
         fields.iter().chain(more).map(|(name, value)| ((*name).to_owned(), value.clone())).collect(),

@@ -48,6 +48,10 @@ fn explain(connector: &Connector, lag: Option<i64>) -> Waits {
     answer.text("connect", worker.url());
     answer.list("tasks", status.tasks.iter().map(in_words));
     answer.list("other system", addresses.map(|it| shortened(&it).replace(char::is_control, " ")));
+    let notices = status.notices();
+    if !notices.is_empty() {
+        answer.list("notices", notices);
+    }
     let mut add = |code: &'static str, cause: &str, evidence: Vec<String>, freed_by: &str| {
         let (cause, freed_by) = (cause.to_owned(), freed_by.to_owned());
         answer.waits.push(Explanation { code: code.into(), cause, evidence, freed_by, left_ms: None });

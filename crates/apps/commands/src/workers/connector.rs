@@ -36,7 +36,8 @@ impl Worker {
         Ok(Some(connector))
     }
 
-    /// All connectors, for lists. The secrets of a connector are only looked up if it has a trace, so its settings must not be shown.
+    /// All connectors, for lists. The secrets of a connector are only looked up if it has a trace or notices, so its settings
+    /// must not be shown.
     pub(crate) async fn connectors(&self) -> Result<Vec<Connector>, Failure> {
         let answer = self.get("/connectors?expand=status&expand=info").await?;
         let members = answer.as_object().ok_or_else(|| self.unexpected())?;
@@ -47,7 +48,9 @@ impl Worker {
         for name in self.names().await? {
             let known = expanded.get(&name).and_then(|it| it.get("info").zip(it.get("status")));
             match known.map(|(info, status)| (info, Status::read(status, &self.secrets))) {
-                Some((info, status)) if status.parts().all(|part| part.trace.is_empty()) => {
+                Some((info, status))
+                    if status.parts().all(|part| part.trace.is_empty() && part.notices.is_empty()) =>
+                {
                     all.push(Connector { status, ..self.of_info(&name, info)? });
                 }
                 _ => all.extend(self.connector(&name).await?),

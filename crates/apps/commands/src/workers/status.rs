@@ -52,6 +52,8 @@ pub(crate) struct Part {
     pub(crate) worker_id: String,
     /// Without secrets; empty if there is none.
     pub(crate) trace: String,
+    /// What it has dropped, and its warnings, without secrets. Only Milena's worker has them.
+    pub(crate) notices: Vec<String>,
 }
 
 impl Status {
@@ -63,6 +65,11 @@ impl Status {
             state: word(json.get("state").and_then(Json::as_str).unwrap_or(UNASSIGNED)),
             worker_id: word(text(json, "worker_id")),
             trace: secrets.in_text(text(json, "trace")),
+            notices: items(json, "notices")
+                .iter()
+                .filter_map(Json::as_str)
+                .map(|line| secrets.in_text(line).replace(char::is_control, " "))
+                .collect(),
         };
         let tasks = items(json, "tasks").iter().map(part).collect();
         Self { connector: part(json.get("connector").unwrap_or(&Json::Null)), tasks }
@@ -74,6 +81,13 @@ impl Status {
 
     pub(crate) fn failed(&self) -> impl Iterator<Item = &Part> {
         self.parts().filter(|part| part.state == FAILED)
+    }
+
+    /// The notices of all parts, each after the name of its part.
+    pub(crate) fn notices(&self) -> Vec<String> {
+        self.parts()
+            .flat_map(|part| part.notices.iter().map(move |line| format!("{}: {line}", part.name())))
+            .collect()
     }
 
     /// The state of the whole. Workers call a connector RUNNING even if all its tasks have failed.

@@ -37,6 +37,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let bus = Query::of("bus", text(&item, "bus")).with("connect", own.text("connect"));
     page.actions.extend(bus.has("bus").then(|| visit.link("Its bus", format!("/bus{bus}"))));
     page.waits(&visit.run(&command("why connector", &own)));
+    page.html(html! { @for notice in list(&item, "notices") { p.finding { (notice.plain()) } } });
     page.heading("Tasks");
     let restart = |task: &Value| {
         Vec::from_iter(visit.change(

@@ -120,6 +120,17 @@ fn a_secret_that_only_the_plug_in_knows_is_never_shown_and_never_overwritten() {
 }
 
 #[test]
+fn the_notices_of_a_running_task_are_shown_without_secrets() {
+    let site = Site::start();
+    let task = json!({"id": 0, "state": "RUNNING", "notices": [format!("dropped 3: {} is wrong", secret())]});
+    let status = json!({"connector": {"state": "RUNNING"}, "tasks": [task]});
+    for line in ["connector list -o json", "connector describe shop", "why connector shop"] {
+        site.old.state.lock().script = vec![("GET /connectors/shop/status", 200, status.clone())];
+        site.ends(line, 0, "task 0: dropped 3: [hidden] is wrong");
+    }
+}
+
+#[test]
 fn a_login_goes_only_to_the_workers_for_which_it_is_meant() {
     let site = Site::start();
     let context = format!("ctx set here -b {} --command-config login --connect", ports::reserve());
