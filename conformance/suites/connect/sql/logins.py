@@ -45,23 +45,31 @@ def play(site: Site) -> None:
     attempt(mariadb, "useSSL=false uses no TLS", "user=encrypted&useSSL=false", "Access denied")
     attempt(mariadb, "a missing right is named", "user=reader", "CREATE command denied.*grant")
     verified = "sslMode=VERIFY_IDENTITY&serverSslCert=ours/authority.pem"
-    attempt(mariadb, "another authority is refused", verified.replace("ours", "other"), "invalid peer certificate.*sslMode")
-    attempt(mariadb, "another name is refused", verified, "not valid for name", host="localhost")
+    attempt(mariadb, "another authority is refused", verified.replace("ours", "other"), "certificate of server.*sslMode")
+    attempt(mariadb, "another name is refused", verified, "not for localhost", host="localhost")
+    attempt(mariadb, "VERIFY_CA checks no name", verified.replace("IDENTITY", "CA"), host="localhost")
     key = f"clientCertificateKeyStoreUrl=file:ours/certified.p12&clientCertificateKeyStorePassword={site.mariadb.password}"
     attempt(mariadb, "a client's certificate", f"user=certified&{verified}&{key}")
+    with site.mariadb.away(site.mariadb.kill):
+        ours = site.node.scratch / "ours"
+        # Before OpenSSL 3.2, this certificate has version 1 of X.509.
+        certificates.openssl(
+            "x509", "-req", "-in", ours / "server.request", "-signkey", ours / "server.key", "-out", ours / "server.certificate"
+        )
+    attempt(mariadb, "a certificate without extensions gives TLS", "user=encrypted")
 
     with case("mariadb: the server gets no local file"):
         (site.node.scratch / "private").write_text("1\n")
         mariadb.sql("create table loaded (id int)")
         load = {"connection.sessionVariables": "@a = 1; load data local infile 'private' into table loaded"}
         with site.source(mariadb, "loaded", load | {"mode": "bulk"}) as source:
-            search("LOCAL INFILE", site.rest.await_trace(source.name, "FAILED"))
+            search("(?i)local infile", site.rest.await_trace(source.name, "FAILED"))
         equal(mariadb.sql("select * from loaded"), [], "the rows")
 
     (site.node.scratch / "link.db").symlink_to(site.mariadb.scratch / "outside.db")
     for url in ("sqlite:link.db", "sqlite:file:a.db", "sqlite::memory:", "sqlite:a.db?enable_load_extension=true", "h2:mem:a"):
         site.bench.refuses(SINK, {"connection.url": f"jdbc:{url}"})
-    mistakes = {"insert.mode": "upsert", "delete.enabled": "true", "dialect.name": "OracleDatabaseDialect", "max.retries": "0"}
+    mistakes = {"insert.mode": "upsert", "delete.enabled": "true", "dialect.name": "OracleDatabaseDialect", "max.retries": "-1"}
     site.bench.refuses(SINK | {"connection.url": sqlite.url}, mistakes)
 
 
@@ -74,7 +82,7 @@ def secure(site: Site) -> None:
     certificates.openssl(
         "pkcs12", "-export", "-in", ours / "certified.pem", "-passout", f"pass:{server.password}", "-out", ours / "certified.p12"
     )
-    (ours / "address").write_text("subjectAltName = IP:127.0.0.1")
+    (ours / "address").write_text("subjectAltName = IP:127.0.0.1, DNS:other.invalid")
     signer = ("-CA", ours / "authority.pem", "-CAkey", ours / "authority.key", "-extfile", ours / "address")
     certificates.openssl("x509", "-req", "-in", ours / "server.request", *signer, "-out", ours / "server.certificate")
     for user, rights, need in (("encrypted", "all", "ssl"), ("certified", "all", "x509"), ("reader", "select", "none")):

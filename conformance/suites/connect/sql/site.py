@@ -84,6 +84,11 @@ class Site:
         finally:
             self.rest.delete(name)
 
+    def tells(self, name: str, *parts: str) -> None:
+        """Waits until the notices of a connector contain all parts."""
+        notices = lambda: "\n".join(line for each in self.rest.statuses(name) for line in each.get("notices", []))
+        self.rest.wait_until(name, lambda: all(part in notices() for part in parts), f"the notices {parts}")
+
     def file(self) -> contextlib.closing[sqlite3.Connection]:
         return contextlib.closing(sqlite3.connect(self.node.scratch / "shop.db", timeout=60, isolation_level=None))
 

@@ -10,7 +10,7 @@ BY_BOTH = BY_TIME | {"mode": "timestamp+incrementing", "incrementing.column.name
 
 
 def play(site: Site, database: Database) -> None:
-    for part in (counters, clocks, others):
+    for part in (counters, clocks, others, replaced):
         part(site, database)
     if database.name == "postgres":
         locked(site, database)
@@ -68,11 +68,9 @@ def clocks(site: Site, database: Database) -> None:
                 "timestamp": 1_577_836_800_123 + 3_600_000 * (database.zone == "UTC"),
                 "timestamp_nanos": micros * 1000,
             }
-            equal(
-                site.rest.offsets(source.name)["offsets"],
-                [{"partition": partition(database, "stamped"), "offset": offset}],
-                "the offsets",
-            )
+            [stored] = site.rest.offsets(source.name)["offsets"]
+            del stored["offset"]["milena_table"]
+            equal(stored, {"partition": partition(database, "stamped"), "offset": offset | {"milena_rows": 3}}, "the offsets")
             database.sql("update stamped set at = '2020-01-01 01:00:01' where id = 2")
             site.rest.change(source.name, "resume")
             equal(source.ids(5), [1, 2, 3, 4, 2], "the rows after the update")
@@ -85,6 +83,8 @@ def clocks(site: Site, database: Database) -> None:
             database.sql("update tied set day = null")
             Pipe(site.bench, source.name).restart()
             equal(sorted(source.ids(5)), [1, 2, 2, 3, 4], "the rows")
+            database.sql("insert into tied select 5, at, day from tied where id = 4")
+            equal(sorted(source.ids(9)[5:]), [2, 3, 4, 5], "the rows after a late one with the same time")
 
 
 def others(site: Site, database: Database) -> None:
@@ -101,6 +101,35 @@ def others(site: Site, database: Database) -> None:
             search("validate.non.null=false", site.rest.await_trace(source.name, "FAILED"))
             Pipe(site.bench, source.name).restart({"mode": "bulk"})
             equal(source.ids(3)[:3], [1, 1, 1], "the rows")
+
+
+def replaced(site: Site, database: Database) -> None:
+    create = f"create table again (id {database.pick('serial', 'int auto_increment', 'integer')} primary key, a text)"
+    database.sql(f"{create}; insert into again (a) values ('old'), ('old')")
+    with site.source(database, "again", {"mode": "incrementing"}) as source:
+        equal(source.ids(2), [1, 2], "the first rows")
+        site.rest.change(source.name, "stop")
+        # MySQL knows only the second in which a table was created.
+        is_older = database.pick(
+            "select 1",
+            "select now() > create_time + interval 1 second from information_schema.tables where table_name = 'again'",
+            "select 1",
+        )
+        site.rest.wait_until(source.name, lambda: database.sql(is_older) == ["1"], "a later second")
+        emptied = database.pick("truncate again restart identity", "truncate again", f"drop table again; {create}")
+        for title, statements, rows in (("emptied", emptied, 1), ("created again", f"drop table again; {create}", 3)):
+            with case(f"a table that was {title} fails the task, which would skip rows"):
+                database.sql(statements + "; insert into again (a) values ('new')" * rows)
+                site.rest.call("PUT", path_of(source.name, "resume"))
+                search("created again, emptied", site.rest.await_trace(source.name, "FAILED"))
+                site.rest.stop_failed(source.name)
+
+        with case("without its offset the new table is read, and a table with a fault holds up only itself"):
+            site.rest.call("DELETE", path_of(source.name, "offsets"))
+            Pipe(site.bench, source.name).restart({"table.whitelist": "again,loose,absent"})
+            site.tells(source.name, "loose: is not read", "not found: absent")
+            database.sql("insert into again (a) values ('new')")
+            equal(source.ids(6), [1, 2, 1, 2, 3, 4], "the rows")
 
 
 def locked(site: Site, database: Database) -> None:

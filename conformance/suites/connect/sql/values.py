@@ -1,14 +1,19 @@
 """All types go through a table and come back, and names stay text."""
 
 import base64
+import datetime
+import json
+import math
 import random
 from typing import Any
 
 from harness.checks import case, equal
+from harness.nodes import brokers
 from suites.connect.sinks.pipe import TOLERANT
 from suites.connect.sql.site import CREATE, Database, Site, row, struct
 
 HOSTILE = "a\"b`c'); drop table kinds; -- ä\\ ?:x"
+HARD = json.loads((brokers.ROOT / "crates/testing/hard-values/values.json").read_text())
 BY_ID = {"mode": "incrementing", "incrementing.column.name": "id"}
 KEYED = CREATE | {"pk.mode": "record_value", "pk.fields": "id"}
 
@@ -27,7 +32,7 @@ def columns(database: Database) -> dict[str, tuple[dict[str, Any], list[Any]]]:
     doubles = [chance.random() * 10.0 ** chance.randint(-300, 300) for _ in range(40)]
     return {
         **{f"int{bits}": ({"type": f"int{bits}"}, [-(2 ** (bits - 1)), 2 ** (bits - 1) - 1]) for bits in (8, 16, 32, 64)},
-        "float": ({"type": "float"}, [1.1, -3.4e38, 1e-7]),
+        "float": ({"type": "float"}, [1.1, -3.4e38, 1e-7, 1.2345678, 16777216.0]),
         "double": ({"type": "double"}, [0.1, -1.7976931348623157e308, *doubles]),
         "boolean": ({"type": "boolean"}, [True, False]),
         "string": (
@@ -42,12 +47,28 @@ def columns(database: Database) -> dict[str, tuple[dict[str, Any], list[Any]]]:
     }
 
 
+def hard_columns(database: Database) -> dict[str, tuple[dict[str, Any], list[Any]]]:
+    """The shared hard values that JSON and the database have."""
+    days = lambda text: (datetime.date.fromisoformat(text) - datetime.date(1970, 1, 1)).days
+    numbers = (text.partition(".") for text in HARD["integers"] + HARD["decimals"])
+    decimals = [unscaled(int(whole + fraction.ljust(21, "0"))) for whole, _, fraction in numbers if len(fraction) <= 21]
+    wide = {"decimals": (logical("bytes", "Decimal", scale="21", **{"connect.decimal.precision": "65"}), decimals)}
+    return database.pick(wide, wide, {}) | {
+        "longs": ({"type": "int64"}, [each for each in map(int, HARD["integers"]) if -(2**63) <= each < 2**63]),
+        "doubles": ({"type": "double"}, list(filter(math.isfinite, map(float, HARD["doubles"])))),
+        "blobs": ({"type": "bytes"}, [base64.b64encode(bytes.fromhex(each)).decode() for each in HARD["bytes"]]),
+        "dates": (logical("int32", "Date"), list(map(days, HARD["dates"]))),
+        "texts": ({"type": "string"}, [each for each in HARD["texts"] if "\0" not in each]),
+    }
+
+
 def play(site: Site, database: Database) -> None:
     with case("every type of Connect comes back from a created table"):
-        kinds, zone = columns(database), {"db.timezone": database.zone}
+        kinds = columns(database) | hard_columns(database)
+        zone = {"db.timezone": database.zone}
         schemas = {"id": {"type": "int32"}} | {name: schema for name, (schema, _) in kinds.items()}
         rows = [{"id": at} | {name: [*each, None][at % (len(each) + 1)] for name, (_, each) in kinds.items()} for at in range(43)]
-        with site.sink(database, "kinds", KEYED | zone) as pipe:
+        with site.sink(database, "kinds", KEYED | zone | {"milena.rounding": "none"}) as pipe:
             pipe.deliver(*((each["id"], struct(schemas, each)) for each in rows))
         equal(
             database.sql(f"select min(id) from kinds where moment = '2024-07-03 {database.pick(11, 11, 9):02}:46:40.12'"),

@@ -2,6 +2,11 @@
 
 use std::borrow::Borrow;
 
+/// MySQL's largest integer. An upsert that meets the row of another key adds 1 to it, and the error quotes the sum.
+pub(crate) const OTHER_ROW: &str = "18446744073709551615 + ";
+/// A statement for PostgreSQL casts this text to a number if it cannot write a value, and the error quotes the text.
+pub(crate) const OTHER_IDENTITY: &str = "the row has another value in a column GENERATED ALWAYS AS IDENTITY";
+
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Dialect {
     Postgres,

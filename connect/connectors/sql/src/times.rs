@@ -87,6 +87,13 @@ impl Zone {
         instant + Micros::from(self.0.to_offset(nearest(instant)).seconds()) * SECOND
     }
 
+    /// The earliest time that the clocks show from an instant on. Before summer time ends, that is not the present one.
+    pub(crate) fn earliest_local(&self, instant: Micros) -> Micros {
+        let change =
+            self.0.following(nearest(instant)).next().map(|it| it.timestamp().as_microsecond().into());
+        self.local(instant).min(self.local(change.unwrap_or(instant)))
+    }
+
     /// The earliest instant for a local time, so that a source that continues there skips no row.
     pub(crate) fn instant(&self, local: Micros) -> Micros {
         let (AmbiguousOffset::Unambiguous { offset }
@@ -119,6 +126,14 @@ mod tests {
         ] {
             assert_eq!(read_moment(text).map(moment_text).as_deref(), expected, "{text}");
         }
+    }
+
+    #[test]
+    fn an_hour_that_comes_twice_is_over_only_the_second_time() {
+        let zone = Zone::from_setting("Europe/Prague").unwrap();
+        let end = |text| moment_text(zone.earliest_local(read_moment(text).unwrap()));
+        assert_eq!(end("2024-10-27 00:30"), "2024-10-27 02:00:00");
+        assert_eq!(end("2024-10-27 01:30"), "2024-10-27 02:30:00");
     }
 
     #[test]

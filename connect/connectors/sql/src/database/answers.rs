@@ -44,6 +44,8 @@ impl CellType {
 pub(crate) enum Error {
     /// Some data is refused, and other data can succeed. The text shows no value.
     Data(String),
+    /// As `Data`, but a foreign key has refused it, so it can succeed after a change of another row.
+    Early(String),
     Fault(Fault),
 }
 
@@ -76,7 +78,7 @@ impl From<String> for Error {
 impl From<Error> for Fault {
     fn from(error: Error) -> Self {
         match error {
-            Error::Data(why) => Self::lasting(why, REMEDY),
+            Error::Data(why) | Error::Early(why) => Self::lasting(why, REMEDY),
             Error::Fault(fault) => fault,
         }
     }

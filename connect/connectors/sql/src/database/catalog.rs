@@ -6,13 +6,25 @@ use crate::dialect::Dialect;
 /// A column of a table.
 pub(crate) struct Declared {
     pub(crate) name: String,
-    /// In lower case, such as `timestamp with time zone[]`.
+    /// In lower case, such as `timestamp(3) with time zone[]`.
     pub(crate) type_name: String,
     pub(crate) is_required: bool,
     /// Whether the database counts its values up.
     pub(crate) is_serial: bool,
     /// Whether the database computes it of other columns, and so takes no value.
     pub(crate) is_computed: bool,
+    /// `GENERATED ALWAYS AS IDENTITY`: an insert can override its value, and no update can.
+    pub(crate) is_identity: bool,
+    /// Whether `type_name` is the base of a domain.
+    pub(crate) has_domain: bool,
+}
+
+/// What tells a table from a former one with its name.
+pub(crate) struct Identity {
+    /// It also changes at a failover, and when the table is rewritten; in SQLite, at each change of any definition.
+    pub(crate) checksum: i64,
+    /// `AUTO_INCREMENT`, which alone shows a `TRUNCATE` in MySQL.
+    pub(crate) next_serial: Option<i64>,
 }
 
 impl Session {
@@ -23,15 +35,16 @@ impl Session {
         let table = parts.pop().unwrap_or_default();
         let query = match dialect {
             Dialect::Postgres => format!(
-                "SELECT attname, format_type(coalesce(nullif(typbasetype, 0), atttypid), NULL), attnotnull,
-                    attidentity <> '' OR pg_get_expr(adbin, adrelid) LIKE 'nextval(%', attgenerated <> ''
+                "SELECT attname, format_type(coalesce(nullif(typbasetype, 0), atttypid), greatest(typtypmod, atttypmod)), attnotnull,
+                    attidentity <> '' OR pg_get_expr(adbin, adrelid) LIKE 'nextval(%', attgenerated <> '',
+                    attidentity = 'a', typbasetype <> 0
                 FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
                     LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
                 WHERE attrelid = to_regclass({}) AND attnum > 0 ORDER BY attnum",
                 dialect.text(&dialect.path(path))
             ),
             Dialect::MySql => format!(
-                "SELECT column_name, data_type, is_nullable = 'NO', extra LIKE '%auto_increment%',
+                "SELECT column_name, column_type, is_nullable = 'NO', extra LIKE '%auto_increment%',
                     generation_expression <> ''
                 FROM information_schema.columns WHERE table_schema = {} AND table_name = {table}
                 ORDER BY ordinal_position",
@@ -42,11 +55,70 @@ impl Session {
                 (SELECT *, pk AND type LIKE 'integer' AND max(pk) OVER () = 1 AS is_rowid FROM pragma_table_xinfo({table}))"
             ),
         };
-        let column = |[name, type_name, flags @ ..]: [String; 5]| {
-            let [is_required, is_serial, is_computed] = flags.map(|flag| flag == "t" || flag == "1");
-            Declared { name, type_name: type_name.to_lowercase(), is_required, is_serial, is_computed }
+        let column = |[name, type_name, flags @ ..]: [String; 7]| {
+            let [is_required, is_serial, is_computed, is_identity, has_domain] =
+                flags.map(|flag| flag == "t" || flag == "1");
+            Declared {
+                name,
+                type_name: type_name.to_lowercase(),
+                is_required,
+                is_serial,
+                is_computed,
+                is_identity,
+                has_domain,
+            }
         };
         Ok(self.query(&query).await?.into_iter().map(column).collect())
+    }
+
+    /// `None` for a view, a missing table and an empty path. The path has its schema, except in SQLite.
+    pub(crate) async fn identity(&mut self, path: &[String]) -> Result<Option<Identity>, Error> {
+        let dialect = self.dialect;
+        let Some(table) = path.last().map(|name| dialect.text(name)) else { return Ok(None) };
+        let query = match dialect {
+            Dialect::Postgres => format!(
+                "SELECT concat(oid, ' ', relfilenode) FROM pg_class WHERE oid = to_regclass({}) AND relkind IN ('r', 'p')",
+                dialect.text(&dialect.path(path))
+            ),
+            Dialect::MySql => format!(
+                "SELECT concat_ws(' ', create_time, @@server_id), auto_increment FROM information_schema.tables
+                WHERE table_schema = {} AND table_name = {table} AND table_type <> 'VIEW'",
+                dialect.text(&path[0])
+            ),
+            Dialect::Sqlite => format!(
+                "SELECT schema_version FROM pragma_schema_version, sqlite_schema WHERE name = {table} AND type = 'table'"
+            ),
+        };
+        let Some([facts, next_serial]) = self.query::<2>(&query).await?.pop() else { return Ok(None) };
+        let timeline = self.timeline().await?;
+        let checksum = crc32c::crc32c((facts + &timeline).as_bytes()).into();
+        Ok(Some(Identity { checksum, next_serial: next_serial.parse().ok() }))
+    }
+
+    /// It rises at each failover of PostgreSQL. Empty if it is not known.
+    async fn timeline(&mut self) -> Result<String, Error> {
+        const QUERY: &str =
+            "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8) WHERE NOT pg_is_in_recovery()";
+        if self.tells_timeline {
+            match self.query::<1>(QUERY).await {
+                Err(Error::Fault(fault)) if !fault.is_temporary() => self.tells_timeline = false,
+                rows => return Ok(rows?.concat().concat()),
+            }
+        }
+        Ok(String::new())
+    }
+
+    /// The collation of MySQL in which case counts, and also spaces at the end unless the server is older than 8.0.17. Empty for
+    /// the other databases.
+    pub(crate) async fn exact_collation(&mut self) -> Result<String, Error> {
+        const QUERY: &str = "SELECT collation_name FROM information_schema.collations
+            WHERE collation_name IN ('utf8mb4_nopad_bin', 'utf8mb4_0900_bin', 'utf8mb4_bin')
+            ORDER BY length(collation_name) DESC LIMIT 1";
+        Ok(if self.dialect == Dialect::MySql {
+            self.query::<1>(QUERY).await?.concat().concat()
+        } else {
+            String::new()
+        })
     }
 
     /// Catalog, schema, name and JDBC's type of all tables of users, in order. The patterns are those of `LIKE`. A database of

@@ -3,7 +3,6 @@
 mod answers;
 mod catalog;
 mod mysql;
-mod mysql_options;
 mod postgres;
 mod sqlite;
 
@@ -30,11 +29,13 @@ pub(crate) struct Session {
     answer_time: Duration,
     link: Option<Link>,
     used_at: Instant,
+    /// Some services refuse the functions for the write-ahead log of PostgreSQL.
+    tells_timeline: bool,
 }
 
 enum Options {
     Postgres(Box<postgres::Options>),
-    MySql(mysql_options::Options),
+    MySql(Box<mysql::Options>),
     Sqlite(sqlite::Options),
 }
 
@@ -80,10 +81,19 @@ impl Session {
         };
         let options = match dialect {
             Dialect::Postgres => Options::Postgres(postgres::Options::read(url, directories)?.into()),
-            Dialect::MySql => Options::MySql(mysql_options::Options::read(url, access, directories)?),
+            Dialect::MySql => Options::MySql(mysql::Options::read(url, access, directories)?.into()),
             Dialect::Sqlite => Options::Sqlite(sqlite::Options::read(url, access, directories)?),
         };
-        Ok(Self { dialect, subject, options, login_time, answer_time, link: None, used_at: Instant::now() })
+        Ok(Self {
+            dialect,
+            subject,
+            options,
+            login_time,
+            answer_time,
+            link: None,
+            used_at: Instant::now(),
+            tells_timeline: dialect == Dialect::Postgres,
+        })
     }
 
     /// As [`Self::new`], without blocking.
@@ -94,7 +104,8 @@ impl Session {
 
     /// Runs statements, each with its semicolon, as one transaction. A server gets them in one message with the commit, so it
     /// holds no locks for a worker that hangs. After a temporary fault, the transaction may have been committed.
-    pub(crate) async fn transact(&mut self, statements: &str) -> Result<(), Error> {
+    /// Returns how many statements were updates that found no row.
+    pub(crate) async fn transact(&mut self, statements: &str) -> Result<u64, Error> {
         self.connect().await?;
         let (began, statements) = (Instant::now(), with_deadline(statements, self.answer_time, self.dialect));
         match call!(self.transact(&statements)) {
@@ -134,6 +145,12 @@ impl Session {
             rows.push(std::array::from_fn(|at| String::from_utf8_lossy(cell(at)).into()));
         }
         Ok(rows)
+    }
+
+    /// The only cell of a result.
+    pub(crate) async fn count(&mut self, query: &str) -> Result<i64, Fault> {
+        let count = self.query::<1>(query).await?.pop().and_then(|[count]| count.parse().ok());
+        count.ok_or_else(|| Fault::temporary("the database does not tell a count"))
     }
 
     pub(crate) fn disconnect(&mut self) {

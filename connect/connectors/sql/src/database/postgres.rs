@@ -8,15 +8,22 @@ use connector::{Directories, Fault};
 use postgres_connection::{Connection, Login, Purpose, Reader, Server, TlsOptions, literal, malformed};
 
 use super::answers::{CellType, Error, Row, Shape};
+use crate::dialect::OTHER_IDENTITY;
 use crate::url::{Url, problem};
 
 const HARMLESS: &str = "stringtype=unspecified reWriteBatchedInserts=true tcpKeepAlive=true prepareThreshold=0 \
     preferQueryMode=simple gssEncMode=disable targetServerType=any characterEncoding=UTF-8";
 const MODES: [&str; 6] = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
+/// These settings precede each message, and end with it: a pooler can give each transaction another session, which it shares with
+/// other clients.
+const PRELUDE: &str = "SET LOCAL lock_timeout = '5s'; SET LOCAL bytea_output = hex; SET LOCAL client_min_messages = warning; \
+    SET LOCAL extra_float_digits = 3; SET LOCAL IntervalStyle = iso_8601;";
 
 pub(super) struct Options {
     server: Server,
-    setup: String,
+    prelude: String,
+    /// A pooler keeps this setting for each client.
+    application: Option<String>,
 }
 
 impl Options {
@@ -34,12 +41,11 @@ impl Options {
         if !MODES.contains(&tls.entry("sslmode".into()).or_insert(mode.into()).as_str()) {
             return Err(problem(format!("the parameter sslmode must be one of: {}", MODES.join(", "))));
         }
-        let mut setup = "SET lock_timeout = '5s';".to_owned();
-        for (name, setting) in [("currentSchema", "search_path"), ("ApplicationName", "application_name")] {
-            if let Some(value) = url.take::<String>(name)? {
-                setup += &format!("SELECT set_config('{setting}', {}, false);", literal(&value));
-            }
+        let mut prelude = PRELUDE.to_owned();
+        if let Some(path) = url.take::<String>("currentSchema")? {
+            prelude += &format!("SELECT WHERE set_config('search_path', {}, true) IS NULL;", literal(&path));
         }
+        let application = url.take("ApplicationName")?;
         let user: String =
             url.take("user")?.ok_or_else(|| problem("needs a user, here or in its own key"))?;
         let login = Login {
@@ -51,39 +57,51 @@ impl Options {
             query_time: Duration::MAX,
         };
         url.finish(HARMLESS)?;
-        Ok(Self { server: Server { login, tls: TlsOptions(tls).load(directories).map_err(problem)? }, setup })
+        Ok(Self {
+            server: Server { login, tls: TlsOptions(tls).load(directories).map_err(problem)? },
+            prelude,
+            application,
+        })
     }
 }
 
-pub(super) struct Link(Connection);
+pub(super) struct Link {
+    connection: Connection,
+    prelude: String,
+}
 
 impl Link {
     pub(super) async fn open(options: &Options) -> Result<Self, Error> {
-        let mut connection = options.server.connect(Purpose::Queries).await?;
-        connection.execute(&options.setup).await?;
-        Ok(Self(connection))
+        let mut connection = options.server.connect(Purpose::Pooled).await.map_err(judge)?;
+        if let Some(name) = &options.application {
+            connection.execute(&format!("SET application_name = {}", literal(name))).await.map_err(judge)?;
+        }
+        Ok(Self { connection, prelude: options.prelude.clone() })
     }
 
     /// The statements of one message are a transaction.
-    pub(super) async fn transact(&mut self, statements: &str) -> Result<(), Error> {
+    pub(super) async fn transact(&mut self, statements: &str) -> Result<u64, Error> {
         self.start(statements).await?;
-        match self.next_of(b'Z').await {
+        match self.count_idle_updates().await {
             // Types such as ltree and hstore report bad values as errors of syntax, or as internal errors.
             Err(Error::Fault(fault)) if fault.has_code("42601") => {
-                self.0.next_of(b'Z').await?;
+                self.connection.next_of(b'Z').await?;
                 Err(Error::of_state("42601", ""))
             }
             Err(Error::Fault(fault)) if fault.has_code("XX000") => {
                 Err(Fault::lasting("an internal error (SQLSTATE XX000)", "read the log of the server").into())
             }
-            answer => answer.map(drop),
+            answer => answer,
         }
     }
 
     pub(super) async fn describe(&mut self, query: &str) -> Result<Shape, Error> {
         self.start(query).await?;
-        let description = self.next_of(b'T').await?.ok_or_else(malformed)?;
-        self.next_of(b'Z').await?;
+        // The prelude can have a description, too.
+        let mut description = bytes::Bytes::new();
+        while let Some(later) = self.next_of(b'T').await? {
+            description = later;
+        }
         let shape = Reader(&description).list(|field| {
             let (name, _origin, oid) = (field.name()?, field.bytes(6)?, field.u32()?);
             let (_size, modifier, _format) = (field.u16()?, field.u32()?, field.u16()?);
@@ -93,7 +111,7 @@ impl Link {
     }
 
     pub(super) async fn start(&mut self, query: &str) -> Result<(), Error> {
-        Ok(self.0.start(query).await?)
+        Ok(self.connection.start(&[self.prelude.as_str(), query].concat()).await?)
     }
 
     pub(super) async fn next_row(&mut self) -> Result<Option<Row>, Error> {
@@ -101,10 +119,20 @@ impl Link {
         Ok(Some(Reader(&row).list(|cells| Some(cells.cell()?.map(Vec::from))).ok_or_else(malformed)?))
     }
 
+    async fn count_idle_updates(&mut self) -> Result<u64, Error> {
+        let mut count = 0;
+        while let Some(summary) = self.next_of(b'C').await? {
+            if summary.starts_with(b"UPDATE 0") {
+                count += 1;
+            }
+        }
+        Ok(count)
+    }
+
     async fn next_of(&mut self, tag: u8) -> Result<Option<bytes::Bytes>, Error> {
-        let answer = self.0.next_of(tag).await.map_err(judge);
-        if let Err(Error::Data(_)) = answer {
-            self.0.next_of(b'Z').await?;
+        let answer = self.connection.next_of(tag).await.map_err(judge);
+        if let Err(Error::Data(_) | Error::Early(_)) = answer {
+            self.connection.next_of(b'Z').await?;
         }
         answer
     }
@@ -116,6 +144,16 @@ fn judge(fault: Fault) -> Error {
     match code {
         // A former primary takes no writes.
         "25006" => Fault::temporary(fault.cause).into(),
+        // PgBouncer has this one code for a refused login, a full pool and a server that is away.
+        "08P01"
+            if !["authentication failed", "no such", "required"]
+                .iter()
+                .any(|it| fault.cause.contains(it)) =>
+        {
+            Fault::temporary(fault.cause).into()
+        }
+        "23503" | "23001" => Error::Early(fault.cause),
+        "22P02" if fault.cause.contains(OTHER_IDENTITY) => Error::Data(OTHER_IDENTITY.into()),
         // Constraints, limits, and the name of a system column. These messages show only names.
         _ if begins(&["21", "23", "44", "54", "42701"]) => Error::Data(fault.cause),
         _ if begins(&["22", "P0001"]) => Error::of_state(code, ""),

@@ -7,6 +7,7 @@ use connect_model::Type;
 use connect_model::settings::Problems;
 use connector::{Directories, Fault};
 use rusqlite::config::DbConfig;
+use rusqlite::fallible_iterator::FallibleIterator;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
 use rusqlite::limits::Limit;
 use rusqlite::types::ValueRef;
@@ -77,6 +78,7 @@ fn authorize(context: AuthContext<'_>) -> Authorization {
         AuthAction::Pragma { pragma_name: "table_xinfo" | "data_version" | "quick_check", .. } => {
             Authorization::Allow
         }
+        AuthAction::Pragma { pragma_name: "schema_version", pragma_value: None } => Authorization::Allow,
         AuthAction::Pragma { .. } => Authorization::Deny,
         _ => Authorization::Allow,
     }
@@ -102,12 +104,12 @@ impl Link {
         Ok(Self { work, rows: mpsc::channel(1).1 })
     }
 
-    pub(super) async fn transact(&mut self, statements: &str) -> Result<(), Error> {
+    pub(super) async fn transact(&mut self, statements: &str) -> Result<u64, Error> {
         let statements = statements.to_owned();
         self.run(move |connection| {
             let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-            transaction.execute_batch(&statements)?;
-            transaction.commit()
+            let idle_updates = execute(&transaction, &statements)?;
+            transaction.commit().map(|()| idle_updates)
         })
         .await
     }
@@ -161,6 +163,22 @@ fn panicked() -> Error {
     Fault::lasting("the thread of the connection has panicked", "read the log of the worker").into()
 }
 
+/// Returns how many statements were updates that found no row. The total of changes includes those through a view.
+fn execute(connection: &Connection, statements: &str) -> rusqlite::Result<u64> {
+    let mut batch = rusqlite::Batch::new(connection, statements);
+    let mut idle_updates = 0;
+    while let Some(mut statement) = batch.next()? {
+        let before = connection.total_changes();
+        statement.raw_query().next()?;
+        if connection.total_changes() == before
+            && statement.expanded_sql().is_some_and(|it| it.starts_with("UPDATE"))
+        {
+            idle_updates += 1;
+        }
+    }
+    Ok(idle_updates)
+}
+
 /// Hands rows to `take` as long as it returns true.
 fn read(connection: &Connection, query: &str, take: impl Fn(Row) -> bool) -> Result<(), Error> {
     let mut statement = connection.prepare(query)?;
@@ -185,10 +203,22 @@ impl From<rusqlite::Error> for Error {
         match (error.sqlite_error_code(), error) {
             // Its text has the whole statement.
             (_, rusqlite::Error::SqlInputError { msg, .. }) => Fault::lasting(msg, REMEDY).into(),
-            (Some(ConstraintViolation | TypeMismatch | TooBig), error) => Self::Data(error.to_string()),
-            (Some(DatabaseBusy | DatabaseLocked | DiskFull | CannotOpen), error) => {
-                Fault::temporary(error).into()
+            // `ON DELETE RESTRICT` has the extended code of a trigger.
+            (Some(ConstraintViolation), error) if error.to_string().starts_with("FOREIGN KEY") => {
+                Self::Early(error.to_string())
             }
+            (Some(ConstraintViolation | TypeMismatch | TooBig), error) => Self::Data(error.to_string()),
+            (
+                Some(
+                    DatabaseBusy
+                    | DatabaseLocked
+                    | DiskFull
+                    | CannotOpen
+                    | FileLockingProtocolFailed
+                    | SchemaChanged,
+                ),
+                error,
+            ) => Fault::temporary(error).into(),
             (_, error) => Fault::lasting(error, REMEDY).into(),
         }
     }

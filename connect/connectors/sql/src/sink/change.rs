@@ -11,6 +11,14 @@ use crate::dialect::Dialect;
 const NO_SCHEMA: &str =
     "use the converter for Avro, Protobuf or JSON Schema, or JSON with schemas.enable=true";
 
+pub(super) enum Effect<'a> {
+    Change(Change<'a>),
+    /// The settings skip the record, for this reason.
+    Dropped(&'static str),
+    /// Another record has the same effect.
+    Nothing,
+}
+
 pub(super) struct Change<'a> {
     pub(super) table: Vec<String>,
     pub(super) verb: Verb,
@@ -31,8 +39,7 @@ pub(super) struct Member<'a> {
 struct Struct<'a>(&'a Schema, &'a [Value]);
 
 impl<'a> Change<'a> {
-    /// `None` if the settings skip the record.
-    pub(super) fn of(sunk: &'a SinkRecord, rules: &'a Rules) -> Result<Option<Self>, String> {
+    pub(super) fn of(sunk: &'a SinkRecord, rules: &'a Rules) -> Result<Effect<'a>, String> {
         let (topic, data) = (sunk.record.topic.as_str(), &sunk.record.value);
         let whole = Struct::of(data);
         let envelope = whole.filter(|it| rules.is_debezium && it.is_envelope());
@@ -44,28 +51,33 @@ impl<'a> Change<'a> {
                 }
                 Some("d") if rules.deletes => (Verb::Delete, envelope.part("before")),
                 Some("t") if rules.truncates => {
-                    return Ok(Some(Self {
+                    return Ok(Effect::Change(Self {
                         table: table()?,
                         verb: Verb::Delete,
                         members: Vec::new(),
                         key_count: 0,
                     }));
                 }
-                Some("d" | "t" | "m") => return Ok(None),
+                Some("d") => return Ok(Effect::Dropped("a delete without delete.enabled")),
+                Some("t") => return Ok(Effect::Dropped("a truncation without truncate.enabled")),
+                Some("m") => return Ok(Effect::Dropped("a message, which has no row")),
                 _ => return Err("the envelope has no known op".into()),
             },
-            (_, Some(row)) if rules.is_debezium && row.is_named("SchemaChangeValue") => return Ok(None),
+            (_, Some(row)) if rules.is_debezium && row.is_named("SchemaChangeValue") => {
+                return Ok(Effect::Dropped("a change of a schema, which has no row"));
+            }
             (_, Some(row)) => (rules.verb, Some(row)),
             _ if !data.value.is_null() => {
                 return Err(format!("the value must be a struct with a schema; {NO_SCHEMA}"));
             }
+            _ if rules.is_debezium && !rules.deletes => {
+                return Ok(Effect::Dropped("a tombstone without delete.enabled"));
+            }
             // The delete before a tombstone has what the tombstone lacks.
             _ if rules.is_debezium
-                && (!rules.deletes
-                    || rules.key_mode == KeyMode::Value
-                    || rules.table_format.contains("${source.")) =>
+                && (rules.key_mode == KeyMode::Value || rules.table_format.contains("${source.")) =>
             {
-                return Ok(None);
+                return Ok(Effect::Nothing);
             }
             _ if rules.deletes => (Verb::Delete, None),
             _ => return Err("a tombstone needs delete.enabled=true".into()),
@@ -82,7 +94,7 @@ impl<'a> Change<'a> {
         if members.is_empty() {
             return Err("the record has no field to write".into());
         }
-        Ok(Some(Self { table: table()?, verb, members, key_count }))
+        Ok(Effect::Change(Self { table: table()?, verb, members, key_count }))
     }
 }
 

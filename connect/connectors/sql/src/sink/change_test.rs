@@ -4,7 +4,7 @@ use connect_model::{Data, Field, Header, Record, Schema, Type, Value};
 use connector::{Origin, SinkRecord};
 use types::{Offset, TopicPartition};
 
-use super::change::Change;
+use super::change::{Change, Effect};
 use super::rules::Rules;
 use crate::dialect::join;
 
@@ -41,12 +41,12 @@ fn the_settings_choose_table_key_and_fields() {
     ] {
         let settings =
             crate::settings(&super::DEBEZIUM, &format!("connection.url=jdbc:postgresql:db {more}"));
-        let found =
-            Change::of(&record, &Rules::debezium(&settings).unwrap()).map(Option::unwrap).map(|change| {
-                let names = join(change.members.iter().map(|member| member.name), "");
-                let (key, others) = names.split_at(change.key_count);
-                format!("{} {key} {others}", change.table.join("/"))
-            });
+        let found = Change::of(&record, &Rules::debezium(&settings).unwrap()).map(|effect| {
+            let Effect::Change(change) = effect else { panic!("{more} skips the record") };
+            let names = join(change.members.iter().map(|member| member.name), "");
+            let (key, others) = names.split_at(change.key_count);
+            format!("{} {key} {others}", change.table.join("/"))
+        });
         assert_eq!(found.unwrap_or_else(|why| why).split(';').next(), Some(expected), "{more}");
     }
 }

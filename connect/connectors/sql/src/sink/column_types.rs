@@ -38,6 +38,7 @@ impl Slot {
             "tinyint" | "smallint" | "mediumint" | "int" | "integer" | "bigint" | "numeric" | "decimal"
             | "real" | "float" | "double" | "boolean" | "year" => Self::Number,
             "bit" if dialect == Dialect::MySql => Self::Number,
+            "\"bit\"" => Self::Other("bit".into()),
             "bit" if type_name.contains("varying") => Self::Other("varbit".into()),
             "date" => Self::Date,
             "time" | "interval" => Self::Time,
@@ -62,13 +63,12 @@ pub(super) fn meaning(schema: &Schema) -> &str {
 }
 
 /// MySQL needs a length in a key, and its default collations would merge keys that differ in case.
-pub(super) fn type_in_key(schema: &Schema, rules: &Rules) -> String {
+pub(super) fn type_in_key(schema: &Schema, collation: &str, rules: &Rules) -> String {
     match type_of(schema, rules).as_str() {
-        "longtext" => "varchar(255) collate utf8mb4_bin",
-        "longblob" => "varbinary(255)",
-        other => other,
+        "longtext" => format!("varchar(255) collate {collation}"),
+        "longblob" => "varbinary(255)".into(),
+        other => other.into(),
     }
-    .to_owned()
 }
 
 pub(super) fn type_of(schema: &Schema, rules: &Rules) -> String {

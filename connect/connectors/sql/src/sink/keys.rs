@@ -14,6 +14,11 @@ const OFFSETS: Key = Key::string(
     "milena.offsets.table",
     "A table for the offsets. With it, each record is written exactly once.",
 );
+const ROUNDING: Key = Key::string(
+    "milena.rounding",
+    "The values that a column may round, with a warning: `approximate` are floats and times. Others are bad records.",
+).one_of(&["none", "approximate", "all"]).default("approximate");
+const RETRIES: &str = "For how many of these pauses a row waits if a foreign key refuses it. A task waits for its database without end.";
 const BATCH: Key = Key::int("batch.size", "The most records in a transaction.").range(0, 1_000_000);
 const KEY_MODE: &str = "Where the primary key comes from.";
 const KEY_MODES: &[&str] = &["none", "kafka", "record_key", "record_value", "record_header"];
@@ -34,10 +39,11 @@ macro_rules! sink_keys {
             Key::boolean("auto.create", "Whether missing tables are created.").default("false"),
             Key::boolean("auto.evolve", "Whether missing columns are added.").default("false"),
             OFFSETS,
+            ROUNDING,
             BATCH.default("3000"),
             $($key,)*
             Key::long("retry.backoff.ms", BACKOFF).range(0, 3_600_000),
-            Key::int("max.retries", ENDLESS).refused_unless(&["10"]),
+            Key::int("max.retries", RETRIES).default("10").range(0, i32::MAX as i64),
         ]
     };
 }
@@ -102,9 +108,10 @@ pub(super) const DEBEZIUM: &[Key] = &[
     Key::string("use.time.zone", ZONE_DOC).default("UTC"),
     Key::string("database.time_zone", "The former name of that key."),
     OFFSETS,
+    ROUNDING,
     BATCH.default("500"),
     Key::long("flush.retry.delay.ms", BACKOFF).range(0, 3_600_000),
-    Key::int("flush.max.retries", ENDLESS).refused_unless(&["5"]),
+    Key::int("flush.max.retries", RETRIES).default("5").range(0, i32::MAX as i64),
     Key::boolean("connection.restart.on.errors", ENDLESS).refused_unless(&["false", "true"]),
     Key::int("connection.pool.min_size", ONE_CONNECTION).refused_unless(&["5", "1"]),
     Key::int("connection.pool.max_size", ONE_CONNECTION).refused_unless(&["32", "1"]),

@@ -99,15 +99,15 @@ impl Ledger {
         check_order(origin, Offset(entry.offset))
     }
 
-    /// Runs `statements`, and stores `ends` with them. Returns false if the table had other offsets: then nothing is written,
-    /// and `feedback` has the seeks.
+    /// Runs `statements`, and stores `ends` with them. Returns the count of [`Session::transact`], or `None` if the table had
+    /// other offsets: then nothing is written, and `feedback` has the seeks.
     pub(super) async fn commit(
         &mut self,
         session: &mut Session,
         statements: &str,
         ends: &Ends<'_>,
         feedback: &mut Feedback,
-    ) -> Result<bool, Error> {
+    ) -> Result<Option<u64>, Error> {
         let (table, mut script, mut moved) = (&self.table, String::new(), Vec::new());
         for (&partition, &(Offset(next), last)) in ends {
             let Some(&entry) =
@@ -128,13 +128,11 @@ impl Ledger {
             moved.push((partition.clone(), entry));
         }
         script += statements;
-        let outcome = if script.is_empty() { Ok(()) } else { session.transact(&script).await };
+        let outcome = if script.is_empty() { Ok(0) } else { session.transact(&script).await };
         if matches!(outcome, Err(Error::Data(_))) && self.catch_up(session, feedback).await? {
-            return Ok(false);
+            return Ok(None);
         }
-        outcome?;
-        self.entries.extend(moved);
-        Ok(true)
+        outcome.map(Some).inspect(|_| self.entries.extend(moved))
     }
 
     /// Applies a user's change; `None` removes all offsets.
@@ -160,7 +158,7 @@ impl Ledger {
         let statements =
             changes.map_or_else(|| all(UNKNOWN) + ";", |changes| changes.iter().map(one).collect());
         self.create(session).await?;
-        session.transact(&statements).await
+        session.transact(&statements).await.map(drop)
     }
 
     /// Seeks to the offsets that differ from the known ones, and tells whether there are any.

@@ -1,5 +1,7 @@
 //! The sink. A record becomes a `change`, its `table` gives `literal`s for it, and a `script` of them is one transaction.
 
+mod amendments;
+mod capacity;
 mod change;
 #[cfg(test)]
 mod change_test;
@@ -14,6 +16,8 @@ mod table;
 mod task;
 #[cfg(test)]
 mod task_test;
+mod transactions;
+mod waiting;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -77,8 +81,14 @@ impl Connector for SqlSink {
         Box::pin(async {
             let access = if self.0.verb == Verb::Upsert { Access::Upsert } else { Access::Write };
             let session = Session::open(&self.0.url, access, &task.connector.directories).await?;
-            let Context { name, lookup, .. } = task.connector;
-            Ok(Task::Sink(Box::new(Writer::new(self.0.clone(), name, session, lookup.clone()))))
+            let Context { name, lookup, notices, .. } = task.connector;
+            Ok(Task::Sink(Box::new(Writer::new(
+                self.0.clone(),
+                name,
+                session,
+                lookup.clone(),
+                notices.clone(),
+            ))))
         })
     }
 

@@ -1,6 +1,7 @@
 //! The settings of a sink, whatever its class.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use connect_model::Nulls;
 use connect_model::settings::{Problems, Settings};
@@ -29,6 +30,9 @@ pub(super) struct Rules {
     pub(super) offsets_table: Option<Vec<String>>,
     pub(super) batch_records: usize,
     pub(super) retry_delay_ms: Option<u64>,
+    /// How long a record can wait for a foreign key.
+    pub(super) patience: Duration,
+    pub(super) rounding: Rounding,
     included: Vec<String>,
     excluded: Vec<String>,
 }
@@ -49,6 +53,15 @@ pub(super) enum KeyMode {
     Key,
     Value,
     Headers,
+}
+
+/// `milena.rounding`. Each variant allows more than the one before.
+#[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
+pub(super) enum Rounding {
+    None,
+    /// Floats and times.
+    Approximate,
+    All,
 }
 
 impl Rules {
@@ -92,6 +105,7 @@ impl Rules {
             included: settings.get("field.include.list")?,
             excluded: settings.get("field.exclude.list")?,
             retry_delay_ms: settings.optional("flush.retry.delay.ms")?,
+            patience: patience(settings, "flush.max.retries", "flush.retry.delay.ms", 1000)?,
             ..Self::common(settings, url, [format, "primary.key.mode", "primary.key.fields"])?
         })
     }
@@ -110,6 +124,7 @@ impl Rules {
             retry_delay_ms: settings
                 .optional::<u64>("retry.backoff.ms")?
                 .max(settings.optional("connection.backoff.ms")?),
+            patience: patience(settings, "max.retries", "retry.backoff.ms", 3000)?,
             ..common
         })
     }
@@ -172,6 +187,12 @@ impl Rules {
                 .map(|name| name.split('.').map(String::from).collect()),
             batch_records: settings.get::<usize>("batch.size")?.max(1),
             retry_delay_ms: None,
+            patience: Duration::ZERO,
+            rounding: match settings.text("milena.rounding") {
+                Some("none") => Rounding::None,
+                Some("all") => Rounding::All,
+                _ => Rounding::Approximate,
+            },
             included: Vec::new(),
             excluded: Vec::new(),
         })
@@ -182,4 +203,14 @@ impl Rules {
         let names = |entry: &String| entry == field || entry.split_once(':') == Some((topic, field));
         (self.included.is_empty() || self.included.iter().any(names)) && !self.excluded.iter().any(names)
     }
+}
+
+fn patience(
+    settings: &Settings,
+    retries: &str,
+    pause: &str,
+    default_pause_ms: u64,
+) -> Result<Duration, Problems> {
+    Ok(Duration::from_millis(settings.optional(pause)?.unwrap_or(default_pause_ms))
+        * settings.get::<u32>(retries)?)
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::change::Change;
 use super::rules::Verb;
-use crate::dialect::{Dialect, join};
+use crate::dialect::{Dialect, OTHER_IDENTITY, OTHER_ROW, join};
 
 /// A quoted column, and its value.
 pub(super) struct Cell<'a> {
@@ -12,12 +12,16 @@ pub(super) struct Cell<'a> {
     pub(super) literal: String,
     /// The record lacks the value, so a row that exists keeps its own.
     pub(super) is_unavailable: bool,
+    /// Only an insert can write the column.
+    pub(super) is_identity: bool,
 }
 
 #[derive(Default)]
 pub(super) struct Script {
     text: String,
     open: Option<Insert>,
+    /// The statements that follow the open insert.
+    checks: String,
 }
 
 /// An insert that can take further rows.
@@ -31,7 +35,7 @@ struct Insert {
 
 impl Script {
     pub(super) fn size_bytes(&self) -> usize {
-        self.text.len()
+        self.text.len() + self.checks.len()
     }
 
     pub(super) fn finish(mut self) -> String {
@@ -43,27 +47,41 @@ impl Script {
         let (table, (key, others)) = (dialect.path(&change.table), cells.split_at(change.key_count));
         let equation = |cell: &Cell<'_>| format!("{} = {}", cell.column, cell.literal);
         let condition = || join(key.iter().map(equation), " AND ");
-        let head = || format!("INSERT INTO {table} ({})", columns(cells));
-        let update = || match join(others.iter().filter(|cell| !cell.is_unavailable).map(equation), ", ") {
+        let overriding =
+            if cells.iter().any(|cell| cell.is_identity) { " OVERRIDING SYSTEM VALUE" } else { "" };
+        let head = || format!("INSERT INTO {table} ({}){overriding}", columns(cells));
+        let update = || match join(
+            others.iter().filter(|cell| !cell.is_unavailable && !cell.is_identity).map(equation),
+            ", ",
+        ) {
             nothing if nothing.is_empty() => nothing,
             assignments => format!("UPDATE {table} SET {assignments} WHERE {};", condition()),
         };
-        let statements = match change.verb {
+        match change.verb {
             // MySQL's TRUNCATE would end the transaction.
-            Verb::Delete if key.is_empty() => format!("DELETE FROM {table};"),
-            Verb::Delete => format!("DELETE FROM {table} WHERE {};", condition()),
-            Verb::Update => update(),
+            Verb::Delete if key.is_empty() => self.push(&format!("DELETE FROM {table};")),
+            Verb::Delete => self.push(&format!("DELETE FROM {table} WHERE {};", condition())),
+            Verb::Update => self.push(&update()),
             // An upsert would check the placeholder against the constraints even if the row exists.
             Verb::Upsert if others.iter().any(|cell| cell.is_unavailable) => {
                 let (row, from) = (literals(cells), dialect.pick(["", " FROM DUAL", ""]));
                 let absent = format!("NOT EXISTS (SELECT 1 FROM {table} WHERE {})", condition());
-                format!("{}{} SELECT {row}{from} WHERE {absent};", update(), head())
+                self.push(&format!("{}{} SELECT {row}{from} WHERE {absent};", update(), head()))
             }
-            Verb::Upsert => return self.insert(head(), key, cells, || on_conflict(key, others, dialect)),
+            Verb::Upsert => self.insert(head(), key, cells, || on_conflict(key, others, dialect)),
             Verb::Insert => return self.insert(head(), &[], cells, String::new),
-        };
+        }
+        for Cell { column, literal, .. } in others.iter().filter(|cell| cell.is_identity) {
+            self.checks += &format!(
+                "SELECT ('{OTHER_IDENTITY}' || {column})::int FROM {table} WHERE {} AND {column} <> {literal};",
+                condition()
+            );
+        }
+    }
+
+    fn push(&mut self, statements: &str) {
         self.close();
-        self.text += &statements;
+        self.text += statements;
     }
 
     fn insert(&mut self, head: String, key: &[Cell<'_>], cells: &[Cell<'_>], tail: impl FnOnce() -> String) {
@@ -81,6 +99,7 @@ impl Script {
 
     fn close(&mut self) {
         self.text.extend(self.open.take().map(|open| open.tail + ";"));
+        self.text += &std::mem::take(&mut self.checks);
     }
 }
 
@@ -89,8 +108,18 @@ fn on_conflict(key: &[Cell<'_>], others: &[Cell<'_>], dialect: Dialect) -> Strin
         Dialect::MySql => format!("{column} = VALUES({column})"),
         Dialect::Postgres | Dialect::Sqlite => format!("{column} = excluded.{column}"),
     };
-    let assigned = if others.is_empty() { key } else { others };
-    format!(" {} {}", dialect.on_conflict(&columns(key)), join(assigned.iter().map(assignment), ", "))
+    let mut assignments = Vec::from_iter(others.iter().filter(|cell| !cell.is_identity).map(assignment));
+    if dialect == Dialect::MySql {
+        // MySQL updates the row that has the same value in any unique key.
+        let is_same =
+            join(key.iter().map(|Cell { column, .. }| format!("{column} <=> VALUES({column})")), " AND ");
+        let first = key[0].column;
+        assignments.insert(0, format!("{first} = IF({OTHER_ROW}(NOT ({is_same})), {first}, {first})"));
+    }
+    if assignments.is_empty() {
+        return format!(" ON CONFLICT ({}) DO NOTHING", columns(key));
+    }
+    format!(" {} {}", dialect.on_conflict(&columns(key)), assignments.join(", "))
 }
 
 fn columns(cells: &[Cell<'_>]) -> String {

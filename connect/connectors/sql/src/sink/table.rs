@@ -1,16 +1,20 @@
-//! The columns of a target, and the statements that create the missing ones.
+//! The columns of a target, and what they need to take a change.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-use connector::Fault;
+use connect_model::Logical;
+use connector::{Fault, Notices};
 
+use super::amendments::{addition, column_name, creation, new_name};
+use super::capacity::Capacity;
 use super::change::{Change, Member};
-use super::column_types::{Slot, type_in_key, type_of};
+use super::column_types::{Slot, meaning};
 use super::literal::{is_unavailable, literal};
-use super::rules::{Rules, Verb};
+use super::rules::{Rounding, Rules, Verb};
 use super::script::Cell;
 use crate::database::{Error, Session};
-use crate::dialect::{Dialect, join};
+use crate::dialect::Dialect;
 
 /// The columns by their names. A missing table has none.
 #[derive(Default)]
@@ -19,7 +23,20 @@ pub(super) struct Table(BTreeMap<String, Column>);
 struct Column {
     quoted: String,
     slot: Slot,
+    capacity: Capacity,
     is_computed: bool,
+    is_identity: bool,
+    can_widen: bool,
+    /// It spares each further value the text of the warning.
+    has_warned: AtomicBool,
+}
+
+/// Why a change has no cells.
+pub(super) enum Misfit {
+    /// The record is bad, for this reason.
+    Bad(String),
+    /// This quoted column needs this type.
+    Narrow(String, &'static str),
 }
 
 impl Table {
@@ -34,7 +51,8 @@ impl Table {
             return Ok(());
         }
         self.read(session, &change.table).await?;
-        while let Some(statement) = self.amendment(change, rules)? {
+        let collation = session.exact_collation().await?;
+        while let Some(statement) = self.amendment(change, &collation, rules)? {
             let (before, outcome) = (self.0.len(), session.transact(&statement).await);
             self.read(session, &change.table).await?;
             // An error does not count if another task was faster.
@@ -56,10 +74,16 @@ impl Table {
     }
 
     /// The members of a change for which [`Self::fit`] has succeeded.
-    pub(super) fn cells(&self, change: &Change<'_>, rules: &Rules) -> Result<Vec<Cell<'_>>, String> {
+    pub(super) fn cells(
+        &self,
+        change: &Change<'_>,
+        rules: &Rules,
+        notices: &Notices,
+    ) -> Result<Vec<Cell<'_>>, Misfit> {
         let mut cells = Vec::<Cell<'_>>::with_capacity(change.members.len());
         for (at, member) in change.members.iter().enumerate() {
-            let Column { quoted, slot, is_computed } = self.column(member, rules).expect("the table fits");
+            let Column { quoted, slot, capacity, is_computed, is_identity, can_widen, has_warned } =
+                self.column(member, rules).expect("the table fits");
             let is_key = at < change.key_count;
             if *is_computed && !is_key {
                 continue;
@@ -69,22 +93,75 @@ impl Table {
                 Slot::Other(_) | Slot::Array(_) if is_unavailable => Some("NULL".into()),
                 _ => literal(&member.schema, &member.value, slot, &rules.url),
             };
-            let literal = literal.ok_or_else(|| format!("a value is not valid for the column {quoted}"))?;
+            let literal = literal
+                .ok_or_else(|| Misfit::Bad(format!("a value is not valid for the column {quoted}")))?;
+            if *can_widen && may_widen(member, rules) && capacity.is_too_narrow(&literal) {
+                // PostgreSQL rewrites no row for this type, and two tasks cannot narrow each other's choice.
+                let type_name = if let Slot::Array(_) = slot { "numeric[]" } else { "numeric" };
+                return Err(Misfit::Narrow(quoted.clone(), type_name));
+            }
+            let subject = || format!("the column {quoted} of {}", change.table.join("."));
+            match capacity.rounding(member, &literal, &rules.url) {
+                Rounding::None => {}
+                rounding if rounding <= rules.rounding => {
+                    if !has_warned.swap(true, Ordering::Relaxed) {
+                        notices.warn(&subject(), "has too few digits, and rounds values");
+                    }
+                }
+                _ => {
+                    return Err(Misfit::Bad(format!(
+                        "{} would round a value; widen it, or set milena.rounding=all",
+                        subject()
+                    )));
+                }
+            }
             match cells.iter().find(|cell| cell.column == quoted) {
                 // A value can repeat a field of the key in another case.
                 Some(earlier) if !is_key && earlier.literal == literal => {}
-                Some(_) => return Err(format!("two fields belong to the column {quoted}")),
-                None => cells.push(Cell { column: quoted, literal, is_unavailable }),
+                Some(_) => return Err(Misfit::Bad(format!("two fields belong to the column {quoted}"))),
+                None => {
+                    cells.push(Cell { column: quoted, literal, is_unavailable, is_identity: *is_identity })
+                }
             }
         }
         Ok(cells)
     }
 
+    /// Answers [`Misfit::Narrow`].
+    pub(super) async fn widen(
+        &mut self,
+        session: &mut Session,
+        path: &[String],
+        column: &str,
+        type_name: &str,
+    ) -> Result<(), Error> {
+        let table = session.dialect.path(path);
+        match session.transact(&format!("ALTER TABLE {table} ALTER {column} TYPE {type_name};")).await {
+            Err(Error::Fault(fault)) if !fault.is_temporary() => {
+                return Err(
+                    format!("the column {column} of {table} needs more digits: {}", fault.cause).into()
+                );
+            }
+            outcome => outcome?,
+        };
+        tracing::info!(table, column, "a column has more digits");
+        self.0.values_mut().filter(|it| it.quoted == column).for_each(|it| it.capacity = Capacity::Any);
+        Ok(())
+    }
+
     async fn read(&mut self, session: &mut Session, path: &[String]) -> Result<(), Error> {
         let dialect = session.dialect;
         let columns = session.columns(path).await?.into_iter().map(|it| {
-            let (quoted, slot) = (dialect.name(&it.name), Slot::of(&it.type_name, dialect));
-            (it.name, Column { quoted, slot, is_computed: it.is_computed })
+            let column = Column {
+                quoted: dialect.name(&it.name),
+                slot: Slot::of(&it.type_name, dialect),
+                capacity: Capacity::of(&it.type_name, dialect),
+                is_computed: it.is_computed,
+                is_identity: it.is_identity,
+                can_widen: dialect == Dialect::Postgres && !it.has_domain,
+                has_warned: AtomicBool::new(false),
+            };
+            (it.name, column)
         });
         self.0 = columns.collect();
         Ok(())
@@ -105,7 +182,12 @@ impl Table {
     }
 
     /// The next statement that the table needs.
-    fn amendment(&self, change: &Change<'_>, rules: &Rules) -> Result<Option<String>, Error> {
+    fn amendment(
+        &self,
+        change: &Change<'_>,
+        collation: &str,
+        rules: &Rules,
+    ) -> Result<Option<String>, Error> {
         let table = rules.url.dialect.path(&change.table);
         let setting = |plain| if rules.is_debezium { "schema.evolution=basic" } else { plain };
         if !self.exists() && !rules.creates_tables {
@@ -113,7 +195,9 @@ impl Table {
             return Err(Fault::lasting(format!("the table {table} is missing"), remedy).into());
         }
         if !self.exists() {
-            return Ok((change.verb != Verb::Delete).then(|| creation(&table, change, rules)).transpose()?);
+            return Ok((change.verb != Verb::Delete)
+                .then(|| creation(&table, change, collation, rules))
+                .transpose()?);
         }
         let Some((at, member)) = self.missing(change, rules).next() else { return Ok(None) };
         let name = new_name(member, rules)?;
@@ -127,79 +211,14 @@ impl Table {
             )
             .into());
         }
-        // The rows that exist need null or a default.
-        let (type_name, schema) = (type_of(&member.schema, rules), &member.schema);
-        let default = default(member, &type_name, rules).unwrap_or_default();
-        let nulls = if schema.is_optional() || default.is_empty() { "" } else { " NOT NULL" };
-        Ok(Some(format!("ALTER TABLE {table} ADD {name} {type_name}{default}{nulls};")))
+        Ok(Some(addition(&table, &name, member, rules)))
     }
 }
 
-fn creation(table: &str, change: &Change<'_>, rules: &Rules) -> Result<String, String> {
-    let (mut names, mut parts) = (Vec::<String>::new(), Vec::new());
-    let has_case = rules.url.dialect == Dialect::Postgres;
-    for (at, member) in change.members.iter().enumerate() {
-        let (name, is_key) = (new_name(member, rules)?, at < change.key_count);
-        if names.iter().any(|other| if has_case { *other == name } else { other.eq_ignore_ascii_case(&name) })
-        {
-            continue;
-        }
-        let type_name =
-            if is_key { type_in_key(&member.schema, rules) } else { type_of(&member.schema, rules) };
-        let nulls = if member.schema.is_optional() && !is_key { "" } else { " NOT NULL" };
-        parts.push(format!(
-            "{name} {type_name}{}{nulls}",
-            default(member, &type_name, rules).unwrap_or_default()
-        ));
-        names.push(name);
-    }
-    if change.key_count > 0 {
-        parts.push(format!("PRIMARY KEY ({})", join(names.into_iter().take(change.key_count), ", ")));
-    }
-    let options = rules.url.dialect.pick(["", " CHARACTER SET utf8mb4", ""]);
-    Ok(format!("CREATE TABLE {table} ({}){options};", parts.join(", ")))
-}
-
-fn default(Member { schema, .. }: &Member<'_>, type_name: &str, rules: &Rules) -> Option<String> {
-    let value = Some(schema.default_value()).filter(|value| !value.is_null())?;
-    let literal = literal(schema, value, &Slot::of(type_name, rules.url.dialect), &rules.url)?;
-    // For these types, MySQL takes only an expression.
-    let is_large = matches!(type_name, "longtext" | "longblob" | "json" | "point" | "geometry");
-    if !is_large {
-        return Some(format!(" DEFAULT {literal}"));
-    }
-    Some(match bytes_of_fragile(&literal).filter(|_| rules.url.dialect == Dialect::MySql) {
-        Some(bytes) => format!(" DEFAULT (CONVERT({bytes} USING utf8mb4))"),
-        None => format!(" DEFAULT ({literal})"),
-    })
-}
-
-/// A text as a literal of bytes, unless it is plain. The server prints an expression and parses it again: MariaDB omits escapes,
-/// and MySQL writes backslashes even with `NO_BACKSLASH_ESCAPES`.
-fn bytes_of_fragile(literal: &str) -> Option<String> {
-    if let Some(bytes) = literal.strip_prefix("_utf8mb4 ") {
-        return Some(bytes.into());
-    }
-    let text = literal.strip_prefix('\'')?.strip_suffix('\'')?.replace("''", "'");
-    let is_plain = text.bytes().all(|byte| matches!(byte, b' '..=b'~') && byte != b'\'');
-    (!is_plain).then(|| Dialect::MySql.bytes(text.as_bytes()))
-}
-
-/// Debezium keeps the name of the source's column if it has adjusted that of the field.
-fn column_name<'a>(member: &'a Member<'_>, rules: &Rules) -> &'a str {
-    member
-        .schema
-        .parameter("__debezium.source.column.name")
-        .filter(|_| rules.is_debezium)
-        .unwrap_or(member.name)
-}
-
-/// The quoted name of a new column.
-fn new_name(member: &Member<'_>, rules: &Rules) -> Result<String, String> {
-    let (dialect, name) = (rules.url.dialect, column_name(member, rules));
-    if !dialect.allows(name) {
-        return Err(format!("a column cannot have the name {:.200}", dialect.name(name)));
-    }
-    let folds = !rules.keeps_case && (rules.is_debezium || dialect == Dialect::Postgres);
-    Ok(if folds { dialect.name(&name.to_ascii_lowercase()) } else { dialect.name(name) })
+fn may_widen(Member { schema, .. }: &Member<'_>, rules: &Rules) -> bool {
+    let schema = schema.items().unwrap_or(schema);
+    rules.adds_columns
+        && rules.rounding != Rounding::All
+        && (matches!(schema.logical(), Some(Logical::Decimal { .. }))
+            || meaning(schema) == "VariableScaleDecimal")
 }

@@ -5,7 +5,9 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use connect_model::{Data, Field, Record, Schema, Type, Value};
-use connector::{Directories, Fault, Feedback, Lookup, Origin, Sink, SinkRecord, Step, Visit};
+use connector::{
+    Directories, Fault, Feedback, Flush, Lookup, Notices, Origin, Positions, Sink, SinkRecord, Step, Visit,
+};
 use tempfile::TempDir;
 use types::{Offset, TopicPartition, Uuid};
 
@@ -23,14 +25,19 @@ impl Lookup for Emptied {
     }
 }
 
-struct Site(TempDir, Arc<Rules>);
+struct Site(TempDir, Arc<Rules>, Notices);
 
 impl Site {
     async fn new(check: &str) -> Self {
-        let settings =
-            crate::settings(&super::CONFLUENT, "connection.url=jdbc:sqlite:db milena.offsets.table=offsets");
-        let site = Self(tempfile::tempdir().unwrap(), Rules::confluent(&settings).unwrap().into());
-        site.session().transact(&format!("CREATE TABLE t (id integer CHECK ({check}));")).await.unwrap();
+        Self::with(&format!("CREATE TABLE t (id integer CHECK ({check}));"), "").await
+    }
+
+    async fn with(tables: &str, more: &str) -> Self {
+        let text =
+            format!("connection.url=jdbc:sqlite:db?foreign_keys=true milena.offsets.table=offsets {more}");
+        let rules = Rules::confluent(&crate::settings(&super::CONFLUENT, &text)).unwrap();
+        let site = Self(tempfile::tempdir().unwrap(), rules.into(), Notices::default());
+        site.session().transact(tables).await.unwrap();
         site
     }
 
@@ -43,7 +50,7 @@ impl Site {
     /// A task, and the offset to which it seeks.
     async fn task(&self) -> (Writer, Option<i64>) {
         let (mut task, partition) = (
-            Writer::new(self.1.clone(), "sink", self.session(), Arc::new(Emptied)),
+            Writer::new(self.1.clone(), "sink", self.session(), Arc::new(Emptied), self.2.clone()),
             TopicPartition::new("t", 0),
         );
         let mut feedback =
@@ -59,10 +66,14 @@ impl Site {
 
 /// Offers records whose ids are their offsets, until the task has taken all, rejects one or seeks.
 async fn put(task: &mut Writer, offsets: Range<i64>) -> Result<Feedback, Fault> {
+    put_into("t", task, offsets).await
+}
+
+async fn put_into(topic: &str, task: &mut Writer, offsets: Range<i64>) -> Result<Feedback, Fault> {
     let schema = Schema::structure([Field::new("id", Type::Int64)]).unwrap();
     let mut records = VecDeque::from_iter(offsets.map(|at| {
         let (partition, value) =
-            (TopicPartition::new("t", 0), Data::new(schema.clone(), Value::Struct(vec![at.into()])));
+            (TopicPartition::new(topic, 0), Data::new(schema.clone(), Value::Struct(vec![at.into()])));
         let origin = Origin {
             partition,
             offset: Offset(at),
@@ -71,13 +82,58 @@ async fn put(task: &mut Writer, offsets: Range<i64>) -> Result<Feedback, Fault> 
             value: None,
             headers: Vec::new(),
         };
-        SinkRecord { record: Record { topic: "t".into(), value, ..Record::default() }, origin: origin.into() }
+        SinkRecord {
+            record: Record { topic: topic.into(), value, ..Record::default() },
+            origin: origin.into(),
+        }
     }));
     let mut feedback = Feedback::default();
     while !records.is_empty() && feedback.rejected.is_empty() && feedback.seeks.is_empty() {
         task.put(&mut records, &mut feedback).await?;
     }
     Ok(feedback)
+}
+
+/// Returns the offset that the task would commit, and the rejected ones.
+async fn flush(task: &mut Writer, position: i64) -> (i64, Vec<i64>) {
+    let mut positions = Positions::from([(TopicPartition::new("t", 0), Offset(position))]);
+    let mut feedback = Feedback::default();
+    task.flush(Flush::Due, &mut positions, &mut feedback).await.unwrap();
+    (positions.into_values().next().unwrap().0, feedback.rejected.iter().map(|it| it.0.offset.0).collect())
+}
+
+const FAMILY: &str =
+    "CREATE TABLE parents (id integer PRIMARY KEY); INSERT INTO parents VALUES (0), (2), (3);
+    CREATE TABLE t (id integer REFERENCES parents);";
+
+#[tokio::test]
+async fn a_child_waits_for_a_parent_of_the_same_task() {
+    let site = Site::with(FAMILY, "max.retries=100000").await;
+    let mut task = site.task().await.0;
+    for offsets in [0..3, 3..4, 2..4] {
+        put(&mut task, offsets).await.unwrap();
+    }
+    assert_eq!(flush(&mut task, 4).await, (1, vec![]));
+    assert_eq!((site.ids().await.as_str(), site.task().await.1), ("0", Some(1)));
+    assert!(site.2.lines()[0].contains("FOREIGN KEY"));
+    put_into("parents", &mut task, 1..2).await.unwrap();
+    for _ in 1..4 {
+        flush(&mut task, 4).await;
+    }
+    assert_eq!(flush(&mut task, 4).await, (4, vec![]));
+    assert_eq!((site.ids().await.as_str(), site.2.lines().len()), ("0 1 2 3", 0));
+}
+
+#[tokio::test]
+async fn rows_behind_an_orphan_are_written_only_after_its_dead_letter() {
+    let site = Site::with(FAMILY, "max.retries=1 retry.backoff.ms=1").await;
+    let mut task = site.task().await.0;
+    put(&mut task, 0..3).await.unwrap();
+    while flush(&mut task, 3).await == (1, vec![]) {}
+    flush(&mut task, 1).await;
+    assert_eq!((site.ids().await.as_str(), site.task().await.1), ("0", Some(1)));
+    flush(&mut task, 3).await;
+    assert_eq!(site.ids().await, "0 2");
 }
 
 #[tokio::test]

@@ -1,60 +1,26 @@
-//! The columns that order the rows, the position among them, and its offset in Java's form.
+//! The columns that order the rows, and the queries for the rows at and behind a position.
 
-use connect_model::{Decimal, Map, Type};
+use connect_model::{Decimal, Type};
 use connector::Fault;
 
+use super::place::Position;
 use super::rules::Rules;
 use crate::database::{CellType, Declared, Row, Shape};
 use crate::dialect::{Dialect, join};
-use crate::times::{Micros, SECOND, Zone, moment_text, read_moment};
+use crate::times::{Micros, Zone, moment_text, read_moment};
 
 const REMEDY: &str = "correct incrementing.column.name or timestamp.column.name";
-
-/// The values of a row in the columns of a cursor. The time is an instant in an offset, and otherwise that of the column.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub(super) struct Position {
-    pub(super) time: Option<Micros>,
-    pub(super) count: Option<i64>,
-}
-
-impl Position {
-    pub(super) fn read(offset: &Map) -> Result<Self, Fault> {
-        let names = ["incrementing", "timestamp", "timestamp_nanos"];
-        let numbers @ [count, ms, nanos] = names.map(|name| offset.get(name)?.as_i64());
-        if numbers.iter().flatten().count() < offset.len()
-            || nanos.is_some_and(|it| !(0..1_000_000_000).contains(&it))
-        {
-            let cause = format!("an offset can have only the integers {}", names.join(", "));
-            return Err(Fault::lasting(cause, "stop the connector, and set valid offsets"));
-        }
-        // The nanoseconds are those of the whole second.
-        let time = ms
-            .map(Micros::from)
-            .map(|ms| nanos.map_or(ms * 1000, |it| ms.div_euclid(1000) * SECOND + Micros::from(it / 1000)));
-        Ok(Self { time, count })
-    }
-
-    pub(super) fn offset(self) -> Map {
-        let time = self.time.map(|time| {
-            [
-                ("timestamp", time.div_euclid(1000) as i64),
-                ("timestamp_nanos", time.rem_euclid(SECOND) as i64 * 1000),
-            ]
-        });
-        self.count
-            .map(|count| ("incrementing", count))
-            .into_iter()
-            .chain(time.into_iter().flatten())
-            .collect()
-    }
-}
 
 /// In the mode `bulk`, it has no columns.
 pub(super) struct Cursor {
     dialect: Dialect,
-    /// Expressions of SQL, on the relation `q`.
+    relation: String,
+    /// Expressions of SQL, on the relation with the name `q`.
+    columns: String,
     time: Option<String>,
     count: Option<String>,
+    /// Whether the database counts `count` up.
+    pub(super) is_serial: bool,
     /// That of the values of `time`.
     pub(super) zone: Zone,
 }
@@ -63,15 +29,24 @@ impl Cursor {
     /// A query has no `declared` columns.
     pub(super) fn new(
         table: &[String],
+        relation: String,
         shape: &Shape,
         declared: &[Declared],
         rules: &Rules,
     ) -> Result<Self, Fault> {
         let dialect = rules.url.dialect;
-        let mut cursor = Self { dialect, time: None, count: None, zone: Zone::UTC };
+        let column = |(name, kind): &(String, CellType)| match (dialect, kind) {
+            // MySQL prints only six digits of a float, and all of a double.
+            (Dialect::MySql, CellType::Plain(Type::Float32)) => dialect.name(name) + " * 1e0",
+            _ => dialect.name(name),
+        };
+        let columns = join(shape.iter().map(column), ", ");
+        let mut cursor =
+            Self { dialect, relation, columns, is_serial: false, time: None, count: None, zone: Zone::UTC };
         if let Some(columns) = &rules.counter {
             let serial = Vec::from_iter(declared.iter().find(|it| it.is_serial).map(|it| it.name.clone()));
             let names = Some(columns.of(table, rules)).filter(|names| !names.is_empty()).unwrap_or(&serial);
+            cursor.is_serial = names.concat().eq_ignore_ascii_case(&serial.concat());
             cursor.count = match &find(names, shape, declared, rules)?[..] {
                 // Digits in a text have another order. `take` refuses all other values that are not integers.
                 [(name, kind)] if !matches!(kind, CellType::Plain(Type::String | Type::Bytes)) => {
@@ -116,20 +91,17 @@ impl Cursor {
         Ok(cursor)
     }
 
-    /// The query for the rows behind `from` whose times are before the instant `end`. The position follows the `columns`.
-    pub(super) fn query(&self, columns: &str, relation: &str, from: Position, end: Micros) -> String {
-        let order = Vec::from_iter(self.time.iter().chain(&self.count).map(String::as_str));
-        if order.is_empty() {
-            return format!("SELECT {columns} FROM {relation} q");
-        }
-        let moment = |time| match self.dialect {
-            Dialect::Sqlite => format!("datetime('{}', 'subsec')", moment_text(time)),
-            Dialect::Postgres | Dialect::MySql => format!("'{}'", moment_text(time)),
-        };
+    /// The query for the rows behind `from` whose times are before the instant `end`.
+    pub(super) fn query(&self, from: Position, end: Micros) -> String {
+        let moment = |time| self.moment(time);
         let mut conditions = Vec::from_iter(self.count.iter().map(|count| format!("{count} IS NOT NULL")));
         conditions.extend(self.time.iter().map(|time| match self.dialect {
-            Dialect::Sqlite => format!("({time} < {} OR {time} = '?')", moment(self.zone.local(end))),
-            Dialect::Postgres | Dialect::MySql => format!("{time} < {}", moment(self.zone.local(end))),
+            Dialect::Sqlite => {
+                format!("({time} < {} OR {time} = '?')", moment(self.zone.earliest_local(end)))
+            }
+            Dialect::Postgres | Dialect::MySql => {
+                format!("{time} < {}", moment(self.zone.earliest_local(end)))
+            }
         }));
         conditions.extend(match (&self.time, from.time.map(moment), &self.count, from.count) {
             (Some(time), Some(at), Some(count), Some(last)) => {
@@ -144,11 +116,64 @@ impl Cursor {
             (None, _, Some(count), Some(last)) => Some(format!("{count} > {last}")),
             _ => None,
         });
-        let order = order.join(", ");
-        format!(
-            "SELECT {columns}, {order} FROM {relation} q WHERE {} ORDER BY {order}",
-            conditions.join(" AND ")
-        )
+        self.select(&conditions.join(" AND "))
+    }
+
+    /// The query for the ties up to a position; `None` if the position lacks a part.
+    pub(super) fn ties(&self, at: Position) -> Option<String> {
+        Some(self.select(&self.is_tie(at)?))
+    }
+
+    pub(super) fn count_of_ties(&self, at: Position) -> Option<String> {
+        Some(format!("SELECT count(*) FROM {} q WHERE {}", self.relation, self.is_tie(at)?))
+    }
+
+    /// The query for the rows with the highest count up to a position, in the mode `incrementing`.
+    pub(super) fn last_rows(&self, at: Position) -> Option<String> {
+        let count = self.count.as_ref().filter(|_| self.time.is_none())?;
+        Some(self.select(&format!(
+            "{count} = (SELECT max({count}) FROM {} q WHERE {count} <= {})",
+            self.relation, at.count?
+        )))
+    }
+
+    /// The query for the number of rows that have no position.
+    pub(super) fn count_of_unordered(&self) -> String {
+        let nulls = self.time.iter().chain(&self.count).map(|column| format!("{column} IS NULL"));
+        let zeros = self
+            .time
+            .iter()
+            .filter(|_| self.dialect == Dialect::MySql)
+            .map(|time| format!("{time} < '0001-01-01'"));
+        format!("SELECT count(*) FROM {} q WHERE {}", self.relation, join(nulls.chain(zeros), " OR "))
+    }
+
+    fn is_tie(&self, at: Position) -> Option<String> {
+        Some(match (&self.time, &self.count) {
+            (Some(time), Some(count)) => {
+                format!("{time} = {} AND {count} <= {}", self.moment(at.time?), at.count?)
+            }
+            (Some(time), None) => format!("{time} = {}", self.moment(at.time?)),
+            (None, count) => format!("{} = {}", count.as_ref()?, at.count?),
+        })
+    }
+
+    /// The position of a row follows its columns.
+    fn select(&self, condition: &str) -> String {
+        let Self { columns, relation, .. } = self;
+        match join(self.time.iter().chain(&self.count).map(String::as_str), ", ").as_str() {
+            "" => format!("SELECT {columns} FROM {relation} q"),
+            order => {
+                format!("SELECT {columns}, {order} FROM {relation} q WHERE {condition} ORDER BY {order}")
+            }
+        }
+    }
+
+    fn moment(&self, time: Micros) -> String {
+        match self.dialect {
+            Dialect::Sqlite => format!("datetime('{}', 'subsec')", moment_text(time)),
+            Dialect::Postgres | Dialect::MySql => format!("'{}'", moment_text(time)),
+        }
     }
 
     /// Removes the position from the end of a row.
@@ -189,18 +214,4 @@ fn find(names: &[String], shape: &Shape, declared: &[Declared], rules: &Rules) -
         return Err(Fault::lasting(cause, "make the column NOT NULL, or set validate.non.null=false"));
     }
     Ok(found)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_offset_has_the_fraction_of_a_second_twice_as_in_java() {
-        let position = Position { time: Some(-1), count: Some(7) };
-        let offset =
-            Map::from_iter([("incrementing", 7_i64), ("timestamp", -1), ("timestamp_nanos", 999_999_000)]);
-        assert_eq!((Position::read(&offset), position.offset()), (Ok(position), offset));
-        assert!(Position::read(&Map::from_iter([("incrementing", "7")])).is_err());
-    }
 }

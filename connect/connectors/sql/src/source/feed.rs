@@ -1,17 +1,24 @@
 //! The polls of one table, or of the query. Rows are sent while they arrive, so a table can have any size.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use connect_model::{Data, Field, Map, Record, Schema, Text, Value};
-use connector::{Batch, Commit, Fault, Offsets, Outlet};
+use connect_model::{Map, Record};
+use connector::{Batch, Commit, Fault, Notices, Offsets, Outlet};
+use tokio::time::Instant;
 
-use super::cursor::{Cursor, Position};
+use super::continuity::Survey;
+use super::cursor::Cursor;
+use super::place::{Place, Position, Witness};
+use super::records::Records;
 use super::rules::Rules;
-use super::{tables, values};
-use crate::database::{CellType, Declared, Row, Session, Shape};
-use crate::dialect::join;
+use super::tables;
+use crate::database::{Row, Session};
+use crate::dialect::Dialect;
 use crate::times::{Micros, read_moment};
 
+/// How often the rows without a position are counted.
+const CENSUS_INTERVAL: Duration = Duration::from_secs(3600);
 /// A batch takes no further row above this size.
 const BATCH_BYTES: usize = 4 << 20;
 
@@ -19,22 +26,50 @@ pub(super) struct Feed {
     rules: Arc<Rules>,
     /// Empty for the query.
     table: Vec<String>,
-    topic: Text,
     partition: Map,
-    /// The offset at the start of the task.
-    stored: Option<Position>,
-    /// Behind the rows that are sent; `None` before the first poll.
-    position: Option<Position>,
-    /// It is kept while the columns are the same, because converters remember it.
-    schema: Option<Schema>,
+    records: Records,
+    /// The offset at the start of the task, until the first poll.
+    stored: Option<Place>,
+    has_begun: bool,
+    /// Behind the rows that are sent.
+    place: Place,
+    next_census: Instant,
+    notices: Notices,
+}
+
+/// The last one of some rows, and the number of its ties.
+struct End {
+    row: Row,
+    position: Position,
+    ties: i64,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Rows {
+    New,
+    /// They lie up to the position, and so do not move it.
+    Ties,
 }
 
 impl Feed {
-    pub(super) fn new(rules: Arc<Rules>, table: Vec<String>, offsets: &Offsets) -> Result<Self, Fault> {
+    pub(super) fn new(
+        rules: Arc<Rules>,
+        table: Vec<String>,
+        offsets: &Offsets,
+        notices: Notices,
+    ) -> Result<Self, Fault> {
         let partition = tables::partition(&table, &rules, offsets);
-        let stored = offsets.get(&partition).map(Position::read).transpose()?;
-        let topic = format!("{}{}", rules.topic_prefix, table.last().map_or("", String::as_str)).into();
-        Ok(Self { rules, table, topic, partition, stored, position: None, schema: None })
+        Ok(Self {
+            stored: offsets.get(&partition).map(Place::read).transpose()?,
+            records: Records::new(rules.clone(), table.last().cloned()),
+            has_begun: false,
+            place: Place::default(),
+            next_census: Instant::now(),
+            rules,
+            table,
+            partition,
+            notices,
+        })
     }
 
     pub(super) fn subject(&self) -> String {
@@ -52,107 +87,127 @@ impl Feed {
             return Ok(());
         }
         let mut shape = session.describe(&format!("SELECT * FROM {relation} q")).await?;
-        let cursor = Cursor::new(&self.table, &shape, &declared, &rules)?;
+        let cursor = Cursor::new(&self.table, relation, &shape, &declared, &rules)?;
         shape.iter_mut().for_each(|column| column.1 = rules.numerics.apply(column.1));
-        self.adopt(&shape, &declared, session)?;
+        self.records.adopt(shape, &declared, session)?;
         let now = if rules.clock.is_some() { now(session).await? } else { 0 };
-        let from = match self.position {
-            Some(position) => position,
-            None => self.begin(&cursor, now, outlet).await,
-        };
-        self.position = Some(from);
+        if !self.has_begun {
+            self.begin(&cursor, now, outlet).await;
+        }
+        if rules.checks_continuity {
+            self.check(session, &cursor, outlet).await?;
+        }
         let query = match &rules.query {
             // MySQL ignores the order of an inner query.
             Some(query) if rules.clock.is_none() && rules.counter.is_none() => query.clone(),
-            _ => {
-                let columns = join(shape.iter().map(|column| dialect.name(&column.0)), ", ");
-                cursor.query(&columns, &relation, from, now - Micros::from(rules.delay_ms) * 1000)
-            }
+            _ => cursor.query(self.place.position, now - Micros::from(rules.delay_ms) * 1000),
         };
         session.start(&format!("{query}\n{}", rules.query_suffix)).await?;
+        self.send(Rows::New, session, &cursor, outlet).await
+    }
 
-        // Rows can share a position. It becomes an offset only when all of them are sent.
-        let (mut last, mut complete, mut records, mut size_bytes) = (from, from, Vec::new(), 0);
-        while let Some(mut row) = session.next_row().await? {
-            let position = cursor.take(&mut row)?;
-            if position != last {
-                (complete, last) = (last, position);
-            }
-            if records.len() >= rules.batch_rows || size_bytes >= BATCH_BYTES {
-                outlet.send(self.batch(std::mem::take(&mut records), complete, &cursor)).await;
-                (self.position, size_bytes) = (Some(complete), 0);
-            }
-            let value = self.value(row, &shape)?;
-            size_bytes += value.value.size_bytes();
-            records.push(Record { topic: self.topic.clone(), value, ..Record::default() });
+    /// Sets the place of the first poll.
+    async fn begin(&mut self, cursor: &Cursor, now: Micros, outlet: &mut Outlet) {
+        let initial_ms =
+            self.rules.initial_time_ms.filter(|_| self.rules.clock.is_some() && self.stored.is_none());
+        let time = initial_ms.map(|ms| if ms == -1 { now } else { Micros::from(ms) * 1000 });
+        let position = Position { time, count: self.rules.initial_count };
+        self.place = self.stored.take().unwrap_or(Place { position, ..Place::default() });
+        self.place.position.time = self.place.position.time.map(|time| cursor.zone.local(time));
+        self.has_begun = true;
+        // Without an offset, a restart would begin at a later present. Without the checks, their members leave the offset.
+        if initial_ms == Some(-1) || !self.rules.checks_continuity && self.place.position != position {
+            outlet.send(Batch { commit: Commit::Now, ..self.batch(Vec::new(), cursor) }).await;
         }
-        if !records.is_empty() {
-            outlet.send(self.batch(records, last, &cursor)).await;
+    }
+
+    /// Sends the rows that the next query would skip, or tells of them.
+    async fn check(
+        &mut self,
+        session: &mut Session,
+        cursor: &Cursor,
+        outlet: &mut Outlet,
+    ) -> Result<(), Fault> {
+        let Self { rules, table, notices, .. } = &*self;
+        let mut place = self.place.clone();
+        let repeats =
+            Survey { session, cursor, shape: &self.records.shape, table, notices }.check(&mut place).await?;
+        let has_zero_dates = session.dialect == Dialect::MySql && rules.clock.is_some();
+        if (table.is_empty() || !rules.forbids_null || has_zero_dates) && self.next_census <= Instant::now() {
+            let subject = format!("rows of {}", self.subject());
+            match session.count(&cursor.count_of_unordered()).await? {
+                0 => notices.clear(&subject),
+                count => notices.warn(
+                    &subject,
+                    format_args!("{count} have no timestamp or incrementing value, and are not read"),
+                ),
+            }
+            self.next_census = Instant::now() + CENSUS_INTERVAL;
         }
-        self.position = Some(last);
+        if std::mem::replace(&mut self.place, place) != self.place && self.place.ties.is_some() {
+            outlet.send(self.batch(Vec::new(), cursor)).await;
+        }
+        if let Some(query) = cursor.ties(self.place.position).filter(|_| repeats) {
+            session.start(&query).await?;
+            self.send(Rows::Ties, session, cursor, outlet).await?;
+        }
         Ok(())
     }
 
-    /// The position of the first poll.
-    async fn begin(&self, cursor: &Cursor, now: Micros, outlet: &mut Outlet) -> Position {
-        let initial_ms = self.rules.initial_time_ms.filter(|_| self.rules.clock.is_some());
-        let time = initial_ms.map(|ms| if ms == -1 { now } else { Micros::from(ms) * 1000 });
-        let start = self.stored.unwrap_or(Position { time, count: self.rules.initial_count });
-        let start = Position { time: start.time.map(|time| cursor.zone.local(time)), ..start };
-        if self.stored.is_none() && initial_ms == Some(-1) {
-            // Otherwise a restart would begin at a later present.
-            outlet.send(Batch { commit: Commit::Now, ..self.batch(Vec::new(), start, cursor) }).await;
+    /// Sends the rows of the started query. Rows can share a position, which becomes an offset only when all of them are sent.
+    async fn send(
+        &mut self,
+        rows: Rows,
+        session: &mut Session,
+        cursor: &Cursor,
+        outlet: &mut Outlet,
+    ) -> Result<(), Fault> {
+        let ties = self.place.ties.filter(|_| rows == Rows::New).unwrap_or(0);
+        let mut last = End { row: Row::new(), position: self.place.position, ties };
+        let mut complete = None;
+        let mut records = Vec::new();
+        let mut size_bytes = 0;
+        while let Some(mut row) = session.next_row().await? {
+            let position = cursor.take(&mut row)?;
+            let position = if rows == Rows::New { position } else { last.position };
+            let ties = if position.ties_with(last.position) { last.ties.saturating_add(1) } else { 1 };
+            let former = std::mem::replace(&mut last, End { row, position, ties });
+            if former.position != position && !records.is_empty() {
+                complete = Some(former);
+            }
+            if records.len() >= self.rules.batch_rows || size_bytes >= BATCH_BYTES {
+                if let Some(end) = complete.take() {
+                    self.advance(&end);
+                }
+                outlet.send(self.batch(std::mem::take(&mut records), cursor)).await;
+                size_bytes = 0;
+            }
+            let record = self.records.of(&last.row)?;
+            size_bytes += record.value.value.size_bytes();
+            records.push(record);
         }
-        start
+        if !records.is_empty() {
+            self.advance(&last);
+            outlet.send(self.batch(records, cursor)).await;
+        }
+        Ok(())
     }
 
-    fn batch(&self, records: Vec<Record>, end: Position, cursor: &Cursor) -> Batch {
-        let offset = Position { time: end.time.map(|time| cursor.zone.instant(time)), ..end }.offset();
+    fn advance(&mut self, end: &End) {
+        let needs_witness = self.place.table.is_some() && end.position.time.is_none();
+        self.place.position = end.position;
+        self.place.ties = Some(end.ties);
+        self.place.witness = needs_witness.then(|| Witness::of(&end.row, &self.records.shape));
+    }
+
+    fn batch(&self, records: Vec<Record>, cursor: &Cursor) -> Batch {
+        let Position { time, count } = self.place.position;
+        let position = Position { time: time.map(|time| cursor.zone.instant(time)), count };
+        let rest = if self.rules.checks_continuity { self.place.clone() } else { Place::default() };
+        let offset = Place { position, ..rest }.offset();
         let offsets =
             if offset.is_empty() { Offsets::default() } else { Offsets::of(self.partition.clone(), offset) };
         Batch { records, offsets, commit: Commit::Later }
-    }
-
-    /// Sets the schema for these columns.
-    fn adopt(&mut self, shape: &Shape, declared: &[Declared], session: &Session) -> Result<(), Fault> {
-        let field = |(name, kind): &(String, CellType)| {
-            let is_required = *kind != CellType::Other
-                && !session.invents_null(*kind)
-                && declared.iter().any(|it| it.name == *name && it.is_required);
-            let schema = values::schema(*kind, self.rules.stamps).optional_if(!is_required);
-            match kind {
-                CellType::Numeric(Some((precision, _))) | CellType::Decimal { precision, .. }
-                    if self.rules.tells_precision =>
-                {
-                    Field::new(
-                        name,
-                        schema.with_parameters([("connect.decimal.precision", precision.to_string())]),
-                    )
-                }
-                _ => Field::new(name, schema),
-            }
-        };
-        let schema = Schema::structure(shape.iter().map(field));
-        let mut schema = schema.map_err(|error| Fault::lasting(error, "give each column its own name"))?;
-        if let Some(name) = self.table.last() {
-            schema = schema.named(name);
-        }
-        self.schema = self.schema.take().filter(|former| *former == schema).or(Some(schema));
-        Ok(())
-    }
-
-    fn value(&self, row: Row, shape: &Shape) -> Result<Data, Fault> {
-        if row.len() != shape.len() {
-            return Err(Fault::temporary("the columns have changed during a poll"));
-        }
-        let values = row.into_iter().zip(shape).map(|(cell, (name, kind))| {
-            let Some(cell) = cell else { return Ok(Value::Null) };
-            values::value(cell, *kind, self.rules.stamps, &self.rules.url.zone).ok_or_else(|| {
-                let cause = format!("the column {name} has a value that its schema cannot hold");
-                Fault::lasting(cause, "correct the row, or cast the column in a query or a view")
-            })
-        });
-        Ok(Data { schema: self.schema.clone(), value: Value::Struct(values.collect::<Result<_, _>>()?) })
     }
 }
 

@@ -33,6 +33,7 @@ macro_rules! source_keys {
             Key::string("numeric.mapping", "Whether a `NUMERIC` of up to 18 digits becomes an integer or, with `best_fit`, a double. The last value makes doubles of longer fractions, too.")
                 .one_of(&["none", "precision_only", "best_fit", "best_fit_eager_double"]),
             Key::boolean("numeric.precision.mapping", "The former way to choose `precision_only`.").default("false"),
+            Key::boolean("milena.check.continuity", "Whether each poll first looks for unread rows at its position, and for a replaced table.").default("true"),
             $($key,)*
         ]
     };

@@ -1,8 +1,13 @@
 //! The source. A `feed` polls a table or a query behind its `cursor`, and makes `values` of the rows.
 
+mod continuity;
 mod cursor;
 mod feed;
+#[cfg(test)]
+mod feed_test;
 mod keys;
+mod place;
+mod records;
 mod rules;
 mod tables;
 mod task;
@@ -15,8 +20,8 @@ use connect_model::settings::{Plugin, Problems};
 use connector::{Class, Connector, Context, Kind, Offsets, Plan, Step, Task, TaskContext};
 
 use crate::database::{Access, Session};
-use cursor::Position;
 use feed::Feed;
+use place::Place;
 use rules::Rules;
 use task::Reader;
 
@@ -58,11 +63,12 @@ impl Connector for SqlSource {
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
         Box::pin(async {
             let session = Session::open(&self.0.url, Access::Read, &task.connector.directories).await?;
+            let notices = task.connector.notices.clone();
             let feeds = tables::of_share(&self.0, task.share).into_iter();
             let feeds = feeds
-                .map(|table| Feed::new(self.0.clone(), table, &task.offsets))
+                .map(|table| Feed::new(self.0.clone(), table, &task.offsets, notices.clone()))
                 .collect::<Result<_, _>>()?;
-            Ok(Task::Source(Box::new(Reader { session, feeds, pause: self.0.poll_interval })))
+            Ok(Task::Source(Box::new(Reader { session, feeds, pause: self.0.poll_interval, notices })))
         })
     }
 
@@ -76,10 +82,7 @@ impl Connector for SqlSource {
 
     fn alter_offsets<'a>(&'a self, changes: &'a Offsets) -> Step<'a> {
         Box::pin(async {
-            changes
-                .iter()
-                .filter_map(|it| it.1.as_ref())
-                .try_for_each(|offset| Position::read(offset).map(drop))
+            changes.iter().filter_map(|it| it.1.as_ref()).try_for_each(|offset| Place::read(offset).map(drop))
         })
     }
 }

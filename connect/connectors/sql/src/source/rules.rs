@@ -26,6 +26,7 @@ pub(super) struct Rules {
     pub(super) clock: Option<Columns>,
     pub(super) keeps_case: bool,
     pub(super) forbids_null: bool,
+    pub(super) checks_continuity: bool,
     pub(super) initial_count: Option<i64>,
     /// -1 is the present.
     pub(super) initial_time_ms: Option<i64>,
@@ -112,6 +113,8 @@ impl Rules {
             clock: columns("timestamp")?,
             keeps_case: true,
             forbids_null: settings.get("validate.non.null")?,
+            checks_continuity: settings.get::<bool>("milena.check.continuity")?
+                && settings.text("mode") != Some("bulk"),
             initial_count: None,
             initial_time_ms: None,
             delay_ms: settings.get("timestamp.delay.interval.ms")?,
@@ -142,10 +145,14 @@ impl Rules {
         if lacks(&self.clock) {
             problems.add("timestamp.column.name", "needs a value in this mode");
         }
-        if self.clock.is_some() && self.counter.is_none() && !self.query_suffix.is_empty() {
+        if self.clock.is_some()
+            && self.counter.is_none()
+            && !self.checks_continuity
+            && !self.query_suffix.is_empty()
+        {
             problems.add(
                 "query.suffix",
-                "needs an incrementing column, because a limit would lose rows with equal timestamps",
+                "needs milena.check.continuity, because a limit would lose rows with equal timestamps",
             );
         }
         if self.url.dialect == Dialect::Sqlite && self.url.zone != Zone::UTC {

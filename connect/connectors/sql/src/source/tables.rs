@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use connect_model::Map;
 use connect_model::settings::Config;
-use connector::{Context, Fault, Offsets, Plan};
+use connector::{Context, Fault, Notices, Offsets, Plan};
 
 use super::rules::{Rules, Tables};
 use crate::database::{Access, Session};
@@ -18,7 +18,7 @@ pub(super) async fn plan(rules: &Rules, context: &Context) -> Result<Plan, Fault
     }
     let mut session = Session::open(&rules.url, Access::Read, &context.directories).await?;
     let [catalogs, schemas] = [&rules.catalogs, &rules.schemas].map(|it| it.as_deref().unwrap_or("%"));
-    let tables = choose(session.tables(catalogs, schemas).await?, rules)?;
+    let tables = choose(session.tables(catalogs, schemas).await?, rules, &context.notices)?;
     let tasks = tables.len().min(context.tasks_max as usize);
     let own = |task| tables.iter().skip(task).step_by(tasks).map(|path| rules.url.dialect.path(path));
     Ok(Plan {
@@ -39,7 +39,7 @@ fn short(path: &[String], dialect: Dialect) -> Vec<String> {
     path[path.len().saturating_sub(dialect.pick([2, 2, 1]))..].to_vec()
 }
 
-fn choose(found: Vec<[String; 4]>, rules: &Rules) -> Result<Vec<Vec<String>>, Fault> {
+fn choose(found: Vec<[String; 4]>, rules: &Rules, notices: &Notices) -> Result<Vec<Vec<String>>, Fault> {
     let (url, mut chosen, mut names) = (&rules.url, Vec::new(), BTreeSet::new());
     let sees_all = url.dialect != Dialect::MySql || url.database.is_empty() || rules.catalogs.is_some();
     let mut unseen = BTreeSet::from_iter(&rules.included.paths);
@@ -63,8 +63,9 @@ fn choose(found: Vec<[String; 4]>, rules: &Rules) -> Result<Vec<Vec<String>>, Fa
     if chosen.is_empty() {
         return Err(Fault::temporary("no table matches the lists, the patterns and table.types"));
     }
-    for path in unseen {
-        tracing::warn!(table = path.join("."), "a table of table.whitelist is not found");
+    match join(unseen.iter().map(|path| path.join(".")), ", ").as_str() {
+        "" => notices.clear("table.whitelist"),
+        missing => notices.warn("table.whitelist", format_args!("not found: {missing}")),
     }
     Ok(chosen)
 }
@@ -101,8 +102,8 @@ mod tests {
         ] {
             let text = format!("connection.url=jdbc:mysql://db/shop mode=bulk {more}");
             let rules = Rules::confluent(&crate::settings(&crate::source::CONFLUENT, &text)).unwrap();
-            let chosen =
-                choose(found.to_vec(), &rules).map(|paths| join(paths.iter().map(|it| it.join(".")), " "));
+            let chosen = choose(found.to_vec(), &rules, &Notices::default())
+                .map(|paths| join(paths.iter().map(|it| it.join(".")), " "));
             assert_eq!(chosen.unwrap_or_else(|fault| fault.cause), expected, "{more}");
         }
     }

@@ -1,40 +1,50 @@
-//! A task of the source polls its tables in turn.
+//! A task of the source polls its tables in turn. A table with a fault holds up only itself, as long as another one works.
 
 use std::time::Duration;
 
-use connector::{Fault, Outlet, Source, Step};
+use connector::{Fault, Notices, Outlet, Source, Step};
 use tokio::time::{Instant, sleep_until};
 
 use super::feed::Feed;
 use crate::database::Session;
 
-/// A table that is locked while others work is tried again within the task, because a new task would poll all tables at once.
-const ATTEMPTS_MAX: u32 = 12;
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 
 pub(super) struct Reader {
     pub(super) session: Session,
     pub(super) feeds: Vec<Feed>,
     pub(super) pause: Duration,
+    pub(super) notices: Notices,
 }
 
 impl Reader {
     async fn poll_all(&mut self, outlet: &mut Outlet) -> Result<(), Fault> {
-        let (mut due, mut failures) = (vec![Instant::now(); self.feeds.len()], vec![0; self.feeds.len()]);
-        while let Some((time, at)) = due.iter().copied().zip(0_usize..).min() {
+        let mut due = vec![Some(Instant::now()); self.feeds.len()];
+        let mut faults = vec![None; self.feeds.len()];
+        while let Some((time, at)) =
+            due.iter().zip(0_usize..).filter_map(|(time, at)| Some(((*time)?, at))).min()
+        {
             sleep_until(time).await;
             outlet.ready().await;
+            let subject = self.feeds[at].subject();
             let Err(fault) = self.feeds[at].poll(&mut self.session, outlet).await else {
-                (due[at], failures[at]) = (Instant::now() + self.pause, 0);
+                due[at] = Some(Instant::now() + self.pause);
+                faults[at] = None;
+                self.notices.clear(&subject);
                 continue;
             };
             self.session.disconnect();
-            (due[at], failures[at]) = (Instant::now() + RETRY_DELAY, failures[at] + 1);
-            let fault = fault.about(self.feeds[at].subject());
-            if !fault.is_temporary() || failures[at] == ATTEMPTS_MAX || !failures.contains(&0) {
-                return Err(fault);
+            // After a lasting fault, each further poll could repeat the rows before the bad one.
+            due[at] = fault.is_temporary().then(|| Instant::now() + RETRY_DELAY);
+            let warning = match &fault.remedy {
+                Some(remedy) => format!("is not read until the task restarts: {}; {remedy}", fault.cause),
+                None => fault.cause.clone(),
+            };
+            faults[at] = Some(fault.about(&subject));
+            if !faults.contains(&None) {
+                return faults.into_iter().flatten().max_by_key(Fault::is_temporary).map_or(Ok(()), Err);
             }
-            tracing::warn!(cause = fault.cause, "a poll has failed");
+            self.notices.warn(&subject, warning);
         }
         Ok(())
     }

@@ -89,11 +89,11 @@ pub(super) fn schema(kind: CellType, stamps: Stamps) -> Schema {
 }
 
 /// `None` if the schema cannot hold the value.
-pub(super) fn value(cell: Vec<u8>, kind: CellType, stamps: Stamps, zone: &Zone) -> Option<Value> {
+pub(super) fn value(cell: &[u8], kind: CellType, stamps: Stamps, zone: &Zone) -> Option<Value> {
     if kind == CellType::Plain(Type::Bytes) {
-        return Some(Value::Bytes(cell.into()));
+        return Some(Value::Bytes(cell.to_vec().into()));
     }
-    let text = str::from_utf8(&cell).ok()?;
+    let text = str::from_utf8(cell).ok()?;
     // The JDBC driver for SQLite stores milliseconds.
     let counted = || text.parse::<i64>().ok().map(|ms| Micros::from(ms) * 1000);
     let date = |moment: Micros| moment.div_euclid(DAY).try_into().ok().map(Value::Date);
@@ -118,12 +118,10 @@ pub(super) fn value(cell: Vec<u8>, kind: CellType, stamps: Stamps, zone: &Zone) 
         }
         CellType::Bit => Value::Int8((cell.first()? & 1).cast_signed()),
         CellType::Numeric(None) => Decimal::parse(text)?.with_scale(OPEN_SCALE)?.into(),
-        CellType::Numeric(Some((_, scale))) | CellType::Decimal { scale, .. } => {
-            // SQLite has a double with any number of digits.
-            let rounded =
-                || Decimal::parse(&format!("{:.*}", usize::try_from(scale).ok()?, text.parse::<f64>().ok()?));
-            Decimal::parse(text)?.with_scale(scale).or_else(rounded)?.into()
-        }
+        CellType::Numeric(Some((_, scale))) | CellType::Decimal { scale, .. } => Decimal::parse(text)?
+            .with_scale(scale)
+            .or_else(|| without_noise(text.parse().ok()?, scale))?
+            .into(),
         CellType::Year => date(read_moment(&format!("{text}-01-01"))?)?,
         CellType::Date => date(counted().or_else(|| read_moment(text))?)?,
         CellType::Time => time(counted().or_else(|| read_time(text))?)?,
@@ -133,6 +131,14 @@ pub(super) fn value(cell: Vec<u8>, kind: CellType, stamps: Stamps, zone: &Zone) 
         }
         CellType::Instant => stamp(read_moment(text)?, stamps, zone)?,
     })
+}
+
+/// SQLite keeps a decimal as a double, in which 0.1 + 0.2 is not 0.3. It also ignores the scale, so 1.005 can be a real value.
+fn without_noise(number: f64, scale: i32) -> Option<Decimal> {
+    let rounded = format!("{number:.*}", usize::try_from(scale).ok()?);
+    let noise_max = (number.abs() * 4.0 * f64::EPSILON).max(10_f64.powi(-scale - 4));
+    let noise = (number - rounded.parse::<f64>().ok()?).abs();
+    Decimal::parse(&rounded).filter(|_| noise <= noise_max)
 }
 
 fn stamp(instant: Micros, stamps: Stamps, zone: &Zone) -> Option<Value> {
@@ -152,6 +158,12 @@ fn stamp(instant: Micros, stamps: Stamps, zone: &Zone) -> Option<Value> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_noise_of_a_double_is_rounded_away() {
+        assert_eq!(without_noise(100.1 - 100.0, 2), Some(Decimal::new(10, 2)));
+        assert_eq!(without_noise(1.005, 2), None);
+    }
 
     #[test]
     fn timestamps_have_the_chosen_form() {

@@ -1,16 +1,14 @@
 //! The parameters of the JDBC drivers of MySQL and MariaDB.
 
 use std::io::Read;
-use std::time::Duration;
 
-use connect_model::settings::Problems;
+use connect_model::settings::{Problems, Secret};
 use connector::Directories;
-use mysql_async::{ClientIdentity, Opts, OptsBuilder, SslOpts};
-use net::tls::{KeyEntry, Store};
+use net::tls::{ClientTls, EndpointIdentification, KeyEntry, Store, TlsSettings};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
-use super::answers::Access;
+use crate::database::answers::Access;
 use crate::times::Zone;
 use crate::url::{Url, problem};
 
@@ -23,17 +21,26 @@ const HARMLESS: &str = "allowPublicKeyRetrieval=true autoReconnect=true tcpKeepA
 const FILE_BYTES_MAX: u64 = 4 << 20;
 
 const SESSION: &str = "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, lock_wait_timeout = 5, innodb_lock_wait_timeout = 5";
-/// A source stops reading while Kafka is slow.
-const READER: &str = "SET net_write_timeout = 3600";
+/// A source stops reading while Kafka is slow. MySQL would show a day-old `AUTO_INCREMENT`.
+const READER: &str = "SET net_write_timeout = 3600 /*!80003 , information_schema_stats_expiry = 0 */";
 /// Without the strict mode, the server cuts values off. The timeout ends the locks of a worker that hangs before its rollback.
-const WRITER: &str = "SET sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES'), wait_timeout = 60";
+/// The link reads the summary of an update, which must be in English.
+const WRITER: &str =
+    "SET sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES'), wait_timeout = 60, lc_messages = 'en_US'";
 /// Otherwise each upsert of the key 0 would make a row with a new key.
 const UPSERTER: &str = "SET sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO')";
 
-pub(super) struct Options {
-    pub(super) login: Opts,
-    pub(super) allows_plain_text: bool,
-    pub(super) has_null_for_zero_dates: bool,
+pub(in crate::database) struct Options {
+    /// `host:port`.
+    pub(super) address: String,
+    pub(super) database: Option<String>,
+    pub(super) user: String,
+    pub(super) password: Secret,
+    pub(super) tls: Option<ClientTls>,
+    pub(super) needs_tls: bool,
+    /// The first statements of a session.
+    pub(super) setup: Vec<String>,
+    pub(in crate::database) has_null_for_zero_dates: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -41,13 +48,17 @@ enum Tls {
     Disabled,
     Preferred,
     Required,
-    /// The library cannot check the authority without the name, so `VERIFY_CA` checks both.
+    /// The name of the host is not checked.
+    Authority,
     Verified,
 }
 
 impl Options {
-    /// No handler for `LOCAL INFILE` is set, so the server gets no file.
-    pub(super) fn read(mut url: Url, access: Access, directories: &Directories) -> Result<Self, Problems> {
+    pub(in crate::database) fn read(
+        mut url: Url,
+        access: Access,
+        directories: &Directories,
+    ) -> Result<Self, Problems> {
         let zone = url.take::<Zone>("serverTimezone connectionTimeZone")?;
         if zone.is_some_and(|zone| zone != Zone::UTC && zone != url.zone) {
             return Err(problem(
@@ -69,19 +80,17 @@ impl Options {
         setup.extend([SESSION, if access == Access::Read { READER } else { WRITER }].map(String::from));
         setup.extend((access == Access::Upsert).then(|| UPSERTER.to_owned()));
         let tls = mode(&mut url)?;
-        let login = OptsBuilder::default()
-            .ip_or_hostname(url.host.trim_matches(['[', ']']))
-            .tcp_port(url.port)
-            .tcp_keepalive(Some(Duration::from_secs(60)))
-            // Otherwise the library opens any Unix socket that the server names.
-            .prefer_socket(false)
-            .db_name(Some(url.database.clone()).filter(|name| !name.is_empty()))
-            .user(url.take::<String>("user")?)
-            .pass(url.take::<String>("password")?)
-            .ssl_opts((tls != Tls::Disabled).then(|| certificates(&mut url, tls, directories)).transpose()?)
-            .init(setup);
-        url.finish(HARMLESS)?;
-        Ok(Self { login: login.into(), allows_plain_text: tls == Tls::Preferred, has_null_for_zero_dates })
+        let options = Self {
+            address: format!("{}:{}", url.host, url.port),
+            database: Some(url.database.clone()).filter(|name| !name.is_empty()),
+            user: url.take("user")?.unwrap_or_default(),
+            password: url.take("password")?.unwrap_or_else(|| "".into()),
+            tls: (tls != Tls::Disabled).then(|| certificates(&mut url, tls, directories)).transpose()?,
+            needs_tls: !matches!(tls, Tls::Disabled | Tls::Preferred),
+            setup,
+            has_null_for_zero_dates,
+        };
+        url.finish(HARMLESS).map(|()| options)
     }
 }
 
@@ -101,7 +110,8 @@ fn mode(url: &mut Url) -> Result<Tls, Problems> {
         Some("disabled" | "disable") => Tls::Disabled,
         Some("preferred") => Tls::Preferred,
         Some("required" | "trust") => Tls::Required,
-        Some("verify-ca" | "verify-identity" | "verify-full") => Tls::Verified,
+        Some("verify-ca") => Tls::Authority,
+        Some("verify-identity" | "verify-full") => Tls::Verified,
         Some(_) => {
             return Err(problem(
                 "the parameter sslMode must be DISABLED, PREFERRED, REQUIRED, VERIFY_CA or VERIFY_IDENTITY",
@@ -110,25 +120,35 @@ fn mode(url: &mut Url) -> Result<Tls, Problems> {
     })
 }
 
-fn certificates(url: &mut Url, tls: Tls, directories: &Directories) -> Result<SslOpts, Problems> {
+fn certificates(url: &mut Url, tls: Tls, directories: &Directories) -> Result<ClientTls, Problems> {
     let own = ["clientCertificateKeyStoreUrl keyStore", "clientCertificateKeyStorePassword keyStorePassword"];
     let own = store(url, own, directories)?.map(|store| {
         store.keys.iter().find_map(identity).ok_or_else(|| problem("the key store has no readable key"))
     });
-    let options = SslOpts::default().with_client_identity(own.transpose()?);
+    let (chain, key) = own.transpose()?.unzip();
     let trusted = [
         "trustCertificateKeyStoreUrl trustStore serverSslCert",
         "trustCertificateKeyStorePassword trustStorePassword",
     ];
-    let trusted = match (store(url, trusted, directories)?, tls) {
-        (Some(store), Tls::Verified) => store.trusted,
-        (None, Tls::Verified) => rustls_native_certs::load_native_certs().certs,
+    let trusted = store(url, trusted, directories)?.map(|store| chain_in_pem(&store.trusted));
+    let endpoint_identification = match (&trusted, tls) {
+        (Some(chain), _) if chain.is_empty() => return Err(problem("the trust store has no certificate")),
+        (Some(_), Tls::Authority) => EndpointIdentification::Disabled,
+        // Any owner of a domain gets a certificate from the system's authorities.
+        (_, Tls::Authority | Tls::Verified) => EndpointIdentification::Https,
         (Some(_), _) => return Err(problem("a trust store needs sslMode=VERIFY_IDENTITY")),
-        (None, _) => return Ok(options.with_danger_accept_invalid_certs(true)),
+        (None, _) => EndpointIdentification::Unverified,
     };
-    Ok(options
-        .with_disable_built_in_roots(true)
-        .with_root_certs(trusted.iter().map(|it| it.to_vec().into()).collect()))
+    let settings = TlsSettings::read(|name| match name {
+        "ssl.truststore.type" | "ssl.keystore.type" => Some("PEM".into()),
+        "ssl.truststore.certificates" => trusted.clone(),
+        "ssl.keystore.certificate.chain" => chain.clone(),
+        "ssl.keystore.key" => key.clone(),
+        _ => None,
+    });
+    settings
+        .and_then(|read| ClientTls::new(TlsSettings { endpoint_identification, ..read }, io::Clock::System))
+        .map_err(|error| problem(format!("the certificates: {}", error.problem)))
 }
 
 /// A file in PEM, PKCS12 or JKS.
@@ -152,19 +172,23 @@ fn store(
     read().map(Some).map_err(|why| problem(format!("the parameter {}: {why}", file.replace(' ', " or "))))
 }
 
-fn identity(entry: &KeyEntry) -> Option<ClientIdentity> {
-    let pem = |label: &str, der: &[u8]| {
-        format!("-----BEGIN {label}-----\n{}\n-----END {label}-----\n", types::base64::encode(der))
-            .into_bytes()
-    };
+/// The chain and the key, in PEM.
+fn identity(entry: &KeyEntry) -> Option<(String, String)> {
     let key = entry.key.as_ref()?;
     let label = match key {
         PrivateKeyDer::Pkcs1(_) => "RSA PRIVATE KEY",
         PrivateKeyDer::Sec1(_) => "EC PRIVATE KEY",
         _ => "PRIVATE KEY",
     };
-    let chain = Vec::from_iter(entry.certificates.iter().flat_map(|der| pem("CERTIFICATE", der)));
-    Some(ClientIdentity::new(chain.into(), pem(label, key.secret_der()).into()))
+    Some((chain_in_pem(&entry.certificates), pem(label, key.secret_der())))
+}
+
+fn chain_in_pem(certificates: &[CertificateDer<'_>]) -> String {
+    certificates.iter().map(|der| pem("CERTIFICATE", der)).collect()
+}
+
+fn pem(label: &str, der: &[u8]) -> String {
+    format!("-----BEGIN {label}-----\n{}\n-----END {label}-----\n", types::base64::encode(der))
 }
 
 #[cfg(test)]
@@ -177,7 +201,7 @@ mod tests {
             ("mysql://db", Tls::Preferred),
             ("mysql://db?useSSL=false", Tls::Disabled),
             ("mysql://db?verifyServerCertificate=false&useSSL=true&requireSSL=true", Tls::Required),
-            ("mysql://db?useSSL=false&sslMode=VERIFY_CA", Tls::Verified),
+            ("mysql://db?useSSL=false&sslMode=VERIFY_CA", Tls::Authority),
             ("mariadb://db?useSsl=true", Tls::Verified),
             ("mariadb://db?useSsl=true&trustServerCertificate=true", Tls::Required),
         ] {

@@ -1,0 +1,181 @@
+//! Records become transactions, which are halved until a refused record is alone.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use connect_model::DataError;
+use connector::{Fault, Feedback, Lookup, Notices, Origin, SinkRecord};
+use tokio::time::Instant;
+
+use super::change::{Change, Effect};
+use super::ledger::{Ends, Ledger};
+use super::rules::{Rules, Verb};
+use super::script::Script;
+use super::table::{Misfit, Table};
+use crate::database::{Error, Session};
+
+/// A transaction takes no further record above this size.
+const SCRIPT_BYTES: usize = 1 << 20;
+/// After a transaction of this length, the next one is smaller.
+const SLOW_TIME: Duration = Duration::from_secs(10);
+const TABLES_MAX: usize = 2000;
+
+pub(super) struct Transactions {
+    rules: Arc<Rules>,
+    pub(super) session: Session,
+    tables: BTreeMap<Vec<String>, Table>,
+    pub(super) ledger: Option<Ledger>,
+    lookup: Arc<dyn Lookup>,
+    notices: Notices,
+    /// The skipped records of the composed transaction, with the reasons. They count only after its commit.
+    dropped: Vec<(&'static str, Arc<Origin>)>,
+    /// The most records in the next transaction. It is halved after an error, until a bad record is alone.
+    pub(super) limit: usize,
+}
+
+impl Transactions {
+    pub(super) fn new(
+        rules: Arc<Rules>,
+        connector: &str,
+        session: Session,
+        lookup: Arc<dyn Lookup>,
+        notices: Notices,
+    ) -> Self {
+        Self {
+            ledger: Ledger::new(&rules, connector),
+            limit: rules.batch_records,
+            tables: BTreeMap::new(),
+            rules,
+            session,
+            lookup,
+            notices,
+            dropped: Vec::new(),
+        }
+    }
+
+    /// Commits one transaction or rejects one record. Otherwise it returns why the first record, which has `waited`, waits on.
+    pub(super) async fn write(
+        &mut self,
+        records: &mut VecDeque<SinkRecord>,
+        waited: Duration,
+        feedback: &mut Feedback,
+    ) -> Result<Option<String>, Fault> {
+        if let Some(ledger) = &mut self.ledger {
+            for record in &*records {
+                ledger.check(&record.origin, &*self.lookup).await?;
+            }
+        }
+        let mut has_fresh_tables = self.tables.is_empty();
+        while let Some(first) = records.front() {
+            let began = Instant::now();
+            let (count, outcome) = match self.compose(records).await {
+                Ok((count, statements)) => {
+                    let origins = records.range(..count).map(|it| &*it.origin);
+                    let ends = origins.map(|it| (&it.partition, (it.offset.plus(1), Some(it)))).collect();
+                    (count, self.commit(&statements, &ends, feedback).await)
+                }
+                Err(error) => (1, Err(error)),
+            };
+            let is_quick = outcome.is_ok() && began.elapsed() < SLOW_TIME;
+            self.limit = if is_quick { self.limit * 2 } else { count / 2 }.clamp(1, self.rules.batch_records);
+            match outcome {
+                Ok(Some(idle_updates)) => {
+                    self.count_drops(idle_updates, &first.origin);
+                    records.drain(..count);
+                }
+                Ok(None) => {}
+                Err(Error::Fault(fault)) if fault.is_temporary() => return Err(fault),
+                Err(Error::Data(_) | Error::Early(_)) if count > 1 => continue,
+                Err(Error::Early(why)) if waited < self.rules.patience => return Ok(Some(why)),
+                // Somebody may have altered the table.
+                Err(_) if !has_fresh_tables => {
+                    self.tables.clear();
+                    has_fresh_tables = true;
+                    continue;
+                }
+                Err(Error::Fault(fault)) => return Err(fault),
+                // The worker offers later records only after the dead letter is written, so no stored offset passes it before.
+                Err(Error::Data(why) | Error::Early(why)) => {
+                    feedback.rejected.push((first.origin.clone(), DataError::new(why)));
+                    records.pop_front();
+                }
+            }
+            break;
+        }
+        Ok(None)
+    }
+
+    fn count_drops(&mut self, idle_updates: u64, first: &Origin) {
+        for (reason, origin) in self.dropped.drain(..) {
+            self.notices.dropped(reason, 1, format_args!("{} at offset {}", origin.partition, origin.offset));
+        }
+        let reason = if self.rules.verb == Verb::Update {
+            "an update of a missing row"
+        } else {
+            "a large value that the record of a new row lacks"
+        };
+        self.notices.dropped(
+            reason,
+            idle_updates,
+            format_args!("{} from offset {}", first.partition, first.offset),
+        );
+    }
+
+    /// The number of records in the next transaction, and its statements. An error is about the first record.
+    async fn compose(&mut self, records: &VecDeque<SinkRecord>) -> Result<(usize, String), Error> {
+        self.dropped.clear();
+        let mut script = Script::default();
+        let mut count = 0;
+        while count < self.limit.min(records.len()) && script.size_bytes() < SCRIPT_BYTES {
+            match self.add(&records[count], &mut script).await {
+                Ok(()) => count += 1,
+                Err(error) if count == 0 => return Err(error),
+                Err(_) => break,
+            }
+        }
+        Ok((count, script.finish()))
+    }
+
+    async fn add(&mut self, record: &SinkRecord, script: &mut Script) -> Result<(), Error> {
+        let change = match Change::of(record, &self.rules)? {
+            Effect::Change(change) => change,
+            Effect::Dropped(reason) => {
+                self.dropped.push((reason, record.origin.clone()));
+                return Ok(());
+            }
+            Effect::Nothing => return Ok(()),
+        };
+        if self.tables.len() > TABLES_MAX {
+            self.tables.clear();
+        }
+        let table = self.tables.entry(change.table.clone()).or_default();
+        table.fit(&mut self.session, &change, &self.rules).await?;
+        while table.exists() {
+            let (column, type_name) = match table.cells(&change, &self.rules, &self.notices) {
+                Ok(cells) => {
+                    script.add(&change, &cells, self.rules.url.dialect);
+                    break;
+                }
+                Err(Misfit::Bad(why)) => return Err(why.into()),
+                Err(Misfit::Narrow(column, type_name)) => (column, type_name),
+            };
+            table.widen(&mut self.session, &change.table, &column, type_name).await?;
+        }
+        Ok(())
+    }
+
+    /// As [`Ledger::commit`].
+    pub(super) async fn commit(
+        &mut self,
+        statements: &str,
+        ends: &Ends<'_>,
+        feedback: &mut Feedback,
+    ) -> Result<Option<u64>, Error> {
+        match &mut self.ledger {
+            Some(ledger) => ledger.commit(&mut self.session, statements, ends, feedback).await,
+            None if statements.is_empty() => Ok(Some(0)),
+            None => self.session.transact(statements).await.map(Some),
+        }
+    }
+}

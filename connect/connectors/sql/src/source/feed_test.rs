@@ -1,0 +1,138 @@
+//! Polls of a file of SQLite. Each poll is that of a new task, so all that a feed knows has to be in its offset.
+
+use std::sync::Arc;
+
+use connect_model::{Map, Value};
+use connector::{Directories, Fault, Notices, Offsets, Outlet};
+use tempfile::TempDir;
+
+use super::feed::Feed;
+use super::rules::Rules;
+use crate::database::{Access, Session};
+
+const TABLE: &str =
+    "CREATE TABLE t (id integer NOT NULL, at timestamp NOT NULL DEFAULT '2020-01-01', note text);";
+
+struct Site {
+    _directory: TempDir,
+    session: Session,
+    rules: Arc<Rules>,
+    offsets: Offsets,
+    notices: Notices,
+}
+
+impl Site {
+    /// The table has the ids 2 and 3, with the same time.
+    async fn new(more: &str, suffix: &str) -> Self {
+        let text = format!(
+            "connection.url=jdbc:sqlite:db incrementing.column.name=id timestamp.column.name=at batch.max.rows=1 {more}"
+        );
+        let rules = Rules::confluent(&crate::settings(&super::CONFLUENT, &text)).unwrap();
+        let rules = Arc::new(Rules { query_suffix: suffix.into(), ..rules });
+        let directory = tempfile::tempdir().unwrap();
+        let directories =
+            Directories { roots: vec![directory.path().canonicalize().unwrap()], ..Directories::default() };
+        let mut session = Session::new(rules.url.clone(), Access::Write, &directories).unwrap();
+        session.transact(&format!("{TABLE} INSERT INTO t (id) VALUES (2), (3);")).await.unwrap();
+        Self {
+            _directory: directory,
+            session,
+            rules,
+            offsets: Offsets::default(),
+            notices: Notices::default(),
+        }
+    }
+
+    /// The ids of a poll after these statements.
+    async fn after(&mut self, statements: &str) -> Result<String, Fault> {
+        self.session.transact(statements).await.unwrap();
+        let mut feed = Feed::new(self.rules.clone(), vec!["t".into()], &self.offsets, self.notices.clone())?;
+        let (mut outlet, mut batches, _durable) = Outlet::new();
+        let session = &mut self.session;
+        let mut ids = String::new();
+        let receiving = async {
+            while let Some(batch) = batches.recv().await {
+                self.offsets.update(batch.offsets);
+                for record in batch.records {
+                    let Value::Struct(values) = &record.value.value else { panic!("a row is a struct") };
+                    ids += &values[0].as_i64().unwrap().to_string();
+                }
+            }
+        };
+        tokio::join!(async move { feed.poll(session, &mut outlet).await }, receiving).0?;
+        Ok(ids)
+    }
+
+    async fn play(&mut self, steps: &[(&str, &str)]) {
+        for (statements, ids) in steps {
+            assert_eq!(self.after(statements).await.unwrap(), *ids, "{statements}");
+        }
+    }
+
+    fn set_offset(&mut self, count: i64) {
+        self.offsets =
+            Offsets::of(Map::from_iter([("table", "t")]), Map::from_iter([("incrementing", count)]));
+    }
+}
+
+#[tokio::test]
+async fn a_late_row_with_the_last_time_is_read() {
+    for (mode, again) in [("mode=timestamp", "31"), ("mode=timestamp+incrementing", "13")] {
+        let steps = [
+            ("", "23"),
+            ("DELETE FROM t WHERE id = 2", ""),
+            ("INSERT INTO t (id) VALUES (1)", again),
+            ("", ""),
+        ];
+        Site::new(mode, "").await.play(&steps).await;
+    }
+}
+
+#[tokio::test]
+async fn a_limit_between_equal_positions_loses_no_row() {
+    let steps = [("INSERT INTO t (id) VALUES (3), (4)", "23"), ("", "334"), ("", "")];
+    Site::new("mode=incrementing", "LIMIT 2").await.play(&steps).await;
+    Site::new("mode=timestamp+incrementing", "LIMIT 1").await.play(&[("", "2"), ("", "3"), ("", "")]).await;
+}
+
+#[tokio::test]
+async fn the_numbers_of_deleted_rows_are_read_when_they_come_again() {
+    let mut site = Site::new("mode=incrementing", "").await;
+    site.play(&[("", "23"), ("DELETE FROM t WHERE id = 3", ""), ("INSERT INTO t (id) VALUES (3)", "3")])
+        .await;
+    site.play(&[(&format!("DROP TABLE t; {TABLE}"), ""), ("INSERT INTO t (id) VALUES (1)", "1")]).await;
+}
+
+#[tokio::test]
+async fn a_table_with_other_rows_fails_until_its_offset_is_set() {
+    for rows in ["(1, 'new')", "(1, 'new'), (3, 'new')"] {
+        let mut site = Site::new("mode=incrementing", "").await;
+        site.play(&[("", "23"), ("UPDATE t SET note = 'old'", ""), ("ALTER TABLE t DROP at", "")]).await;
+        let again = format!("DROP TABLE t; {TABLE} INSERT INTO t (id, note) VALUES {rows}, (4, 'new')");
+        assert!(site.after(&again).await.unwrap_err().cause.contains("created again"));
+        site.set_offset(3);
+        site.play(&[("", "4")]).await;
+    }
+}
+
+#[tokio::test]
+async fn an_offset_with_only_a_position_can_lie_ahead() {
+    let mut site = Site::new("mode=incrementing", "").await;
+    site.set_offset(7);
+    site.play(&[("", ""), ("", ""), ("INSERT INTO t (id) VALUES (7), (8)", "8")]).await;
+}
+
+#[tokio::test]
+async fn without_the_checks_an_offset_has_only_the_members_of_java() {
+    let mut site = Site::new("mode=incrementing milena.check.continuity=false", "").await;
+    site.play(&[("", "23")]).await;
+    assert_eq!(site.offsets.iter().next().unwrap().1, Some(Map::from_iter([("incrementing", 3_i64)])));
+}
+
+#[tokio::test]
+async fn rows_that_no_poll_finds_give_a_warning() {
+    let mut site = Site::new("mode=timestamp validate.non.null=false", "").await;
+    site.play(&[("", "23"), ("DROP TABLE t; CREATE TABLE t AS SELECT 1 id, NULL at", "")]).await;
+    let lines = site.notices.lines().concat();
+    assert!(lines.contains("1 have no timestamp") && lines.contains("may have been replaced"), "{lines}");
+}
