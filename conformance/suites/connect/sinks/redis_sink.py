@@ -40,16 +40,24 @@ def types(bench: Bench, redis: Redis, base: dict[str, str]) -> None:
         equal(redis.call("HLEN", "users:9"), 3900, "the fields of the widest hash")
 
     for name, config, read, expected in (
-        ("right", {"redis.type": "LIST"}, "LRANGE right 0 -1", ["a", "b", "a"]),
-        ("left", {"redis.command": "LPUSH", "redis.key": "my-${topic}", "dedupe.id": "key"}, "LRANGE my-left 0 -1", ["b", "a"]),
-        ("members", {"redis.type": "SET"}, "SORT members ALPHA", ["a", "b"]),
-        ("scores", {"redis.type": "ZSET"}, "ZMSCORE scores a b", [3.5, 2]),
+        ("right", {"redis.type": "LIST"}, "LRANGE right 0 -1", ["a", "a"]),
+        ("left", {"redis.command": "LPUSH", "redis.key": "my-${topic}", "dedupe.id": "key"}, "LRANGE my-left 0 -1", ["a"]),
+        ("members", {"redis.type": "SET"}, "SORT members ALPHA", ["a"]),
+        ("scores", {"redis.type": "ZSET"}, "ZMSCORE scores a b", [3.5, None]),
         ("bare", STRINGS | {"redis.keyspace": ""}, "MGET a b", ["3.5", None]),
         ("gone", {"redis.command": "DEL", "redis.key": ""}, "MGET a b", [None, None]),
     ):
         with case(f"three values and a tombstone with {config}"), bench.pipe(name, base | config) as pipe:
             pipe.deliver(("a", 1), ("b", 2), ("a", 3.5), ("b", None))
             equal(redis.call(*read.split()), expected, read)
+
+    with (
+        case("copies and the tombstones of a stream are counted"),
+        bench.pipe("counted", base | JSON | {"dedupe.id": "key"}) as pipe,
+    ):
+        pipe.deliver(("a", {"n": 1}), ("a", {"n": 1}), ("a", None))
+        are_counted = lambda: all(f"dropped 1: a {each}" in str(pipe.rest.statuses(pipe.name)) for each in ("copy", "tombstone"))
+        pipe.rest.wait_until(pipe.name, are_counted, "the notices")
 
     with (
         case("the setting or a header lets a key expire"),

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use connect_model::settings::{FromSetting, Problems, Settings};
 use connect_model::{Data, Value};
-use connector::{Feedback, Origin, SinkRecord, TaskContext};
+use connector::{Feedback, Notices, Origin, SinkRecord, TaskContext};
 use types::TopicName;
 
 /// The settings `dedupe.id` and `dedupe.ttl`.
@@ -16,6 +16,7 @@ pub(crate) struct Ids {
     /// The ids that Kafka has given to the topics.
     topics: BTreeMap<TopicName, String>,
     has_warned: bool,
+    notices: Notices,
 }
 
 #[derive(Clone, PartialEq)]
@@ -41,13 +42,27 @@ impl FromSetting for Source {
 
 impl Ids {
     pub(crate) fn new(source: Source, lifetime: Duration) -> Self {
-        Self { source, lifetime, topics: BTreeMap::new(), has_warned: false }
+        Self { source, lifetime, topics: BTreeMap::new(), has_warned: false, notices: Notices::default() }
     }
 
     /// `None` if dedupe is off.
     pub(crate) fn read(settings: &Settings) -> Result<Option<Self>, Problems> {
         let lifetime = Duration::from_secs(settings.get("dedupe.ttl")?);
         Ok(settings.optional("dedupe.id")?.map(|source| Self::new(source, lifetime)))
+    }
+
+    /// Copies and missing ids show in the status of this task.
+    pub(crate) fn of_task(self, task: &TaskContext<'_>) -> Self {
+        Self { notices: task.connector.notices.clone(), ..self }
+    }
+
+    /// Counts skipped records from `first` on.
+    pub(crate) fn count_copies(&self, count: u64, first: &Origin) {
+        self.notices.dropped(
+            "a copy by dedupe.id",
+            count,
+            format_args!("{} from offset {}", first.partition, first.offset),
+        );
     }
 
     /// A topic that is created again begins without ids, since its producer may count from the start.
@@ -70,7 +85,11 @@ impl Ids {
         };
         let (id, is_tombstone) = (id.filter(|id| !id.is_empty()), record.value.value.is_null());
         if id.is_none() && !is_tombstone && !std::mem::replace(&mut self.has_warned, true) {
-            tracing::warn!(partition = %origin.partition, offset = %origin.offset, "records without their dedupe.id are all delivered");
+            let Origin { partition, offset, .. } = &**origin;
+            self.notices.warn(
+                "dedupe.id",
+                format_args!("records without one are all delivered (first: {partition} at offset {offset})"),
+            );
         }
         let kind = if is_tombstone { "tombstone" } else { "id" };
         Some(self.in_topic(origin, kind, &id?))

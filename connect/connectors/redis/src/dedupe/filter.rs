@@ -82,10 +82,13 @@ impl Filter {
             let run = self.runs.of(&partition);
             if verdict == Verdict::Behind {
                 run.skipped = run.skipped.max(offset);
-                admission
-                    .twins
-                    .extend(claim.and_then(|claim| claim.twin).map(|first| ((partition, first), each)));
-            } else if verdict != Verdict::Copy {
+                match claim.and_then(|claim| claim.twin) {
+                    Some(first) => admission.twins.push(((partition, first), each)),
+                    None => self.ids.count_copies(1, &each.origin),
+                }
+            } else if verdict == Verdict::Copy {
+                self.ids.count_copies(1, &each.origin);
+            } else {
                 let granted = claim.filter(|_| verdict != Verdict::Former);
                 run.claimed = run.claimed.max(granted.as_ref().map_or(0, |_| offset + 1));
                 admission.claims.insert((partition, offset), granted);
@@ -113,9 +116,12 @@ impl Filter {
         for (first, twin) in twins {
             match bad.get(&first) {
                 Some(Some(error)) => feedback.rejected.push((twin.origin, error.clone())),
-                Some(None) => feedback.dropped.push(twin.origin),
+                Some(None) => {
+                    self.ids.count_copies(1, &twin.origin);
+                    feedback.dropped.push(twin.origin);
+                }
                 None if left.contains(&first) => records.push_back(twin),
-                None => {}
+                None => self.ids.count_copies(1, &twin.origin),
             }
         }
         records.make_contiguous().sort_by_key(|each| each.origin.offset);

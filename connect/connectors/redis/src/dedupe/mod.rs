@@ -74,6 +74,11 @@ fn create(settings: &Settings) -> Result<Option<Wrap>, Problems> {
     let entropy = Entropy::from_system().map_err(|error| Problems::of("dedupe.id", error))?;
     Ok(Some(Box::new(move |task, inner| {
         let ledger = Ledger::new(server.clone(), &scope(task), lease, ids.lifetime);
-        Box::new(Filter::new(inner, ledger, ids.clone(), Entropy::from_seed(entropy.next_u64())))
+        Box::new(Filter::new(
+            inner,
+            ledger,
+            ids.clone().of_task(task),
+            Entropy::from_seed(entropy.next_u64()),
+        ))
     })))
 }

@@ -13,8 +13,8 @@ use super::Server;
 use super::resp::{self, Words};
 
 /// The errors of a server that starts, is full or busy, or changes its role.
-const PASSING: [&str; 8] =
-    ["LOADING", "BUSY", "OOM", "MISCONF", "READONLY", "MASTERDOWN", "NOREPLICAS", "UNBLOCKED"];
+const PASSING: [&str; 9] =
+    ["LOADING", "BUSY", "OOM", "MISCONF", "READONLY", "MASTERDOWN", "NOREPLICAS", "UNBLOCKED", "TRYAGAIN"];
 
 type Socket = BufReader<Box<dyn Stream>>;
 

@@ -1,7 +1,8 @@
 //! The command for a record.
 
 use connect_model::converters::{Decimals, JsonFormat};
-use connect_model::{Data, DataError, Nulls, Record, Schema, Value};
+use connect_model::{Data, DataError, Decimal, Nulls, Record, Schema, Value};
+use connector::Notices;
 
 use crate::server::Words;
 
@@ -48,16 +49,22 @@ impl Command {
 }
 
 impl Layout {
-    /// `None` for a tombstone in a collection.
-    pub(super) fn write(&self, record: &Record) -> Result<Option<Write>, DataError> {
+    /// `None` for a tombstone in a stream or a time series, and for one without a key in another collection.
+    pub(super) fn write(&self, record: &Record, notices: &Notices) -> Result<Option<Write>, DataError> {
         let (value, keyspace) = (&record.value, self.keyspace.replace("${topic}", &record.topic));
+        let is_tombstone = value.value.is_null();
         let key = match self.command.is_for_collection() {
-            true if value.value.is_null() => return Ok(None),
+            true if is_tombstone && key_of(record).is_err() => return Ok(None),
             true => keyspace.into_bytes(),
             false if keyspace.is_empty() => key_of(record)?,
             false => [(keyspace + &self.separator).into_bytes(), key_of(record)?].concat(),
         };
-        let (verb, arguments) = match if value.value.is_null() { Command::Del } else { self.command } {
+        let (verb, arguments) = match self.command {
+            Command::Xadd | Command::TsAdd if is_tombstone => return Ok(None),
+            Command::Lpush | Command::Rpush if is_tombstone => ("LREM", vec!["0".into(), key_of(record)?]),
+            Command::Sadd if is_tombstone => ("SREM", vec![key_of(record)?]),
+            Command::Zadd if is_tombstone => ("ZREM", vec![key_of(record)?]),
+            _ if is_tombstone => ("DEL", vec![]),
             Command::Del => ("DEL", vec![]),
             Command::Set => ("SET", vec![content(value)?]),
             Command::Hset => ("HSET", fields(value)?),
@@ -70,14 +77,19 @@ impl Layout {
             Command::Lpush => ("LPUSH", vec![key_of(record)?]),
             Command::Rpush => ("RPUSH", vec![key_of(record)?]),
             Command::Sadd => ("SADD", vec![key_of(record)?]),
-            Command::Zadd => ("ZADD", vec![number(value)?, key_of(record)?]),
+            Command::Zadd => ("ZADD", vec![number(value, notices)?, key_of(record)?]),
             Command::TsAdd => {
                 let time_ms = record.key.value.as_time_ms().or_else(|| parsed(&record.key));
                 let time_ms =
                     time_ms.ok_or_else(|| DataError::new("the key must be a time in milliseconds"))?;
                 (
                     "TS.ADD",
-                    vec![time_ms.to_string().into(), number(value)?, "ON_DUPLICATE".into(), "LAST".into()],
+                    vec![
+                        time_ms.to_string().into(),
+                        number(value, notices)?,
+                        "ON_DUPLICATE".into(),
+                        "LAST".into(),
+                    ],
                 )
             }
         };
@@ -100,11 +112,7 @@ fn content(Data { schema, value }: &Data) -> Result<Vec<u8>, DataError> {
         return Ok(text(None, value));
     }
     let mut json = Vec::new();
-    JsonFormat { decimals: Decimals::Base64, nulls: Nulls::Replace }.write(
-        schema.as_ref(),
-        value,
-        &mut json,
-    )?;
+    JsonFormat { decimals: Decimals::Base64, nulls: Nulls::Keep }.write(schema.as_ref(), value, &mut json)?;
     Ok(json)
 }
 
@@ -113,7 +121,6 @@ fn fields(Data { schema, value }: &Data) -> Result<Vec<Vec<u8>>, DataError> {
     let words = match (value, schema.as_ref()) {
         (Value::Struct(values), Some(schema)) => {
             Vec::from_iter(schema.fields().iter().zip(values).flat_map(|(field, value)| {
-                let value = Nulls::Replace.resolve(field.schema(), value);
                 [
                     field.name().into(),
                     if value.is_null() { Vec::new() } else { text(Some(field.schema()), value) },
@@ -135,11 +142,20 @@ fn fields(Data { schema, value }: &Data) -> Result<Vec<Vec<u8>>, DataError> {
     Ok(words)
 }
 
-fn number(value: &Data) -> Result<Vec<u8>, DataError> {
-    let number = parsed::<f64>(value).filter(|number| number.is_finite());
-    number
-        .map(|number| number.to_string().into())
-        .ok_or_else(|| DataError::new("the value must be a finite number"))
+/// Redis keeps a score or a sample as a double.
+fn number(value: &Data, notices: &Notices) -> Result<Vec<u8>, DataError> {
+    let given = parsed::<String>(value).unwrap_or_default();
+    let kept = given.parse::<f64>().ok().filter(|number| number.is_finite());
+    let kept = kept.ok_or_else(|| DataError::new("the value must be a finite number"))?.to_string();
+    let is_rounded =
+        |given: Decimal| Decimal::parse(&kept).and_then(|it| it.with_scale(given.scale())) != Some(given);
+    if given != kept
+        && !matches!(value.value, Value::Float64(_))
+        && Decimal::parse(&given).is_some_and(is_rounded)
+    {
+        notices.warn("redis.type", "a number has more digits than the doubles of Redis, and is rounded");
+    }
+    Ok(kept.into())
 }
 
 fn parsed<T: std::str::FromStr>(data: &Data) -> Option<T> {
@@ -162,7 +178,10 @@ mod tests {
 
     fn write(command: Command, key: impl Into<Value>, value: Data) -> Result<Option<Write>, DataError> {
         let layout = Layout { command, keyspace: "${topic}".into(), separator: ":".into(), ttl_seconds: 0 };
-        layout.write(&Record { topic: "t".into(), key: Data::schemaless(key), value, ..Record::default() })
+        layout.write(
+            &Record { topic: "t".into(), key: Data::schemaless(key), value, ..Record::default() },
+            &Notices::default(),
+        )
     }
 
     #[test]
@@ -176,12 +195,43 @@ mod tests {
             (Command::Hset, row.clone(), "HSET t:7 a 1 b "),
             (Command::JsonSet, row, r#"JSON.SET t:7 $ {"a":1,"b":null}"#),
             (Command::JsonSet, Data::default(), "DEL t:7"),
+            (Command::Sadd, Data::default(), "SREM t 7"),
+            (Command::Zadd, Data::default(), "ZREM t 7"),
+            (Command::Rpush, Data::default(), "LREM t 0 7"),
             (Command::TsAdd, Data::schemaless(1.5), "TS.ADD t 7 1.5 ON_DUPLICATE LAST"),
         ] {
             let write = write(command, 7, value).unwrap().unwrap();
             let mut words = Words::of([write.verb.as_bytes(), &write.key]);
             words.append(&write.arguments);
             assert_eq!(words, Words::of(expected.split(' ')), "{expected}");
+        }
+    }
+
+    #[test]
+    fn hard_values_stay_as_they_are() {
+        let texts =
+            hard_values::texts().into_iter().map(|text| (Value::from(text.as_str()), text.into_bytes()));
+        let bytes = hard_values::bytes().into_iter().map(|bytes| (Value::Bytes(bytes.clone().into()), bytes));
+        let longs = hard_values::longs().into_iter().map(|long| (long.into(), long.to_string().into_bytes()));
+        for (value, expected) in texts.chain(bytes).chain(longs) {
+            assert_eq!(content(&Data::schemaless(value.clone())).unwrap(), expected);
+            assert_eq!(fields(&Data::schemaless(Map::from_iter([("a", value)]))).unwrap()[1], expected);
+        }
+    }
+
+    #[test]
+    fn a_score_is_exact_or_gives_a_warning() {
+        let notices = Notices::default();
+        for double in
+            hard_values::doubles().into_iter().chain(hard_values::seeded(1).take(500).map(f64::from_bits))
+        {
+            let score = number(&Data::schemaless(double), &notices).ok();
+            let bits = score.map(|text| str::from_utf8(&text).unwrap().parse::<f64>().unwrap().to_bits());
+            assert_eq!(bits, double.is_finite().then_some(double.to_bits()));
+        }
+        for (text, warnings) in [("1.10", 0), ("9007199254740993", 1)] {
+            number(&Data::schemaless(text), &notices).unwrap();
+            assert_eq!(notices.lines().len(), warnings);
         }
     }
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 use connect_model::DataError;
 use connect_model::settings::{Problems, Settings};
 use connector::{
-    Connector, Context, Directories, Fault, Feedback, Flush, Positions, Sink, SinkRecord, Step, Task,
-    TaskContext,
+    Connector, Context, Directories, Fault, Feedback, Flush, Notices, Origin, Positions, Sink, SinkRecord,
+    Step, Task, TaskContext,
 };
 use io::Blocking;
 use types::TopicPartition;
@@ -39,19 +39,21 @@ impl Connector for RedisSink {
     }
 
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
-        let (Self { settings, read, .. }, directories) = (self.clone(), task.connector.directories.clone());
-        let prefix = prefix(&scope(task)) + "written:";
-        Box::pin(Blocking::Threads.run(move || {
-            let (Target { server, layout, replicas }, ids) =
-                (read(&settings, &directories)?, Ids::read(&settings)?);
+        let Self { settings, read, .. } = self.clone();
+        let directories = task.connector.directories.clone();
+        Box::pin(async move {
+            let ids = Ids::read(&settings)?.map(|ids| ids.of_task(task));
+            let Target { server, layout, replicas } =
+                Blocking::Threads.run(move || read(&settings, &directories)).await?;
             Ok(Task::Sink(Box::new(Writer {
                 connection: Connection::new(server),
                 layout,
                 replicas,
                 ids,
-                prefix,
+                prefix: prefix(&scope(task)) + "written:",
+                notices: task.connector.notices.clone(),
             })))
-        }))
+        })
     }
 }
 
@@ -62,6 +64,7 @@ struct Writer {
     ids: Option<Ids>,
     /// The beginning of the marks of ids.
     prefix: String,
+    notices: Notices,
 }
 
 impl Writer {
@@ -76,8 +79,16 @@ impl Writer {
         {
             let write = self
                 .layout
-                .write(&each.record)
+                .write(&each.record, &self.notices)
                 .map_err(|error| feedback.rejected.push((each.origin.clone(), error)));
+            if let Ok(None) = write {
+                let Origin { partition, offset, .. } = &*each.origin;
+                self.notices.dropped(
+                    "a tombstone that names no member",
+                    1,
+                    format_args!("{partition} at offset {offset}"),
+                );
+            }
             let Ok(Some(write)) = write else {
                 records.remove(count);
                 continue;
@@ -129,8 +140,11 @@ impl Sink for Writer {
             // While replicas are missing, each attempt would append the same records again.
             self.await_replicas().await?;
             let script = self.script(records, feedback);
-            let [done, error] = self.connection.call(&script).await?;
+            let [done, copies, error] = self.connection.call(&script).await?;
             self.await_replicas().await?;
+            if let Some((ids, first)) = self.ids.as_ref().zip(records.front()) {
+                ids.count_copies(copies.parse().unwrap_or(0), &first.origin);
+            }
             records.drain(..records.len().min(done.parse().unwrap_or(0)));
             if self.is_about_record(&error) {
                 feedback
