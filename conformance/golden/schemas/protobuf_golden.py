@@ -118,7 +118,7 @@ def in_base64(message: Any) -> str:
 
 def main() -> None:
     random.seed(1)
-    for name in ("order", "legacy"):
+    for name in ("order", "legacy", "edition"):
         file, pool = compiled((FOLDER / f"{name}.proto").read_text())
         # Generated code has no json_name unless the text sets one, and serializers register that descriptor.
         plain = descriptors.FileDescriptorProto.FromString(file.SerializeToString())
@@ -134,7 +134,8 @@ def main() -> None:
         for _ in range(int(sys.argv[1]) if sys.argv[1:] else 16):
             record = first()
             fill(record, pool, 0.4)
-            text = json.dumps(json_format.MessageToDict(record, descriptor_pool=pool), separators=(",", ":"))
+            members = json_format.MessageToDict(record, always_print_fields_with_no_presence=True, descriptor_pool=pool)
+            text = json.dumps(members, separators=(",", ":"))
             lines.append(f"{in_base64(record)}\t{text}")
         (FOLDER / f"{name}.tsv").write_text("\n".join(lines) + "\n")
         for printed in FOLDER.glob(f"{name}.*.proto"):

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::avro::{AvroCodec, AvroSchema, JsonStyle};
-use crate::data::{DataError, Fault};
+use crate::avro::{AvroCodec, AvroSchema, JsonStyle, TimeType};
+use crate::data::{DataError, Fault, InputRules, Note, Notes};
 use crate::json_schema::JsonCodec;
 use crate::payload::{Payload, SchemaId};
 use crate::protobuf::{self, ProtobufSchema};
@@ -13,7 +13,10 @@ use crate::source::{Referenced, SchemaError};
 
 /// Encodes and decodes the records of one schema. Clones are cheap, and threads can share one codec.
 #[derive(Clone, Debug)]
-pub struct Codec(Typed);
+pub struct Codec {
+    typed: Typed,
+    rules: InputRules,
+}
 
 #[derive(Clone, Debug)]
 enum Typed {
@@ -33,7 +36,7 @@ impl Codec {
         text: &str,
         references: &[Referenced<'_>],
     ) -> Result<Self, SchemaError> {
-        Ok(Self(match schema_type {
+        let typed = match schema_type {
             SchemaType::Avro => {
                 Typed::Avro(AvroCodec::new(AvroSchema::parse(text, references, Stored)?).into())
             }
@@ -42,19 +45,27 @@ impl Codec {
                 Typed::Protobuf(ProtobufSchema::parse(text, references, Stored)?.into(), [0].into())
             }
             SchemaType::Other(_) => return Err(schema_type.unsupported()),
-        }))
+        };
+        Ok(Self { typed, rules: InputRules::default() })
+    }
+
+    /// A codec that treats its input by these rules.
+    #[must_use]
+    pub fn with_rules(self, rules: InputRules) -> Self {
+        Self { rules, ..self }
     }
 
     /// A codec that encodes the Protobuf message with this name, in which the package may be left out. `None` if the schema
     /// has no such message, or is not Protobuf.
     pub fn with_message(&self, name: &str) -> Option<Self> {
-        let Typed::Protobuf(schema, _) = &self.0 else { return None };
-        Some(Self(Typed::Protobuf(Arc::clone(schema), schema.message_indexes(name)?.into())))
+        let Typed::Protobuf(schema, _) = &self.typed else { return None };
+        let typed = Typed::Protobuf(Arc::clone(schema), schema.message_indexes(name)?.into());
+        Some(Self { typed, ..*self })
     }
 
     /// The language of the schema.
     pub fn schema_type(&self) -> SchemaType {
-        match self.0 {
+        match self.typed {
             Typed::Avro(_) => SchemaType::Avro,
             Typed::Json(_) => SchemaType::Json,
             Typed::Protobuf(..) => SchemaType::Protobuf,
@@ -64,16 +75,22 @@ impl Codec {
     /// The name for `RecordNameStrategy` and `TopicRecordNameStrategy`: the full name of the Avro record or of the Protobuf
     /// message, or the `title` of the JSON Schema. `None` if the schema has no such name.
     pub fn record_name(&self) -> Option<String> {
-        match &self.0 {
+        match &self.typed {
             Typed::Avro(codec) => codec.record_name().map(str::to_owned),
             Typed::Json(codec) => codec.title.clone(),
             Typed::Protobuf(schema, indexes) => schema.message_name(indexes),
         }
     }
 
+    /// What a number means in this field of the outermost Avro record, if the field holds only dates or times, or null.
+    pub fn time_type(&self, field: &str) -> Option<TimeType> {
+        let Typed::Avro(codec) = &self.typed else { return None };
+        codec.time_type(field)
+    }
+
     /// Appends what stands before the data or in the header: the id, and for Protobuf the indexes of the message.
     pub fn write_id(&self, id: SchemaId, out: &mut Vec<u8>) {
-        match &self.0 {
+        match &self.typed {
             Typed::Avro(_) | Typed::Json(_) => id.write(&[], out),
             Typed::Protobuf(_, indexes) => id.write(indexes, out),
         }
@@ -85,9 +102,9 @@ impl Codec {
     /// If the text is not JSON, does not fit the schema, or exceeds a limit. `data` is then unchanged.
     pub fn encode(&self, json: &str, style: JsonStyle, data: &mut Vec<u8>) -> Result<(), DataError> {
         let start = data.len();
-        let result = match &self.0 {
-            Typed::Avro(codec) => codec.encode(json, style, data),
-            Typed::Json(codec) => codec.encode(json, data),
+        let result = match &self.typed {
+            Typed::Avro(codec) => codec.encode(json, style, self.rules, data),
+            Typed::Json(codec) => codec.encode(json, self.rules, data),
             Typed::Protobuf(schema, indexes) => schema.encode(indexes, json, data).map_err(invalid),
         };
         result.inspect_err(|_| data.truncate(start))
@@ -104,17 +121,42 @@ impl Codec {
         style: JsonStyle,
         json: &mut String,
     ) -> Result<(), DataError> {
+        self.print(payload, style, json, &Notes::default())
+    }
+
+    /// [`Self::decode`], which also appends notes, each with the position in `json` at which its value begins. The positions never
+    /// fall, and [`Note::Branch`] and [`Note::Unset`] come before another note on the same value.
+    ///
+    /// # Errors
+    /// As [`Self::decode`]. `notes` is then unchanged, too.
+    pub fn decode_with_notes(
+        &self,
+        payload: &Payload<'_>,
+        style: JsonStyle,
+        json: &mut String,
+        notes: &mut Vec<(usize, Note)>,
+    ) -> Result<(), DataError> {
+        self.print(payload, style, json, &Notes::kept_in(notes))
+    }
+
+    fn print(
+        &self,
+        payload: &Payload<'_>,
+        style: JsonStyle,
+        json: &mut String,
+        notes: &Notes<'_>,
+    ) -> Result<(), DataError> {
         let start = json.len();
-        let result = match &self.0 {
-            Typed::Avro(codec) => codec.decode(payload.data(), style, json).map_err(DataError::from),
+        let result = match &self.typed {
+            Typed::Avro(codec) => codec.decode(payload.data(), style, json, notes).map_err(DataError::from),
             Typed::Json(_) => JsonCodec::decode(payload.data(), json),
             Typed::Protobuf(schema, _) => {
                 let (indexes, data) =
                     payload.indexes_and_data().map_err(|error| Fault::invalid(error.to_string()))?;
-                schema.decode(&indexes, data, json).map_err(invalid)
+                schema.decode(&indexes, data, json, notes).map_err(invalid)
             }
         };
-        result.inspect_err(|_| json.truncate(start))
+        result.inspect_err(|_| notes.truncate(json, start))
     }
 }
 

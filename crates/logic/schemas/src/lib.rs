@@ -18,7 +18,7 @@ pub mod tags;
 mod verdict;
 
 pub use codec::Codec;
-pub use data::DataError;
+pub use data::{DataError, InputRules, Note};
 pub use schema::{Format, Schema, SchemaType};
 pub use source::{Referenced, SchemaError, Strictness};
 pub use verdict::{Direction, Incompatibility};
@@ -29,6 +29,8 @@ extern crate self as schemas;
 
 #[cfg(test)]
 mod codec_test;
+#[cfg(test)]
+mod hard_values_test;
 #[cfg(test)]
 mod mutations;
 #[cfg(test)]

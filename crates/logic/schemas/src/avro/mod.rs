@@ -1,7 +1,8 @@
 //! Avro schemas, with the texts and verdicts of Avro's Java library 1.12, which Confluent's registry uses.
 //!
 //! A few valid schemas that the library refuses are accepted: a comment at the end, an integer beyond 64 bits in a property, a default
-//! for a type whose definition ends later in the text, and a recursive type that is defined twice in the same way.
+//! for a type whose definition ends later in the text, a recursive type that is defined twice in the same way, and a name
+//! in the form `{"type":"Order"}`, which Confluent's registry takes.
 
 mod attributes;
 mod branches;
@@ -31,7 +32,7 @@ use name::Name;
 use types::SortedSet;
 
 pub(crate) use codec::AvroCodec;
-pub use codec::JsonStyle;
+pub use codec::{JsonStyle, TimeType};
 pub use outline::Outline;
 
 /// A parsed Avro schema, with the types of the schemas that it refers to.

@@ -76,14 +76,8 @@ impl<'j> Parser<'_, 'j> {
             "map" => Kind::Map(self.parse(member(json, "values")?, namespace)?),
             other => match Kind::primitive(other) {
                 Some(kind) => kind,
-                // Other parsers read {"type":"Order"} as "Order".
-                None if self.strictness == Strictness::Stored => return self.by_name(tag, namespace),
-                None => {
-                    return Err(Fault::new(
-                        tag,
-                        format!("{tag} is not a primitive type, record, enum, array, map or fixed"),
-                    ));
-                }
+                // {"type":"Order"} means "Order".
+                None => return self.by_name(tag, namespace),
             },
         };
         let mut properties = properties(json, TYPE_MEMBERS);

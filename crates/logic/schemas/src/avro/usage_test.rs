@@ -81,11 +81,26 @@ fn a_change_inside_a_union_is_explained_by_its_field() {
 #[test]
 fn a_stored_schema_may_use_names_as_other_parsers_allow() {
     let inner = r#"{"type":"record","name":"shop.Item","fields":[{"name":"of","type":"Order"}]}"#;
-    for used in [r#"{"type":"Order"}"#, inner] {
-        let text = order(&format!(r#"{{"name":"a","type":["null",{used}]}}"#));
-        assert!(AvroSchema::parse(&text, &[], New).is_err());
-        assert!(AvroSchema::parse(&text, &[], Stored).is_ok());
+    let text = order(&format!(r#"{{"name":"a","type":["null",{inner}]}}"#));
+    assert!(AvroSchema::parse(&text, &[], New).is_err());
+    assert!(AvroSchema::parse(&text, &[], Stored).is_ok());
+}
+
+#[test]
+fn a_name_may_stand_inside_an_object() {
+    let unit = Referenced { name: "Unit", text: r#"{"type":"enum","name":"Unit","symbols":["GRAM"]}"# };
+    let canonical = |used: String| {
+        let earlier = r#"{"name":"a","type":{"type":"fixed","name":"Code","size":1}}"#;
+        let text = order(&format!(r#"{earlier},{{"name":"b","type":{used}}}"#));
+        AvroSchema::parse(&text, &[unit], New).ok().map(|schema| schema.canonical())
+    };
+    for name in ["Unit", "Code", "Order"] {
+        assert_eq!(
+            canonical(format!(r#"{{"type":"{name}"}}"#)).unwrap(),
+            canonical(format!("{name:?}")).unwrap()
+        );
     }
+    assert_eq!(canonical(r#"{"type":"Other"}"#.to_owned()), None);
 }
 
 #[test]

@@ -1,10 +1,16 @@
-//! What the codecs of all types share: errors, the budget of one record, and variable-length integers.
+//! What the codecs of all types share: errors, rules for input, notes, the budget of one record, and variable-length integers.
 
 mod error;
+mod input;
+mod notes;
 pub(crate) mod varint;
 
 pub use error::DataError;
 pub(crate) use error::{Checked, Fault};
+pub use input::InputRules;
+pub(crate) use input::{byte_array, instant};
+pub use notes::Note;
+pub(crate) use notes::Notes;
 
 const STEPS_AT_LEAST: usize = 4_000_000;
 const STEPS_PER_BYTE: usize = 32;
@@ -13,7 +19,7 @@ const STEPS_PER_BYTE: usize = 32;
 const STEPS_PER_ATTEMPT: usize = 16;
 
 /// The work that one record may still cause. A step is about the visit of one value.
-pub(crate) struct Steps(usize);
+pub(crate) struct Steps(pub usize);
 
 impl Steps {
     /// The budget for this JSON text.
@@ -23,8 +29,9 @@ impl Steps {
 
     pub fn spend(&mut self, steps: usize) -> Checked {
         let exhausted = || Fault::unsupported("the schema needs too many steps for this value");
-        self.0 = self.0.checked_sub(steps).ok_or_else(exhausted)?;
-        Ok(())
+        let left = self.0.checked_sub(steps);
+        self.0 = left.unwrap_or(0);
+        left.map(drop).ok_or_else(exhausted)
     }
 
     /// Pays for one pass over a text.

@@ -6,6 +6,7 @@ mod decimal;
 mod excerpts;
 mod indented;
 mod parser;
+mod respelling;
 
 use std::cmp::Ordering;
 use std::fmt::{self, Write};
@@ -17,6 +18,7 @@ pub(crate) use excerpts::{excerpt, listed, quoted};
 pub use indented::Indented;
 pub(crate) use parser::NUMBER_LENGTH_MAX;
 pub use parser::{Comments, DEPTH_MAX, JsonError};
+pub use respelling::respelled;
 
 /// A JSON value. `Display` prints it without spaces, and with the escapes of Java's library Jackson.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -42,7 +42,7 @@ impl Json {
 }
 
 /// With U+FFFD for half a surrogate pair, different schemas would have one canonical text, and data would change unnoticed.
-struct Schemas<const COMMENTS: bool>;
+pub(super) struct Schemas<const COMMENTS: bool>;
 
 impl<const COMMENTS: bool> Dialect for Schemas<COMMENTS> {
     const DEPTH_MAX: usize = DEPTH_MAX;

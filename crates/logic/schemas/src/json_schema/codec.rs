@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::constraints::Constraints;
 use super::{read, text, validate};
-use crate::data::{DataError, Fault, Steps};
+use crate::data::{DataError, Fault, InputRules, Steps};
 use crate::json::{Comments, Json};
 use crate::{Referenced, SchemaError};
 
@@ -25,11 +25,14 @@ impl JsonCodec {
     }
 
     /// Validates `json`, and appends it without spaces. Of a repeated name, only the value that was validated is written.
-    pub fn encode(&self, json: &str, data: &mut Vec<u8>) -> Result<(), DataError> {
+    pub fn encode(&self, json: &str, rules: InputRules, data: &mut Vec<u8>) -> Result<(), DataError> {
         let mut value = Json::parse(json, Comments::Refused)?;
-        let compact = value.to_string();
+        let mut compact = value.to_string();
         value.sort_members(str::cmp);
-        validate::validate(&self.constraints, &value, Steps::for_text(json))?;
+        let missing = validate::validate(&self.constraints, &value, rules, Steps::for_text(json))?;
+        if !missing.is_empty() {
+            compact = validate::completed(&Json::parse(json, Comments::Refused)?, &value, &missing);
+        }
         data.extend_from_slice(compact.as_bytes());
         Ok(())
     }

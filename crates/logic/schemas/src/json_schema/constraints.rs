@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use types::{SortedMap, SortedSet};
 
+use super::formats::TextFormat;
 use super::matcher::Matcher;
 use crate::json::{Decimal, Json, Quoted};
 
@@ -33,6 +34,10 @@ pub struct Subschema {
     pub resource: Resource,
     pub assertions: Vec<Assertion>,
     pub applicators: Vec<Applicator>,
+    /// Up to draft 7: `format`, which applies only on request.
+    pub format: Option<&'static TextFormat>,
+    /// Up to draft 7: the text of `default`, which applies only on request.
+    pub default: Option<String>,
 }
 
 /// A keyword that uses no other schema. Most apply to one type, and accept all values of other types.

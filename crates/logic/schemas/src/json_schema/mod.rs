@@ -9,9 +9,11 @@
 //! - From draft 2019-09 on, the order of keywords has no effect, and a branch such as `{"type":…,"enum":…}` stays one branch.
 //! - The kinds `COMPARISON_TOO_COMPLEX` and `PATTERN_NOT_SUPPORTED` say that compatibility could not be decided.
 
+mod backtracking;
 mod codec;
 mod compare;
 mod constraints;
+mod formats;
 mod limits;
 mod matcher;
 mod model;

@@ -1,67 +1,78 @@
-//! Regular expressions. Confluent reads them in Java's dialect, of which `regex` lacks look-around and back-references.
+//! Regular expressions, which Confluent reads in Java's dialect. Most run in linear time, and the others backtrack within a budget.
 //!
-//! A schema with those is still accepted: a comparison runs an expression only if a property is added or removed beside `patternProperties`.
+//! A schema with an expression that cannot run is still accepted: only a text that meets the expression is refused.
 
 use java_pattern::{Engine, LineEnds, Options};
 use regex::{Regex, RegexBuilder};
 
+use super::backtracking::Program;
+use crate::data::{Checked, Steps};
+
 /// With Java's ends of lines, an expression such as `.{1,255}` would take more of the limits, which stored schemas have to stay within.
-pub const OPTIONS: Options = Options { engine: Engine::Linear, line_ends: LineEnds::Unix };
+pub const OPTIONS: Options = Options { engine: Engine::Backtracking, line_ends: LineEnds::Unix };
+const LINEAR: Options = Options { engine: Engine::Linear, ..OPTIONS };
 
-const PATTERN_BYTES_MAX: usize = 1000;
+const PATTERN_BYTES_MAX: usize = 8000;
 
-/// Limits for the compiled form. The smallest that suffices shows how slow a search can be.
+/// Limits for the compiled form of the linear engine. The smallest that suffices shows how slow a search can be.
 const SIZES_KIB: [usize; 3] = [4, 32, 256];
 
 /// A compiled expression.
 #[derive(Debug)]
-pub struct Pattern {
-    pub regex: Regex,
-    /// The limit that the compiled form stays below.
-    pub size_kib: usize,
+pub enum Pattern {
+    /// With the limit that the compiled form stays below.
+    Linear { regex: Regex, size_kib: usize },
+    /// For what `regex` lacks, and for repetitions such as `\p{L}{1,255}`, in which it would copy a large class each time.
+    Backtracking(Program),
 }
 
 impl Pattern {
-    /// `None` if the expression is too large, or has syntax that `regex` lacks.
-    pub fn compile(source: &str) -> Option<Self> {
-        Self::compile_within(source, &SIZES_KIB).ok()
-    }
-
-    /// Compiles with the first of these limits that suffices. The error is the largest limit that was exceeded, or 0.
-    pub fn compile_within(source: &str, sizes_kib: &[usize]) -> Result<Self, usize> {
+    /// `None` if the expression is too large or has unknown syntax, or if the steps are spent.
+    pub fn compile(source: &str, steps: &mut Steps) -> Option<Self> {
         if source.len() > PATTERN_BYTES_MAX {
-            return Err(0);
+            return None;
         }
-        // An expression that is too large gets no second reading, because budgets count only one.
-        let engine = |text: &str| match Self::smallest(text, sizes_kib) {
-            Err(0) => Err(0_usize),
-            sized => Ok(sized),
-        };
-        java_pattern::compile(source, OPTIONS, engine)?
+        steps.spend(10_000 + 500 * source.len()).ok()?;
+        Self::linear(source).or_else(|| {
+            let tree = java_pattern::compile(source, OPTIONS, |text| {
+                fancy_regex::Expr::parse_tree(text).map_err(drop)
+            });
+            Program::compile(&tree.ok()?.expr, steps).map(Self::Backtracking)
+        })
     }
 
-    fn smallest(translation: &str, sizes_kib: &[usize]) -> Result<Self, usize> {
+    /// Whether a part of the text matches. Fails if the steps are spent.
+    pub fn occurs_in(&self, text: &str, steps: &mut Steps) -> Checked<bool> {
+        match self {
+            Self::Linear { regex, size_kib } => {
+                steps.spend((1 + text.len()).saturating_mul(size_kib / 4))?;
+                Ok(regex.is_match(text))
+            }
+            Self::Backtracking(program) => program.occurs_in(text, steps),
+        }
+    }
+
+    fn linear(source: &str) -> Option<Self> {
+        // The translations differ if a repetition is possessive, which `regex` would take as greedy.
+        let translation =
+            |options| java_pattern::compile(source, options, |text| Ok::<_, ()>(text.to_owned()));
+        if translation(LINEAR) != translation(OPTIONS) {
+            return None;
+        }
+        java_pattern::compile(source, LINEAR, Self::smallest).ok()?
+    }
+
+    /// An expression that is too large is no error, because an error would cause a second reading in another syntax.
+    fn smallest(translation: &str) -> Result<Option<Self>, regex::Error> {
         let mut builder = RegexBuilder::new(translation);
         builder.nest_limit(32).dfa_size_limit(32 << 10);
-        let mut exceeded_kib = 0;
-        for &size_kib in sizes_kib {
+        for size_kib in SIZES_KIB {
             match builder.size_limit(size_kib << 10).build() {
-                Ok(regex) => return Ok(Self { regex, size_kib }),
-                Err(regex::Error::CompiledTooBig(_)) => exceeded_kib = size_kib,
-                Err(_) => break,
+                Err(regex::Error::CompiledTooBig(_)) => {}
+                built => return built.map(|regex| Some(Self::Linear { regex, size_kib })),
             }
         }
-        Err(exceeded_kib)
-    }
-
-    /// What a search costs in a budget.
-    pub fn steps_per_byte(&self) -> usize {
-        self.size_kib / 4
-    }
-
-    /// What [`Self::compile`] costs in the budget of a comparison.
-    pub fn steps_to_compile(source: &str) -> usize {
-        10_000 + 500 * source.len().min(PATTERN_BYTES_MAX)
+        Ok(None)
     }
 }
 

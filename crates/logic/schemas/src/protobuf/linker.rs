@@ -5,8 +5,8 @@
 use types::SortedSet;
 
 use super::Checked;
+use super::features::Features;
 use super::pool::{Id, Kind, Pool, ROOT, Slot, Symbol, Type};
-use super::setting::flag;
 use super::tree::{Field, File, Label, Message};
 use crate::SchemaError;
 
@@ -29,7 +29,7 @@ pub(super) fn link(files: &[(Option<&str>, File)]) -> Checked<Pool> {
     let mut pool = Pool { symbols: vec![Symbol::default()], ..Pool::default() };
     let mut bodies = vec![Vec::new(); files.len()];
     for ((name, file), bodies) in files.iter().zip(&mut bodies) {
-        let mut linker = Linker { pool: &mut pool, file };
+        let mut linker = Linker { pool: &mut pool, features: Features::of_file(file) };
         let package = file
             .package
             .split_terminator('.')
@@ -39,8 +39,9 @@ pub(super) fn link(files: &[(Option<&str>, File)]) -> Checked<Pool> {
             .map_err(|error| error.within(*name))?;
     }
     for ((name, file), bodies) in files.iter().zip(bodies) {
+        let mut linker = Linker { pool: &mut pool, features: Features::of_file(file) };
         for (id, body) in bodies {
-            Linker { pool: &mut pool, file }.define(id, body).map_err(|error| error.within(*name))?;
+            linker.define(id, body).map_err(|error| error.within(*name))?;
         }
     }
     Ok(pool)
@@ -51,12 +52,13 @@ pub(super) fn fault(pool: &Pool, scope: Id, name: &str, reason: &str) -> SchemaE
     SchemaError::invalid(format!("{}.{name}", pool.full_name(scope)).trim_matches('.'), reason)
 }
 
-struct Linker<'p, 'f> {
+struct Linker<'p> {
     pool: &'p mut Pool,
-    file: &'f File,
+    /// Those of the file.
+    features: Features,
 }
 
-impl<'f> Linker<'_, 'f> {
+impl Linker<'_> {
     /// The symbol with this name, which is added if it is new.
     fn symbol(&mut self, parent: Id, name: &str, kind: Kind) -> Checked<Id> {
         let full_name_bytes = self.pool[parent].full_name_bytes + 1 + name.len();
@@ -81,7 +83,7 @@ impl<'f> Linker<'_, 'f> {
         }))
     }
 
-    fn declare(&mut self, id: Id, body: &'f Message, bodies: &mut Vec<(Id, &'f Message)>) -> Checked<()> {
+    fn declare<'f>(&mut self, id: Id, body: &'f Message, bodies: &mut Vec<(Id, &'f Message)>) -> Checked<()> {
         bodies.push((id, body));
         for (at, message) in body.nested().enumerate() {
             let next = self.pool.symbols.len();
@@ -107,7 +109,7 @@ impl<'f> Linker<'_, 'f> {
             let inner = self.symbol(
                 id,
                 &each.name,
-                if self.file.is_proto3() { Kind::OpenEnum } else { Kind::ClosedEnum },
+                if self.features.of_enum(each).is_open { Kind::OpenEnum } else { Kind::ClosedEnum },
             )?;
             for constant in each.constants.iter().filter(|_| inner == next) {
                 self.pool.numbers.insert((inner, constant.name.clone()), constant.number);
@@ -122,7 +124,10 @@ impl<'f> Linker<'_, 'f> {
             let slot = self.slot(id, field)?;
             self.pool.numbers.insert((id, slot.json_name.clone()), field.number);
             self.pool.numbers.entry((id, field.name.clone())).or_insert(field.number);
-            if field.label == Some(Label::Required) {
+            if slot.is_repeated() || !slot.has_presence {
+                self.pool.symbols[id].never_absent.insert(field.number);
+            }
+            if slot.label == Some(Label::Required) {
                 self.pool.symbols[id].required.push(field.number);
             }
             self.pool.slots.insert((id, field.number), slot);
@@ -147,8 +152,12 @@ impl<'f> Linker<'_, 'f> {
     }
 
     fn slot(&self, scope: Id, field: &Field) -> Checked<Slot> {
+        let features = self.features.of_field(field);
+        let is_delimited = |id: Id| {
+            features.is_delimited && [scope, id].iter().all(|it| self.pool[*it].kind != Kind::MapEntry)
+        };
         let holds = match self.pool.resolve(scope, &field.type_name) {
-            Some(Type::Message(id)) if field.is_group() => Type::Group(id),
+            Some(Type::Message(id)) if field.is_group() || is_delimited(id) => Type::Group(id),
             Some(holds) => holds,
             None => {
                 return Err(fault(
@@ -159,20 +168,23 @@ impl<'f> Linker<'_, 'f> {
                 ));
             }
         };
-        let is_proto3 = self.file.is_proto3();
+        let label = match field.label {
+            Some(Label::Optional) if features.is_required => Some(Label::Required),
+            written => written,
+        };
         Ok(Slot {
             name: field.name.clone(),
             json_name: field.json_name(),
             number: field.number,
-            label: field.label,
+            label,
             holds,
             oneof: field.oneof,
             extension: None,
-            has_presence: !is_proto3
-                || field.label.is_some()
+            has_presence: !features.is_implicit
+                || matches!(label, Some(Label::Required | Label::Repeated))
                 || field.oneof.is_some()
                 || holds.message().is_some(),
-            is_packed: flag(&field.options, "packed").unwrap_or(is_proto3),
+            is_packed: features.is_packed,
             position: self.pool.slots.len(),
         })
     }

@@ -1,4 +1,4 @@
-//! Protobuf schemas in proto2 and proto3, with the texts and verdicts of Confluent's registry.
+//! Protobuf schemas in proto2, proto3 and the editions, with the texts and verdicts of Confluent's registry.
 //!
 //! Texts differ where Confluent's would lose meaning: weak imports, escaped bytes, and a descriptor's groups and options such as `lazy`
 //! are kept. The normal form rounds no number, and keeps zero first in an enum of proto3. Groups are compared like messages. A new schema
@@ -13,6 +13,7 @@ mod compare;
 mod data;
 mod descriptor;
 mod escapes;
+mod features;
 mod files;
 mod linker;
 mod normal_form;
@@ -30,6 +31,7 @@ use std::sync::OnceLock;
 
 use types::{SortedSet, base64};
 
+use crate::data::Notes;
 use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
 pub use data::DataError;
 use linker::Linked;
@@ -67,7 +69,7 @@ impl ProtobufSchema {
     /// Parses a `.proto` file, or a `FileDescriptorProto` in base64. The name of a reference is the name in an `import`.
     ///
     /// # Errors
-    /// If the text or an imported reference is invalid, has an edition, or exceeds a limit: 32 levels of nesting, 1,000 bytes in a full
+    /// If the text or an imported reference is invalid, or exceeds a limit: 32 levels of nesting, 1,000 bytes in a full
     /// name, or 32 MiB for the lines times the longest full name.
     pub fn parse(
         text: &str,
@@ -102,6 +104,19 @@ impl ProtobufSchema {
     pub fn normalized(&self) -> String {
         let text = printer::print(&normal_form::normalize(&self.linked), Extensions::Printed);
         if text.is_empty() { self.canonical() } else { text }
+    }
+
+    /// A text that is equal for the normal forms that registries give one schema. These differ in how they merge custom options, and
+    /// in the order of negative constants.
+    pub fn comparable_normal_form(&self) -> String {
+        fn drop_enums(message: &mut tree::Message) {
+            message.enums.clear();
+            message.messages.iter_mut().chain(&mut message.implied).for_each(drop_enums);
+        }
+        // The second part tells a normal form from the texts that only have that form, whose messages can have other indexes.
+        let mut layout = self.linked.file.clone();
+        drop_enums(&mut layout.body);
+        self.normalized() + &printer::print(&layout, Extensions::Ignored)
     }
 
     /// The text for `format=ignore_extensions`: without extensions and custom options.
@@ -155,8 +170,14 @@ impl ProtobufSchema {
     ///
     /// # Errors
     /// If there is no such message, or the data is damaged, is nested more than 100 deep, or has more JSON than 16 MiB plus 16 times its size.
-    pub fn decode(&self, indexes: &[i32], data: &[u8], json: &mut String) -> Result<(), DataError> {
-        data::decode(&self.linked.pool, self.message(indexes)?, data, json)
+    pub(crate) fn decode(
+        &self,
+        indexes: &[i32],
+        data: &[u8],
+        json: &mut String,
+        notes: &Notes<'_>,
+    ) -> Result<(), DataError> {
+        data::decode(&self.linked.pool, self.message(indexes)?, data, json, notes)
     }
 
     /// Appends the bytes of `json` as the message with these indexes. After an error, `data` is unchanged.

@@ -5,6 +5,7 @@ use std::mem;
 
 use types::{ColdSort, SortedMap};
 
+use super::features::FEATURES;
 use super::linker::Linked;
 use super::pool::{Id, Pool, Slot, Type};
 use super::scalar::Scalar;
@@ -115,6 +116,12 @@ impl Scope<'_> {
     }
 
     fn options(self, options: &mut Vec<Setting>) {
+        // A descriptor has all features in one option.
+        let set = options.extract_if(.., |option| option.name == FEATURES);
+        let members = Vec::from_iter(set.flat_map(|option| option.whole_value().into_members()));
+        if !members.is_empty() {
+            options.push(Setting::new(FEATURES, Value::Message(members)));
+        }
         let mut extensions = Assignments::new();
         for option in mem::take(options) {
             match self.extension(&option.name) {

@@ -3,7 +3,7 @@
 use std::iter;
 use std::ops::Index;
 
-use types::SortedMap;
+use types::{SortedMap, SortedSet};
 
 use super::scalar::Scalar;
 use super::setting::extension_name;
@@ -42,6 +42,8 @@ pub(super) struct Symbol {
     pub oneofs: Vec<String>,
     /// The numbers of the required fields.
     pub required: Vec<i32>,
+    /// The numbers of the fields that have a value without any bytes: lists, maps, and the fields without presence.
+    pub never_absent: SortedSet<i32>,
     /// For an extension, its key in [`Pool::slots`].
     pub extends: Option<(Id, i32)>,
 }
@@ -53,7 +55,7 @@ pub(super) enum Kind {
     Message,
     /// A message with the fields 1 and 2.
     MapEntry,
-    /// An enum of proto3, whose fields take any number.
+    /// An enum whose fields take any number.
     OpenEnum,
     ClosedEnum,
     Extension,
@@ -65,7 +67,7 @@ pub(super) struct Slot {
     pub name: String,
     pub json_name: String,
     pub number: i32,
-    /// The label as it is written.
+    /// The label as it is written, or as a feature sets it.
     pub label: Option<Label>,
     pub holds: Type,
     /// An index into [`Symbol::oneofs`].

@@ -44,6 +44,11 @@ impl Value {
         if let Self::List(items) = self { items } else { slice::from_ref(self) }
     }
 
+    /// The members of a message; none for another value.
+    pub fn into_members(self) -> Vec<(String, Self)> {
+        if let Self::Message(members) = self { members } else { Vec::new() }
+    }
+
     pub fn into_items(self) -> Vec<Self> {
         if let Self::List(items) = self { items } else { vec![self] }
     }

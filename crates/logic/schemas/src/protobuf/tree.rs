@@ -15,6 +15,8 @@ pub(super) const NESTING_MAX: usize = 32;
 pub(super) struct File {
     /// `proto2`, `proto3`, or empty, which means proto2.
     pub syntax: String,
+    /// Whether the file has no syntax and sets a feature, which makes it a file of an edition.
+    pub has_features: bool,
     pub package: String,
     pub imports: Vec<(Import, String)>,
     /// The options, types and extensions at the top level.

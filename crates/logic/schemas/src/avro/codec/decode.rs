@@ -3,13 +3,15 @@
 //! Every value prints at least one character. So the limit of the text also bounds the time, even for a huge count of
 //! items that take no bytes.
 
+use std::fmt::Debug;
+
 use super::logical::Logical;
 use super::plan::{Form, Union};
 use super::reader::Reader;
 use super::scalars::{print_bytes, print_float, print_integer};
 use super::{AvroCodec, JsonStyle, deeper};
 use crate::avro::model::{Kind, Record, TypeId};
-use crate::data::{Checked, Fault};
+use crate::data::{Checked, Fault, Note, Notes};
 use crate::json::Quoted;
 
 const TEXT_BYTES_AT_LEAST: usize = 2 << 20;
@@ -18,13 +20,13 @@ const TEXT_BYTES_MAX: usize = 64 << 20;
 
 impl AvroCodec {
     /// Appends the value in `data` to `json`. An error can leave a part of the text there.
-    pub fn decode(&self, data: &[u8], style: JsonStyle, json: &mut String) -> Checked {
+    pub fn decode(&self, data: &[u8], style: JsonStyle, json: &mut String, notes: &Notes<'_>) -> Checked {
         let bytes_max =
             data.len().saturating_mul(TEXT_BYTES_PER_BYTE).clamp(TEXT_BYTES_AT_LEAST, TEXT_BYTES_MAX);
         let mut decoder =
-            Decoder { codec: self, style, reader: Reader(data), start: json.len(), bytes_max, json };
+            Decoder { codec: self, style, reader: Reader(data), start: json.len(), bytes_max, json, notes };
         if self.is_only_bytes() {
-            print_bytes(data, decoder.logical(self.root), decoder.json);
+            decoder.bytes(data, decoder.logical(self.root));
             return decoder.check_length();
         }
         decoder.value(self.root, 0)?;
@@ -39,28 +41,29 @@ impl AvroCodec {
     }
 }
 
-struct Decoder<'a> {
+struct Decoder<'a, 'n> {
     codec: &'a AvroCodec,
     style: JsonStyle,
     reader: Reader<'a>,
     json: &'a mut String,
+    notes: &'a Notes<'n>,
     /// Where the text of this record begins in `json`.
     start: usize,
     bytes_max: usize,
 }
 
-impl Decoder<'_> {
+impl Decoder<'_, '_> {
     fn value(&mut self, id: TypeId, depth: usize) -> Checked {
         let (plan, logical) = (&self.codec.plans[id], self.logical(id));
         match &self.codec.types[id].kind {
             Kind::Null => self.json.push_str("null"),
             Kind::Boolean => self.json.push_str(if self.reader.boolean()? { "true" } else { "false" }),
-            Kind::Int => print_integer(self.reader.int()?.into(), logical, self.json),
-            Kind::Long => print_integer(self.reader.long()?, logical, self.json),
-            Kind::Float => print_float(f32::from_le_bytes(self.reader.array()?), self.json),
-            Kind::Double => print_float(f64::from_le_bytes(self.reader.array()?), self.json),
-            Kind::Bytes => print_bytes(self.reader.bytes()?, logical, self.json),
-            Kind::Fixed(size) => print_bytes(self.reader.fixed(*size as usize)?, logical, self.json),
+            Kind::Int => self.reader.int().map(|it| self.integer(it.into(), logical))?,
+            Kind::Long => self.reader.long().map(|it| self.integer(it, logical))?,
+            Kind::Float => self.reader.array().map(|it| self.float(f32::from_le_bytes(it)))?,
+            Kind::Double => self.reader.array().map(|it| self.float(f64::from_le_bytes(it)))?,
+            Kind::Bytes => self.reader.bytes().map(|it| self.bytes(it, logical))?,
+            Kind::Fixed(size) => self.reader.fixed(*size as usize).map(|it| self.bytes(it, logical))?,
             Kind::String => Quoted(self.reader.string()?).append_to(self.json),
             Kind::Enum(it) => {
                 Quoted(self.reader.one_of(&it.symbols, "symbol of the enum")?.as_str()).append_to(self.json)
@@ -71,6 +74,25 @@ impl Decoder<'_> {
             Kind::Union(branches) => self.union(branches, &plan.union, depth)?,
         }
         self.check_length()
+    }
+
+    fn integer(&mut self, number: i64, logical: Option<Logical>) {
+        if logical.is_some() {
+            self.notes.add(self.json, || Note::Integer(number));
+        }
+        print_integer(number, logical, self.json);
+    }
+
+    fn float(&mut self, number: impl Debug + Copy + Into<f64>) {
+        if !f64::is_finite(number.into()) {
+            self.notes.add(self.json, || Note::Quoted);
+        }
+        print_float(number, self.json);
+    }
+
+    fn bytes(&mut self, bytes: &[u8], logical: Option<Logical>) {
+        self.notes.add(self.json, || Note::Bytes(bytes.to_vec()));
+        print_bytes(bytes, logical, self.json);
     }
 
     fn logical(&self, id: TypeId) -> Option<Logical> {
@@ -128,6 +150,9 @@ impl Decoder<'_> {
         let plan = &self.codec.plans[id];
         if plan.form == Form::Null || self.style == JsonStyle::Plain && !self.is_ambiguous(id, union) {
             let (reader, start) = (self.reader.clone(), self.json.len());
+            if plan.form != Form::Null && union.has_several_besides_null() {
+                self.notes.add(self.json, || Note::Branch(plan.label.clone()));
+            }
             self.value(id, depth)?;
             let has_usual_form = self.json[start..].starts_with('"') == (plan.form == Form::Text);
             if has_usual_form || !union.has_several_numbers_or_texts() {
@@ -135,8 +160,9 @@ impl Decoder<'_> {
             }
             // A scalar such as "NaN" could be taken for another branch, so it is printed again in a wrapper.
             self.reader = reader;
-            self.json.truncate(start);
+            self.notes.truncate(self.json, start);
         }
+        self.notes.add(self.json, || Note::Wrapper);
         self.json.push('{');
         Quoted(&plan.label).append_to(self.json);
         self.json.push(':');

@@ -15,7 +15,9 @@ use super::AvroSchema;
 use super::model::{Kind, TypeId, Types};
 use crate::data::{Checked, Fault};
 use crate::json::DEPTH_MAX;
-use plan::Plan;
+use logical::Logical;
+use plan::{Form, Plan};
+pub use time::TimeType;
 
 /// How Avro's values look in JSON. In both styles, bytes are a string with one character from U+0000 to U+00FF for each,
 /// and `"NaN"`, `"Infinity"` and `"-Infinity"` are strings.
@@ -29,7 +31,7 @@ pub enum JsonStyle {
     ///   of the declared precision are `"0x…"`.
     /// - Dates, times and timestamps are as in RFC 3339, or Avro's numbers outside its range. Input may always be a number.
     /// - A `uuid` of 16 bytes has its usual text.
-    /// - Input may leave out fields that have a default.
+    /// - Input may leave out fields that have a default, and may have bytes as an array of numbers.
     #[default]
     Plain,
     /// The JSON encoding of Avro's specification: each value of a union except null is wrapped, as in `{"string":"a"}`,
@@ -54,6 +56,20 @@ impl AvroCodec {
     /// The full name, if the schema is a record.
     pub fn record_name(&self) -> Option<&str> {
         matches!(self.types[self.root].kind, Kind::Record(_)).then(|| &*self.plans[self.root].label)
+    }
+
+    pub fn time_type(&self, field: &str) -> Option<TimeType> {
+        let Kind::Record(record) = &self.types[self.root].kind else { return None };
+        let id = record.field(field)?.type_id;
+        let branches = match &self.types[id].kind {
+            Kind::Union(branches) => &branches[..],
+            _ => std::slice::from_ref(&id),
+        };
+        let mut plans = branches.iter().map(|id| &self.plans[*id]).filter(|plan| plan.form != Form::Null);
+        match (plans.next()?.logical, plans.next()) {
+            (Some(Logical::Time(time)), None) => Some(time),
+            _ => None,
+        }
     }
 
     fn is_only_bytes(&self) -> bool {

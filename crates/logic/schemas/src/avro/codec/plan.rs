@@ -39,6 +39,8 @@ pub struct Union {
     indexes: SortedMap<Arc<str>, Option<usize>>,
     /// The indexes and forms of the branches, in the order in which plain input tries them.
     order: Vec<(usize, Form)>,
+    /// The indexes of the branches `bytes` and `fixed`, which also take an array of numbers.
+    binary: Vec<usize>,
     /// The number of branches of each form.
     counts: [u32; Form::Object as usize + 1],
 }
@@ -107,6 +109,9 @@ impl Union {
         for (index, &id) in branches.iter().enumerate() {
             union.order.push((index, plans[id].form));
             union.counts[plans[id].form as usize] += 1;
+            if matches!(types[id].kind, Kind::Bytes | Kind::Fixed(_)) {
+                union.binary.push(index);
+            }
             if let Some(name) = types[id].name() {
                 union
                     .indexes
@@ -140,7 +145,12 @@ impl Union {
             .order
             .iter()
             .filter(move |it| it.1 != form && it.1.is_number_or_text() && form.is_number_or_text());
-        own.chain(others).map(|it| it.0)
+        let binary = if form == Form::Array { &self.binary[..] } else { &[] };
+        own.chain(others).map(|it| it.0).chain(binary.iter().copied())
+    }
+
+    pub fn has_several_besides_null(&self) -> bool {
+        self.order.len() - self.counts[Form::Null as usize] as usize > 1
     }
 
     pub fn has_several(&self, form: Form) -> bool {

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use super::logical::Logical;
 use crate::avro::model::Kind;
-use crate::data::{Fault, varint};
+use crate::data::{Fault, byte_array, varint};
 use crate::json::{Comments, Decimal, Json, Quoted, excerpt, listed};
 
 pub fn print_integer(number: i64, logical: Option<Logical>, json: &mut String) {
@@ -85,6 +85,7 @@ fn float<T: FromStr + Copy + Into<f64>>(value: &Json) -> Option<T> {
 
 fn bytes(value: &Json, logical: Option<Logical>) -> Option<Vec<u8>> {
     match (value, logical) {
+        (Json::Array(_), _) => byte_array(value),
         (Json::Number(digits), Some(Logical::Decimal(decimal))) => decimal.parse(digits),
         (Json::String(text), Some(Logical::Decimal(decimal))) => match Json::parse(text, Comments::Refused) {
             Ok(Json::Number(digits)) => decimal.parse(&digits),

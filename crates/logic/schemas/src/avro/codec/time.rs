@@ -5,7 +5,9 @@ use std::fmt::Write;
 use types::calendar::{DAY_SECONDS, Date, DateTime};
 use types::rfc3339;
 
-/// The number in a variant is the count of digits after the second: 3 if the unit is a millisecond.
+use crate::data;
+
+/// A logical type for dates or times. Its number is the count of digits after the second: 3 if the unit is a millisecond.
 #[derive(Clone, Copy, Debug)]
 pub enum TimeType {
     /// Days since 1970.
@@ -44,7 +46,7 @@ impl TimeType {
         let (time, digits) = match self {
             Self::Date => return rfc3339::days(text),
             Self::OfDay(digits) => (rfc3339::time_of_day(text)?, digits),
-            Self::Utc(digits) => (rfc3339::instant(text)?, digits),
+            Self::Utc(digits) => (data::instant(text)?, digits),
             Self::Local(digits) => (rfc3339::local(text)?, digits),
         };
         let unit_nanos = 10_i64.pow(9 - digits);

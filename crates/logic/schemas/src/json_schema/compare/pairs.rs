@@ -5,6 +5,7 @@
 
 use types::{SortedMap, SortedSet};
 
+use crate::data::Steps;
 use crate::json_schema::Policy;
 use crate::json_schema::model::{Node, NodeId, followed};
 use crate::json_schema::pattern::Pattern;
@@ -100,14 +101,12 @@ impl<'a> Pairs<'a> {
         if self.is_exhausted() {
             return None;
         }
-        if !self.patterns.contains_key(source) {
-            self.spend(Pattern::steps_to_compile(source));
-            self.patterns.insert(source, Pattern::compile(source));
-        }
         self.spend(1 + source.len() / 16);
-        let pattern = self.patterns.get(source)?.as_ref()?;
-        self.steps_left = self.steps_left.saturating_sub(name.len() * pattern.steps_per_byte());
-        (!self.is_exhausted()).then(|| pattern.regex.is_match(name))
+        let mut steps = Steps(self.steps_left);
+        let pattern = self.patterns.entry(source).or_insert_with(|| Pattern::compile(source, &mut steps));
+        let occurs = pattern.as_ref().and_then(|pattern| pattern.occurs_in(name, &mut steps).ok());
+        self.steps_left = steps.0;
+        occurs
     }
 
     pub fn spend(&mut self, steps: usize) {

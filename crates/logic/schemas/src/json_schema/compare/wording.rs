@@ -122,7 +122,7 @@ pub fn explain(
         Problem::Pattern(pattern) => (
             format!(
                 "it is unknown whether {} in \"patternProperties\" applies to {it}: the expression is too large, or has \
-                 unsupported syntax such as look-around",
+                 unknown syntax",
                 quoted(pattern)
             ),
             "first register a version that only simplifies the expression".to_owned(),

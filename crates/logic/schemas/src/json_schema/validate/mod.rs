@@ -1,29 +1,43 @@
 //! Checks a JSON value against a schema, and stops at the first mistake.
 //!
-//! `format` and the `content…` keywords are only annotations, and `$vocabulary` has no effect.
+//! `format` and `default` apply only on request. The `content…` keywords are only annotations, and `$vocabulary` has no effect.
 
 mod assertions;
+mod defaults;
 mod parts;
 
 use super::constraints::{Applicator, Constraints, Id, Resource};
-use crate::data::{Checked, Fault, Steps};
+use crate::data::{Checked, Fault, InputRules, Steps};
 use crate::json::{DEPTH_MAX, Json, quoted};
+use defaults::Missing;
+pub use defaults::completed;
 
 /// The most schemas inside each other. A recursive schema usually takes up to three for each level of the value.
 const LEVELS_MAX: usize = 3 * DEPTH_MAX + 32;
 
-/// Checks `value`, whose members are sorted.
-pub fn validate(constraints: &Constraints, value: &Json, steps: Steps) -> Checked {
-    Walk { constraints, steps, scope: Vec::new(), evaluated: Vec::new() }.schema(0, value)
+/// Checks `value`, whose members are sorted, and returns the defaults that the rules add to it.
+pub fn validate<'a>(
+    constraints: &'a Constraints,
+    value: &Json,
+    rules: InputRules,
+    steps: Steps,
+) -> Checked<Vec<Missing<'a>>> {
+    let mut walk =
+        Walk { constraints, rules, steps, scope: Vec::new(), evaluated: Vec::new(), missing: Vec::new() };
+    walk.schema(0, value)?;
+    Ok(walk.missing)
 }
 
 struct Walk<'a> {
     constraints: &'a Constraints,
+    rules: InputRules,
     steps: Steps,
     /// The resource of each schema on the way from the root.
     scope: Vec<Resource>,
     /// The positions of items or members that have passed a schema. Each schema owns what was added since it began.
     evaluated: Vec<usize>,
+    /// The defaults of the schemas that have not failed.
+    missing: Vec<Missing<'a>>,
 }
 
 impl Walk<'_> {
@@ -38,12 +52,17 @@ impl Walk<'_> {
         for assertion in &schema.assertions {
             assertions::check(assertion, value, &mut self.steps)?;
         }
+        let missing_before = self.missing.len();
+        if self.rules.applies_formats_and_defaults {
+            self.format_and_defaults(id, value)?;
+        }
         self.scope.push(schema.resource);
         let mut result = Ok(());
         for applicator in &schema.applicators {
             result = self.apply(applicator, value, start);
             if result.is_err() {
                 self.evaluated.truncate(start);
+                self.missing.truncate(missing_before);
                 break;
             }
         }
@@ -59,7 +78,8 @@ impl Walk<'_> {
             (Dynamic(anchor, id), _) => self.dynamic(anchor, *id, value),
             (Unresolved(uri), _) => Err(unresolved(uri)),
             (AnyOf(ids), _) => {
-                let enough = if self.constraints.has_unevaluated { ids.len() } else { 1 };
+                let needs_all = self.constraints.has_unevaluated || self.rules.applies_formats_and_defaults;
+                let enough = if needs_all { ids.len() } else { 1 };
                 self.alternatives(ids, enough, value).map(drop)
             }
             (OneOf(ids), _) => match self.alternatives(ids, 2, value)? {

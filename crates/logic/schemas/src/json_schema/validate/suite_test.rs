@@ -21,7 +21,9 @@ fn values_get_the_verdicts_of_the_official_suite() {
             for value in values.as_array().unwrap() {
                 count += 1;
                 match (
-                    codec.as_ref().map(|codec| codec.encode(&value.to_string(), &mut Vec::new())),
+                    codec
+                        .as_ref()
+                        .map(|codec| codec.encode(&value.to_string(), Default::default(), &mut Vec::new())),
                     is_valid,
                 ) {
                     (Ok(Ok(())), true) | (Ok(Err(DataError::Invalid { .. })), false) => {}

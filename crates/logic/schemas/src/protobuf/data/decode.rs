@@ -6,6 +6,7 @@ use types::{ColdSort, SortedMap, base64};
 
 use super::well_known::{Form, form, has_null};
 use super::{DataError, TYPE, UNKNOWN, below, packed_type};
+use crate::data::{Note, Notes};
 use crate::json::Quoted;
 use crate::protobuf::pool::{Id, Pool, Slot, Type};
 use crate::protobuf::scalar::Scalar;
@@ -17,22 +18,29 @@ const JSON_BYTES_PER_BYTE: usize = 16;
 
 type Printed = Result<(), DataError>;
 
-pub(in crate::protobuf) fn decode(pool: &Pool, message: Id, data: &[u8], json: &mut String) -> Printed {
+pub(in crate::protobuf) fn decode(
+    pool: &Pool,
+    message: Id,
+    data: &[u8],
+    json: &mut String,
+    notes: &Notes<'_>,
+) -> Printed {
     let start = json.len();
     let end_max = start + JSON_BYTES_MAX + JSON_BYTES_PER_BYTE * data.len();
-    Decoder { pool, depth: 0, end_max }
+    Decoder { pool, notes, depth: 0, end_max }
         .message(message, &[Item::sized(0, data)], json)
         .inspect_err(|_| json.truncate(start))
 }
 
 #[derive(Clone, Copy)]
-struct Decoder<'a> {
+struct Decoder<'a, 'n> {
     pool: &'a Pool,
+    notes: &'a Notes<'n>,
     depth: usize,
     end_max: usize,
 }
 
-impl Decoder<'_> {
+impl Decoder<'_, '_> {
     fn message(mut self, id: Id, occurrences: &[Item<'_>], out: &mut String) -> Printed {
         self.depth = below(self.depth)?;
         let Some(form) = form(self.pool, id) else {
@@ -59,16 +67,22 @@ impl Decoder<'_> {
     /// Prints the rest of an object that has begun.
     fn members(self, id: Id, occurrences: &[Item<'_>], out: &mut String) -> Printed {
         let (items, unknown) = self.sorted(id, occurrences)?;
-        for own in items.chunk_by(|first, second| first.number == second.number) {
-            let slot = &self.pool.slots[&(id, own[0].number)];
-            let is_empty_list = slot.can_be_packed()
-                && own.iter().all(|item| item.wire_type == WireType::Sized && item.is_empty());
-            if is_empty_list || (!slot.has_presence && own.last().is_some_and(Item::is_empty)) {
-                continue;
-            }
+        let mut written = items.chunk_by(|first, second| first.number == second.number).peekable();
+        let mut never_absent = self.pool[id].never_absent.iter().copied().peekable();
+        while let Some(number) =
+            written.peek().map(|own| own[0].number).into_iter().chain(never_absent.peek().copied()).min()
+        {
+            never_absent.next_if_eq(&number);
+            let own = written.next_if(|own| own[0].number == number).unwrap_or_default();
+            let slot = &self.pool.slots[&(id, number)];
+            let is_empty_list = |item: &Item<'_>| item.wire_type == WireType::Sized && item.is_empty();
             match slot.extension {
+                Some(_) if slot.can_be_packed() && own.iter().all(is_empty_list) => continue,
                 Some(extension) => key(out, &format!("[{}]", self.pool.full_name(extension))),
                 None => key(out, &slot.json_name),
+            }
+            if own.is_empty() {
+                self.notes.add(out, || Note::Unset);
             }
             self.field(slot, own, out).map_err(|error| error.inside(&slot.name))?;
         }
@@ -176,19 +190,30 @@ impl Decoder<'_> {
             Type::Message(id) | Type::Group(id) => return self.message(id, occurrences, out),
             Type::Enum(_) if has_null(self.pool, slot.holds) => out.push_str("null"),
             Type::Enum(id) => match self.pool.constants.get(&(id, item.bits as i32)) {
-                Some(name) => put(out, &Quoted(name)),
+                Some(name) => {
+                    self.notes.add(out, || Note::Integer((item.bits as i32).into()));
+                    put(out, &Quoted(name));
+                }
                 None => put(out, &(item.bits as i32)),
             },
             Type::Scalar(Scalar::String) => put(out, &Quoted(item.text()?)),
-            Type::Scalar(Scalar::Bytes) => put(out, &Quoted(&base64::encode(item.bytes))),
+            Type::Scalar(Scalar::Bytes) => {
+                self.notes.add(out, || Note::Bytes(item.bytes.to_vec()));
+                put(out, &Quoted(&base64::encode(item.bytes)));
+            }
             Type::Scalar(scalar) => match scalar.text(item.bits).as_str() {
-                "inf" => put(out, &Quoted("Infinity")),
-                "-inf" => put(out, &Quoted("-Infinity")),
-                text if scalar.is_long() || text == "NaN" => put(out, &Quoted(text)),
+                "inf" => self.quoted_number("Infinity", out),
+                "-inf" => self.quoted_number("-Infinity", out),
+                text if scalar.is_long() || text == "NaN" => self.quoted_number(text, out),
                 text => out.push_str(text),
             },
         }
         Ok(())
+    }
+
+    fn quoted_number(self, text: &str, out: &mut String) {
+        self.notes.add(out, || Note::Quoted);
+        Quoted(text).append_to(out);
     }
 
     fn any(self, items: &[Item<'_>], out: &mut String) -> Printed {
@@ -223,7 +248,7 @@ fn end_object(out: &mut String, unknown: &[u8]) {
 
 fn key(out: &mut String, name: &str) {
     comma(out);
-    put(out, &Quoted(name));
+    Quoted(name).append_to(out);
     out.push(':');
 }
 

@@ -5,6 +5,7 @@ use types::base64;
 
 use super::well_known::{Form, form, has_null};
 use super::{DataError, TYPE, UNKNOWN, below, packed_type};
+use crate::data::byte_array;
 use crate::json::{Comments, Json};
 use crate::protobuf::pool::{Id, Kind, Pool, ROOT, Slot, Type};
 use crate::protobuf::scalar::Scalar;
@@ -66,7 +67,7 @@ impl Encoder<'_> {
             if *value == Json::Null && (slot.is_repeated() || !has_null(self.pool, slot.holds)) {
                 continue;
             }
-            if fields.insert(slot.number, (slot, value)).is_some() {
+            if fields.insert(slot.number, (slot, name, value)).is_some() {
                 return Err(format!("the field '{}' is given twice", slot.name).into());
             }
             if let Some(other) = slot.oneof.and_then(|oneof| oneofs.insert(oneof, name)) {
@@ -81,8 +82,8 @@ impl Encoder<'_> {
                 format!("the required field '{}' is missing", self.pool.slots[&(id, *number)].name).into()
             );
         }
-        for (slot, value) in fields.into_values() {
-            self.field(slot, value, out).map_err(|error| error.inside(&slot.name))?;
+        for (slot, name, value) in fields.into_values() {
+            self.field(slot, value, out).map_err(|error| error.inside(name))?;
         }
         out.extend(unknown);
         Ok(())
@@ -185,7 +186,8 @@ fn object(json: &Json) -> Result<&[(String, Json)], DataError> {
 }
 
 fn bytes(json: &Json) -> Result<Vec<u8>, DataError> {
-    json.as_str().and_then(base64::decode_any).ok_or_else(|| expected("bytes in base64", json))
+    let bytes = json.as_str().map_or_else(|| byte_array(json), base64::decode_any);
+    bytes.ok_or_else(|| expected("bytes in base64", json))
 }
 
 fn expected(what: &str, found: &Json) -> DataError {

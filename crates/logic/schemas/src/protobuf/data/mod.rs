@@ -1,4 +1,4 @@
-//! Records as JSON and back, by Protobuf's JSON mapping.
+//! Records as JSON and back, by Protobuf's JSON mapping. A field that cannot be absent is printed, also if it is zero or empty.
 //!
 //! The mapping has no place for fields that the schema lacks. So that they are not lost, their bytes become the member `@unknown`.
 

@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use types::calendar::DateTime;
-use types::rfc3339;
 
+use crate::data::instant;
 use crate::protobuf::pool::{Id, Pool, ROOT, Type};
 use crate::protobuf::tree::camel_case;
 use crate::protobuf::wire::{self, Item};
@@ -116,7 +116,7 @@ impl TextForm {
 }
 
 fn timestamp(text: &str) -> Option<(i64, i64)> {
-    let time = rfc3339::strict_instant(text)?;
+    let time = instant(text)?;
     (time.is_exact && TIMESTAMP_SECONDS.contains(&time.seconds)).then_some((time.seconds, time.nanos))
 }
 

@@ -17,6 +17,11 @@ const GROUP: i64 = 10;
 const MESSAGE: i64 = 11;
 const ENUM: i64 = 14;
 
+/// The syntax of every edition.
+const EDITIONS: &str = "editions";
+/// A value of `Edition`. The edition 2024 has the same defaults for data.
+const EDITION_2023: i64 = 1000;
+
 /// The built-in message with the options of a `File`, a `Field` and so on.
 fn options_of(owner: &str) -> Id {
     POOL.inside(ROOT, &format!("google.protobuf.{owner}Options"))

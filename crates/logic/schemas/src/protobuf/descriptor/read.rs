@@ -1,7 +1,7 @@
 //! Turns a descriptor into a file. The entries of maps stay messages, because the serializer's indexes count them.
 
-use super::GROUP;
 use super::read_options::options;
+use super::{EDITIONS, GROUP};
 use crate::SchemaError;
 use crate::protobuf::printer::{self, Extensions};
 use crate::protobuf::scalar::SCALARS;
@@ -31,11 +31,8 @@ pub(in crate::protobuf) fn read(bytes: &[u8]) -> Checked<File> {
 }
 
 fn file(items: &[Item<'_>]) -> Read<File> {
-    if last(items, 12).bytes == b"editions" {
-        return Err(parser::NO_EDITIONS);
-    }
     let mut file = File {
-        syntax: word(items, 12)?,
+        syntax: Some(word(items, 12)?).filter(|syntax| syntax != EDITIONS).unwrap_or_default(),
         package: word(items, 2)?,
         services: each(items, 6, &service)?,
         ..File::default()

@@ -5,12 +5,13 @@ use std::mem;
 use types::SortedSet;
 
 use super::write_options::{default_text, write_field};
-use super::{ENUM, GROUP, MESSAGE, options_of};
+use super::{EDITION_2023, EDITIONS, ENUM, GROUP, MESSAGE, options_of};
 use crate::SchemaError;
 use crate::protobuf::built_in::POOL;
+use crate::protobuf::features::{self, FEATURES};
 use crate::protobuf::linker::{Linked, fault};
 use crate::protobuf::pool::{Id, Pool, ROOT, Type};
-use crate::protobuf::setting::{Setting, setting};
+use crate::protobuf::setting::{Setting, Value, setting};
 use crate::protobuf::tree::{Enum, Field, Import, Label, Message, Service, Span, Spans};
 use crate::protobuf::wire::Item;
 
@@ -40,6 +41,9 @@ pub(in crate::protobuf) fn write(linked: &Linked) -> (Vec<u8>, Option<SchemaErro
     writer.options(8, "File", &file.body.options);
     if file.is_proto3() {
         writer.text(12, &file.syntax);
+    } else if file.has_features {
+        writer.text(12, EDITIONS);
+        writer.number(14, EDITION_2023);
     }
     (writer.out, writer.fault)
 }
@@ -196,9 +200,11 @@ impl Writer<'_> {
                 ),
                 None => (&*POOL, ROOT, POOL.member(options_of(owner), ROOT, &option.name)),
             };
-            if slot.is_some_and(|slot| {
-                write_field(pool, scope, slot, &option.whole_value(), &mut bytes).is_none()
-            }) {
+            let value = match option.name.as_str() {
+                FEATURES => Value::Message(features::standard(option)),
+                _ => option.whole_value(),
+            };
+            if slot.is_some_and(|slot| write_field(pool, scope, slot, &value, &mut bytes).is_none()) {
                 self.refuse(&option.name, "the value does not fit the type of the option");
             }
         }

@@ -12,6 +12,7 @@ const SHARING_RANGES_MAX: usize = 8;
 impl Tokens<'_> {
     /// Adds the next statement to a message or to the body of a file.
     pub fn statement(&mut self, parent: &mut Message, depth: usize) -> Checked<()> {
+        self.skip_visibility();
         if self.next == "option" {
             parent.options.push(self.option_statement(depth)?);
         } else if self.eat("message") {
@@ -29,9 +30,19 @@ impl Tokens<'_> {
         } else if self.eat("extensions") {
             parent.extension_ranges.push(self.extension_ranges(depth)?);
         } else {
-            parent.fields.push(self.field(&mut parent.implied, depth)?);
+            parent.fields.push(self.labelled_field(&mut parent.implied, depth)?);
         }
         Ok(())
+    }
+
+    /// `export` and `local` only restrict what other files can use.
+    pub fn skip_visibility(&mut self) {
+        if self.is_edition
+            && matches!(self.next, "export" | "local")
+            && matches!(self.second(), "message" | "enum")
+        {
+            self.take();
+        }
     }
 
     fn message(&mut self, name: String, depth: usize) -> Checked<Message> {
@@ -47,7 +58,7 @@ impl Tokens<'_> {
         let mut extend = Extend { extendee: self.dotted_name()?, fields: Vec::new() };
         self.require("{")?;
         while self.has_statement()? {
-            extend.fields.push(self.field(&mut parent.implied, depth)?);
+            extend.fields.push(self.labelled_field(&mut parent.implied, depth)?);
         }
         parent.extends.push(extend);
         Ok(())
@@ -69,6 +80,12 @@ impl Tokens<'_> {
         }
         parent.oneofs.push(oneof);
         Ok(())
+    }
+
+    /// A field outside of a oneof. In an edition, it gets the label that its descriptor has.
+    fn labelled_field(&mut self, implied: &mut Vec<Message>, depth: usize) -> Checked<Field> {
+        let field = self.field(implied, depth)?;
+        Ok(Field { label: field.label.or(self.is_edition.then_some(Label::Optional)), ..field })
     }
 
     fn field(&mut self, implied: &mut Vec<Message>, depth: usize) -> Checked<Field> {
@@ -166,6 +183,10 @@ impl Tokens<'_> {
         while spans.is_empty() || self.eat(",") {
             if self.is_at_string() {
                 spans.push(Span::Name(self.string()?));
+                continue;
+            }
+            if self.is_edition && self.is_at_name() {
+                spans.push(Span::Name(self.name()?));
                 continue;
             }
             let first = self.integer(lowest, highest)?;

@@ -8,21 +8,21 @@ use super::Checked;
 use super::tree::{File, Import, Method, Service, Side};
 use tokens::Tokens;
 
-pub(super) const NO_EDITIONS: &str =
-    "Protobuf editions are not supported: use the syntax \"proto3\" or \"proto2\"";
-
 pub(super) fn parse(text: &str) -> Checked<File> {
     let (mut tokens, mut file) = (Tokens::new(text), File::default());
     if tokens.eat("syntax") {
-        file.syntax = syntax(&mut tokens)?;
+        file.syntax = version(&mut tokens, "syntax", ["proto3", "proto2"])?;
+    } else if tokens.eat("edition") {
+        version(&mut tokens, "edition", ["2023", "2024"])?;
+        tokens.is_edition = true;
     }
     loop {
+        tokens.skip_visibility();
         match tokens.next {
-            "" => return Ok(file),
+            "" => return Ok(File { has_features: tokens.has_features && file.syntax.is_empty(), ..file }),
             ";" => _ = tokens.take(),
-            "edition" => return Err(tokens.error(NO_EDITIONS)),
             "package" if file.package.is_empty() => file.package = package(&mut tokens)?,
-            "import" => file.imports.push(import(&mut tokens)?),
+            "import" => file.imports.extend(import(&mut tokens)?),
             "service" => file.services.push(service(&mut tokens)?),
             "option" | "message" | "enum" | "extend" => tokens.statement(&mut file.body, 0)?,
             _ => return Err(tokens.expected("message, enum, import, option, extend or service")),
@@ -30,14 +30,15 @@ pub(super) fn parse(text: &str) -> Checked<File> {
     }
 }
 
-fn syntax(tokens: &mut Tokens<'_>) -> Checked<String> {
+fn version(tokens: &mut Tokens<'_>, keyword: &str, [first, second]: [&str; 2]) -> Checked<String> {
     tokens.require("=")?;
-    let (start, syntax) = (*tokens, tokens.string()?);
+    let start = *tokens;
+    let version = tokens.string()?;
     tokens.require(";")?;
-    match syntax.as_str() {
-        "proto2" | "proto3" => Ok(syntax),
-        _ => Err(start.error("the syntax must be \"proto3\" or \"proto2\"")),
+    if version != first && version != second {
+        return Err(start.error(&format!("the {keyword} must be {first:?} or {second:?}")));
     }
+    Ok(version)
 }
 
 fn package(tokens: &mut Tokens<'_>) -> Checked<String> {
@@ -51,13 +52,15 @@ fn package(tokens: &mut Tokens<'_>) -> Checked<String> {
     Ok(parts.join("."))
 }
 
-fn import(tokens: &mut Tokens<'_>) -> Checked<(Import, String)> {
+/// `None` for an import of only options, which a descriptor does not list among its imports either.
+fn import(tokens: &mut Tokens<'_>) -> Checked<Option<(Import, String)>> {
     tokens.take();
+    let has_types = !(tokens.is_edition && tokens.eat("option"));
     let kind =
         [("public", Import::Public), ("weak", Import::Weak)].into_iter().find(|(word, _)| tokens.eat(word));
     let name = tokens.string()?;
     tokens.require(";")?;
-    Ok((kind.map_or(Import::Plain, |(_, kind)| kind), name))
+    Ok(has_types.then_some((kind.map_or(Import::Plain, |(_, kind)| kind), name)))
 }
 
 fn service(tokens: &mut Tokens<'_>) -> Checked<Service> {

@@ -6,6 +6,7 @@ use types::{ColdSort, SortedMap};
 
 use super::tokens::Tokens;
 use crate::protobuf::Checked;
+use crate::protobuf::features::FEATURES;
 use crate::protobuf::setting::{Setting, Value};
 
 impl Tokens<'_> {
@@ -36,6 +37,7 @@ impl Tokens<'_> {
             depth = self.below(depth)?;
             path.push(self.option_name()?);
         }
+        self.has_features |= name == FEATURES;
         self.require("=")?;
         Ok(Setting { name, path, value: self.value(depth)? })
     }

@@ -14,12 +14,16 @@ pub(super) struct Tokens<'a> {
     rest: &'a str,
     /// The next token. Of a string it is the first quote, and at the end it is empty.
     pub next: &'a str,
+    /// Whether the text has the grammar of editions.
+    pub is_edition: bool,
+    /// Whether an option `features` has been read.
+    pub has_features: bool,
 }
 
 impl<'a> Tokens<'a> {
     pub fn new(text: &'a str) -> Self {
         let text = text.trim_start_matches('\u{feff}');
-        let mut tokens = Self { text, rest: text, next: "" };
+        let mut tokens = Self { text, rest: text, next: "", is_edition: false, has_features: false };
         tokens.take();
         tokens
     }
@@ -50,8 +54,12 @@ impl<'a> Tokens<'a> {
         if self.next.is_empty() { Err(self.expected("'}'")) } else { Ok(!self.eat("}")) }
     }
 
+    pub fn is_at_name(&self) -> bool {
+        self.next.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
+    }
+
     pub fn name(&mut self) -> Checked<String> {
-        if !self.next.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_') {
+        if !self.is_at_name() {
             return Err(self.expected("a name"));
         }
         if self.next.len() > WORD_BYTES_MAX {

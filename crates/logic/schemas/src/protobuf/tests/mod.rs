@@ -29,6 +29,14 @@ macro_rules! golden {
 const ORDER: Golden = golden!("order");
 const LEGACY: Golden = golden!("legacy");
 
+/// Without printed texts: protoc does not compile the stored text of an edition.
+const EDITION: Golden = Golden {
+    text: include_str!("../../../testdata/protobuf/edition.proto"),
+    canonical: "",
+    normalized: "",
+    table: include_str!("../../../testdata/protobuf/edition.tsv"),
+};
+
 impl Golden {
     fn descriptor(&self) -> &'static str {
         self.table.lines().nth(1).unwrap()
@@ -54,7 +62,8 @@ fn proto3(body: &str) -> String {
 
 fn decoded(schema: &ProtobufSchema, data: &[u8]) -> Result<String, String> {
     let mut json = String::new();
-    let result = schema.decode(&[0], data, &mut json).inspect_err(|_| assert_eq!(json, ""));
+    let result =
+        schema.decode(&[0], data, &mut json, &Notes::default()).inspect_err(|_| assert_eq!(json, ""));
     result.map(|()| json).map_err(|error| error.to_string())
 }
 

@@ -17,8 +17,7 @@ fn a_byte_order_mark_and_carriage_returns_change_nothing() {
 
 #[test]
 fn a_mistake_is_named_with_its_place() {
-    assert!(refusal("edition = \"2023\";").starts_with("Protobuf editions are not supported"));
-    assert!(refusal(&base64::encode(b"\x62\x08editions")).contains("editions are not supported"));
+    assert!(refusal("edition = '2022';").starts_with("the edition must be"));
     assert!(refusal("// nothing").contains("no statement"));
     assert!(
         refusal("message A { int32 a = 1; }").contains("must be optional, required or repeated (at A.a)")
@@ -103,9 +102,10 @@ fn joined_records_are_merged() {
         r#"{"a":1,"parent":{"a":1},"dense":[1],"card":"c","byId":{"1":0}}"#,
         r#"{"a":2,"parent":{"b":1},"dense":[2],"voucher":{},"byId":{"1":2}}"#,
     ];
+    let merged = r#"{"a":2,"parent":{"a":1,"b":1},"dense":[1,2],"byId":{"1":"PAID"},"voucher":{}}"#;
     assert_eq!(
         decoded(&schema, &parts.map(|json| encoded(&schema, json).unwrap()).concat()).unwrap(),
-        r#"{"a":2,"parent":{"a":1,"b":1},"dense":[1,2],"byId":{"1":"PAID"},"voucher":{}}"#
+        decoded(&schema, &encoded(&schema, merged).unwrap()).unwrap()
     );
 }
 
@@ -123,10 +123,8 @@ fn json_can_have_other_spellings_but_no_other_meaning() {
         &schema,
         r#"{"order_id":9007199254740993,"a":"1.5e1","b":null,"m":"-_8","at":"2026-01-01T01:30:00.1+01:30"}"#,
     );
-    assert_eq!(
-        decoded(&schema, &data.unwrap()).unwrap(),
-        r#"{"a":15,"key":"9007199254740993","m":"+/8=","at":"2026-01-01T00:00:00.100Z"}"#
-    );
+    let usual = r#"{"a":15,"key":"9007199254740993","m":"+/8=","at":"2026-01-01T00:00:00.100Z"}"#;
+    assert_eq!(data.unwrap(), encoded(&schema, usual).unwrap());
     for (json, expected) in [
         (r#"{"a":1,"lines":[{"sku":1}]}"#, "the type string, but found 1 (at /lines/0/sku)"),
         (r#"{"a":1.5}"#, "int32"),
@@ -155,4 +153,22 @@ fn an_index_that_counts_maps_differently_is_read_if_only_one_message_fits() {
     let entry =
         "repeated MEntry m = 1; message MEntry { option map_entry = true; bool key = 1; A value = 2; }";
     assert_eq!(names(entry), ["A.B", "A.B", "A.C", "", ""]);
+}
+
+#[test]
+fn zero_and_false_are_printed_unless_a_field_can_be_absent() {
+    let fields = "int32 a = 1; bool b = 2; string c = 3; optional int32 d = 4; A e = 5; repeated A f = 6; oneof o { bool g = 7; }";
+    let schema = parsed(&proto3(&format!("message A {{ {fields} }}")));
+    assert_eq!(decoded(&schema, &[]).unwrap(), r#"{"a":0,"b":false,"c":"","f":[]}"#);
+    assert_eq!(decoded(&schema, &[32, 0, 16, 1]).unwrap(), r#"{"a":0,"b":true,"c":"","d":0,"f":[]}"#);
+}
+
+#[test]
+fn an_edition_is_stored_in_the_grammar_of_proto2() {
+    let text = "edition = '2024'; import option 'o.proto'; export message A { reserved b, c; int32 a = 1; local enum E { X = 0; } }";
+    let stored = "message A { reserved 'b', 'c'; optional int32 a = 1; enum E { X = 0; } }";
+    assert_eq!(parsed(text).canonical(), parsed(stored).canonical());
+    let text = "edition = '2023'; option features.(pb.go).api_level = API_OPAQUE; message A {}";
+    assert!(parsed(&parsed(text).normalized()).canonical().contains("API_OPAQUE"));
+    assert!(encoded(&parsed(EDITION.text), "{}").unwrap_err().contains("the required field 'id'"));
 }

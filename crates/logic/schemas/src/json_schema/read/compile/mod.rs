@@ -10,9 +10,11 @@ use types::SortedMap;
 use super::keywords::{Keyword, Keywords};
 use super::places::{At, Places};
 use super::targets::{Target, Targets};
-use super::uri;
+use super::uri::{self, Draft};
+use crate::data::Steps;
 use crate::json::Json;
 use crate::json_schema::constraints::{Applicator, Assertion, Constraints, Id, Subschema};
+use crate::json_schema::formats::TextFormat;
 use crate::json_schema::matcher::{COMPILING_STEPS_MAX, Matcher};
 use crate::{Referenced, SchemaError, Strictness};
 
@@ -27,7 +29,7 @@ pub fn constraints(root: Json, references: &[Referenced<'_>]) -> Result<Constrai
         queue: Vec::new(),
         unused_anchors: SortedMap::new(),
         matchers: SortedMap::new(),
-        compiling_steps_left: COMPILING_STEPS_MAX,
+        compiling_steps: Steps(COMPILING_STEPS_MAX),
         constraints: Constraints::default(),
     };
     for at in compiler.targets.schemas() {
@@ -53,7 +55,7 @@ struct Compiler<'a> {
     /// The dynamic anchors that no reference has used so far.
     unused_anchors: SortedMap<&'a str, Vec<At>>,
     matchers: SortedMap<&'a str, Arc<Matcher>>,
-    compiling_steps_left: usize,
+    compiling_steps: Steps,
     constraints: Constraints,
 }
 
@@ -66,10 +68,27 @@ impl<'a> Compiler<'a> {
                 let keywords = Keywords::read(self.places, at, self.targets.draft(at), Strictness::Stored)?;
                 schema.assertions = self.assertions(&keywords)?;
                 schema.applicators = self.applicators(&keywords)?;
+                self.add_format_and_default(&keywords, &mut schema)?;
             }
             _ => {}
         }
         Ok(schema)
+    }
+
+    fn add_format_and_default(
+        &self,
+        keywords: &Keywords<'a>,
+        schema: &mut Subschema,
+    ) -> Result<(), SchemaError> {
+        let draft = match keywords.draft {
+            Draft::V4 => 4,
+            Draft::V6 => 6,
+            Draft::V7 => 7,
+            Draft::V2019 | Draft::V2020 => return Ok(()),
+        };
+        schema.format = keywords.value("format").and_then(|name| TextFormat::named(name.as_str()?, draft));
+        let Some(default) = keywords.get("default") else { return Ok(()) };
+        self.places.count_copy(default.at, schema.default.insert(default.value.to_string()).len())
     }
 
     fn reference(&mut self, keyword: &Keyword<'a>) -> Result<Applicator, SchemaError> {
@@ -101,7 +120,7 @@ impl<'a> Compiler<'a> {
     }
 
     fn matcher(&mut self, source: &'a str) -> Arc<Matcher> {
-        let compile = || Arc::new(Matcher::new(source, &mut self.compiling_steps_left));
+        let compile = || Arc::new(Matcher::new(source, &mut self.compiling_steps));
         Arc::clone(self.matchers.entry(source).or_insert_with(compile))
     }
 
