@@ -1,7 +1,8 @@
 //! The routes below `/config`, `/mode` and `/contexts`. Their scope is a subject, a context, or the whole registry. No alias is followed.
 
 use client::admin::acls::AclOperation::{AlterConfigs, Describe};
-use registry::{ConfigUpdate, Deleted, Fallback, Mode, Reach, Registry, Subject, ToJson};
+use registry::{ConfigUpdate, Decision, Deleted, Fallback, Mode, Reach, Registry, Subject, ToJson};
+use schemas::json::Json;
 use types::SortedSet;
 
 use super::{Decided, decided, without_content};
@@ -25,7 +26,13 @@ pub(super) fn mode(call: &Call, registry: &Registry) -> Answer {
 }
 
 pub(super) fn set_mode(call: &Call, registry: &Registry) -> Decided {
-    let (scope, mode) = (writable(call)?, Mode::from_json(&call.json()?)?);
+    let scope = writable(call)?;
+    let body = call.json()?;
+    if body.get("mode") == Some(&Json::Null) {
+        let response = Json::Object(vec![("mode".to_owned(), Json::Null)]);
+        return Ok(Decision { records: registry.decide_unset_mode(&scope)?.records, response });
+    }
+    let mode = Mode::from_json(&body)?;
     // An import chooses ids, which all subjects of a context share.
     if mode == Mode::Import {
         call.rights.require(AlterConfigs, &scope.context())?;

@@ -71,6 +71,11 @@ async fn configs_modes_and_ids_belong_to_their_context() {
         DELETE /subjects/:.lab:a => [4]
         DELETE /subjects/:.lab:a?permanent=true => [4]
         DELETE /contexts/.lab => 204
+        PUT /mode/b {"mode":"READWRITE"} => {"mode":"READWRITE"}
+        PUT /mode/b {} => 42204 …
+        PUT /mode/b {"mode":null} => {"mode":null}
+        PUT /mode/b {"mode":null} => {"mode":null}
+        GET /mode/b => 40409 …
         PUT /mode {"mode":"READONLY"} => {"mode":"READONLY"}
         POST /subjects/b/versions {"schema":`"int"`} => {"id":1}
         POST /subjects/b/versions {"schema":`"long"`} => 42205 …

@@ -80,6 +80,16 @@ impl Registry {
         Ok(self.decision(records, mode))
     }
 
+    /// PUT `/mode[/{s}]` with the mode null: the subject inherits its mode, whether or not it had its own.
+    ///
+    /// # Errors
+    /// 42205 if modes are fixed, 42208 for the name.
+    pub fn decide_unset_mode(&self, subject: &Subject) -> Result<Decision<()>, RegistryError> {
+        subject.check_for_settings()?;
+        self.check_mode_mutability()?;
+        Ok(self.decision(self.tombstones_if_set(&Key::Mode(subject.clone())), ()))
+    }
+
     /// DELETE `/mode[/{s}]`. The response is the mode that was in force.
     ///
     /// # Errors

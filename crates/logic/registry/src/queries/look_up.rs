@@ -135,7 +135,7 @@ impl<'a> Search<'a> {
     }
 
     /// The newest admitted version that has one of the variants. These differ only in metadata and rules, and the
-    /// first is preferred.
+    /// first is preferred. So is a version with exactly its metadata, over a later twin that only adds `confluent:version`.
     pub fn find(
         &self,
         mut variants: Vec<Content>,
@@ -148,7 +148,12 @@ impl<'a> Search<'a> {
         let newest = |versions: &[&'a Version], has_schema: &dyn Fn(&Version) -> bool| {
             variants.iter().find_map(|variant| {
                 let agrees = agrees_besides_schema(variant);
-                versions.iter().copied().rfind(|each| admits(each) && agrees(each) && has_schema(each))
+                let (exact, twins): (Vec<_>, Vec<_>) = versions
+                    .iter()
+                    .copied()
+                    .rev()
+                    .partition(|each| each.content.metadata == variant.metadata);
+                exact.into_iter().chain(twins).find(|each| admits(each) && agrees(each) && has_schema(each))
             })
         };
         let by_text = |wanted: &Content| {
@@ -178,10 +183,17 @@ impl<'a> Search<'a> {
         };
         let by_parsing =
             || newest(&Vec::from_iter(registry.table.of(subject, Deleted::Included)), &is_equivalent);
-        Ok(by_text(&wanted).or_else(by_parsing))
+        Ok(by_text(&wanted).or_else(|| verbatim.filter(|it| is_equivalent(it))).or_else(by_parsing))
     }
 
     fn comparable_text(&self, content: &Content, work: &Work) -> Option<String> {
+        if self.normalizes
+            && content.schema_type == SchemaType::Protobuf
+            && let Ok(Schema::Protobuf(schema)) =
+                self.registry.parse(&self.subject, content, Strictness::Stored, work)
+        {
+            return Some(schema.comparable_normal_form()).inspect(|text| work.add(text.len()));
+        }
         let referenced = self.registry.referenced(&self.subject, content, Deleted::Included, work).ok()?;
         Schema::comparable_text(&content.schema_type, &content.text, &referenced)
     }

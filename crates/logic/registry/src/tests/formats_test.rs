@@ -62,3 +62,30 @@ fn formats_resolve_references_and_drop_custom_options() {
     topic.register("p", &protobuf("message A { option (x) = 1; }", &[])).unwrap();
     assert_eq!(formatted(&topic, 3, "ignore_extensions"), "syntax = \"proto3\";\n\nmessage A {}\n");
 }
+
+#[test]
+fn the_normal_form_of_another_registry_is_found() {
+    let guest = |fields: &str, constants: &str| {
+        let text = format!("syntax = 'proto3'; import 'google/protobuf/descriptor.proto'; message Guest {{ {fields} }}
+            message Rules {{ .Rules text = 1; int32 shortest = 2; int32 longest = 3; }} enum E {{ {constants} }}
+            extend .google.protobuf.FieldOptions {{ .Rules rules = 51000; }}");
+        request(&text, r#""schemaType":"PROTOBUF""#)
+    };
+    let own = guest(
+        "bool b = 2; string a = 1 [(rules).text.shortest = 1, (rules).text.longest = 40];",
+        "X = 0; Y = -1;",
+    );
+    let theirs = guest(
+        "string a = 1 [(rules) = { text: [{ shortest: 1 }, { longest: 40 }] }]; bool b = 2;",
+        "Y = -1; X = 0;",
+    );
+    let mut topic = Topic::default();
+    topic.store("moved", 1, 70, &theirs);
+    topic.store("not-normalized", 1, 71, &own);
+    assert_eq!(topic.look_up("moved", &own), Err(40403));
+    topic.configure("", r#"{"normalize":true}"#).unwrap();
+    assert_eq!(topic.look_up("moved", &own), Ok((1, 70)));
+    assert_eq!(topic.register("moved", &own), Ok((1, 70)));
+    assert_eq!(topic.look_up("not-normalized", &own), Err(40403));
+    assert_eq!(topic.look_up("moved", &guest("string a = 1; bool b = 2;", "X = 0; Y = -1;")), Err(40403));
+}

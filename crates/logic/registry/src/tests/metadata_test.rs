@@ -99,3 +99,16 @@ fn encrypted_metadata_is_kept_and_recognized_by_its_guid() {
     topic.delete_version("a", 1, Deletion::Soft).unwrap();
     assert_eq!(topic.log[2].0, records(&line.replace("false", "true"))[0]);
 }
+
+#[test]
+fn the_exact_schema_is_preferred_to_a_later_twin_with_a_number() {
+    let mut topic = Topic::default();
+    let numbered = request(INT, r#""metadata":{"properties":{"confluent:version":"2"}}"#);
+    assert_eq!(topic.register("a", &plain(INT)), Ok((1, 1)));
+    assert_eq!(topic.register("a", &numbered), Ok((2, 2)));
+    assert_eq!(topic.look_up("a", &plain(INT)), Ok((1, 1)));
+    assert_eq!(topic.register("a", &plain(INT)), Ok((1, 1)));
+    assert_eq!(topic.look_up("a", &numbered), Ok((2, 2)));
+    topic.delete_version("a", 1, Deletion::Soft).unwrap();
+    assert_eq!(topic.look_up("a", &plain(INT)), Ok((2, 2)));
+}
