@@ -122,6 +122,11 @@ fn reason(error: &serde_json::Error) -> String {
     if error.is_syntax() { format!("invalid JSON: {reason}") } else { reason.to_owned() }
 }
 
+/// A key in the one spelling that Confluent's REST Proxy gives its JSON value. `None` if the key is not JSON, or has no such spelling.
+pub fn normalized_key(key: &[u8]) -> Option<Vec<u8>> {
+    schemas::json::respelled(str::from_utf8(key).ok()?).map(String::into_bytes)
+}
+
 /// JSON without the whitespace between its parts.
 pub fn on_one_line(json: &[u8]) -> Vec<u8> {
     // The search for a single byte is many times faster than the loop below.

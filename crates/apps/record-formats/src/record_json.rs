@@ -249,6 +249,26 @@ mod tests {
     }
 
     #[test]
+    fn hard_texts_and_bytes_survive_printing_and_reading() {
+        let texts = hard_values::texts().into_iter().map(String::into_bytes);
+        let seeded = hard_values::seeded(1).take(100).map(|bits| bits.to_be_bytes().to_vec());
+        for bytes in texts.chain(hard_values::bytes()).chain(seeded).map(Some).chain([None]) {
+            let part = bytes.as_deref();
+            let record = RecordView {
+                offset: Offset(0),
+                timestamp: 0,
+                key: part,
+                value: part,
+                headers: Default::default(),
+            };
+            let mut line = Vec::new();
+            write(&mut line, "t", 0, &record).unwrap();
+            let read = parse(&line).unwrap();
+            assert_eq!([read.key.as_deref(), read.value.as_deref()], [part; 2]);
+        }
+    }
+
+    #[test]
     fn a_line_may_have_few_fields_but_no_unknown_ones() {
         assert_eq!(parse(b" { } "), Ok(RecordToProduce::default()));
         let read = parse(br#"{"value":"v","headers":[{"key":"h","value":"x"},{"key":"n"}]}"#).expect("JSON");

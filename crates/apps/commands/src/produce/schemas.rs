@@ -1,11 +1,9 @@
 //! `milena produce --schema`: which schemas encode the records.
 
-use std::collections::BTreeSet;
-
 use clap::Args;
-use record_formats::input::Encoders;
+use record_formats::input::{Encoders, TypedColumns};
 use record_formats::registry::failure;
-use registry_client::{JsonStyle, Part, SchemaChoice, SchemaSource};
+use registry_client::{InputRules, JsonStyle, Part, SchemaChoice, SchemaSource};
 use terminal::failure::Failure;
 
 use super::ProduceArguments;
@@ -36,15 +34,32 @@ pub struct SchemaArguments {
     #[arg(long, requires = "any_schema")]
     pub avro_json: bool,
 
+    /// With a JSON Schema up to draft 7: refuse a text that breaks its format, and fill in defaults, as Confluent's REST Proxy does.
+    #[arg(long, requires = "any_schema")]
+    pub formats_and_defaults: bool,
+
+    /// Give each key that is JSON, and has no schema, the spelling and thus the partition that Confluent's REST Proxy gives it.
+    #[arg(long, conflicts_with = "key_schema")]
+    pub normalize_keys: bool,
+
     #[command(flatten)]
     pub registry: RegistryArguments,
 }
 
-/// Fetches the schemas; `None` if the command line asks for none.
+/// Fetches the schemas; `None` if the records are sent as they are.
 pub(super) async fn encoders(arguments: &ProduceArguments) -> Result<Option<Encoders>, Failure> {
     let (schemas, (topic, files)) = (&arguments.schemas, arguments.places());
+    let plain = Encoders {
+        key: None,
+        value: None,
+        style: if schemas.avro_json { JsonStyle::Avro } else { JsonStyle::Plain },
+        default_key: arguments.key.clone(),
+        typed_columns: (arguments.input.csv && arguments.input.value_column.is_none())
+            .then(TypedColumns::default),
+        normalizes_keys: schemas.normalize_keys,
+    };
     if schemas.schema.is_none() && schemas.key_schema.is_none() {
-        return Ok(None);
+        return Ok(schemas.normalize_keys.then_some(plain));
     }
     if let Some(file) =
         files.iter().find(|file| file.extension().is_some_and(|it| it == "avsc" || it == "proto"))
@@ -56,6 +71,8 @@ pub(super) async fn encoders(arguments: &ProduceArguments) -> Result<Option<Enco
         ));
     }
     let registry = schemas.registry.find(&arguments.cluster, &arguments.settings)?.client()?;
+    let rules =
+        InputRules { applies_formats_and_defaults: schemas.formats_and_defaults, ..InputRules::default() };
     let encoder = async |part, typed: &Option<String>, message: &Option<String>| {
         let Some(typed) = typed else { return Ok(None) };
         let choice = SchemaChoice { message: message.clone(), ..choice(typed) };
@@ -63,15 +80,13 @@ pub(super) async fn encoders(arguments: &ProduceArguments) -> Result<Option<Enco
             Err(failure) if failure.is_not_found() => {
                 Err(failure.with("milena schema register SUBJECT FILE adds a schema"))
             }
-            encoder => encoder.map(Some),
+            encoder => Ok(Some(encoder?.with_rules(rules))),
         }
     };
     Ok(Some(Encoders {
         key: encoder(Part::Key, &schemas.key_schema, &schemas.key_message).await?,
         value: encoder(Part::Value, &schemas.schema, &schemas.message).await?,
-        style: if schemas.avro_json { JsonStyle::Avro } else { JsonStyle::Plain },
-        default_key: arguments.key.clone(),
-        typed_columns: (arguments.input.csv && arguments.input.value_column.is_none()).then(BTreeSet::new),
+        ..plain
     }))
 }
 

@@ -1,16 +1,14 @@
 //! `milena produce --schema`: encodes the keys and values of the input with registered schemas.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 
 use registry_client::{DataError, Encoder, JsonStyle, Part};
-use schemas::json::{Comments, Json, Quoted};
+use schemas::json::Quoted;
 
 use super::line::Line;
+use super::typed_columns::TypedColumns;
+use crate::json_parts::normalized_key;
 use crate::record_json::RecordToProduce;
-
-/// Limits the attempts to encode one row.
-const CONVERSIONS_MAX: usize = 1000;
 
 /// The schemas of the records. A part without an encoder is sent as it is, and null stays null.
 #[derive(Clone, Debug)]
@@ -23,8 +21,10 @@ pub struct Encoders {
     pub style: JsonStyle,
     /// The key of records without a key.
     pub default_key: Option<String>,
-    /// `Some` if the values are rows of a table: the columns in which the schema has refused a text so far.
-    pub typed_columns: Option<BTreeSet<String>>,
+    /// `Some` if the values are rows of a table.
+    pub typed_columns: Option<TypedColumns>,
+    /// Whether a key that is JSON, and has no schema, gets the spelling of [`normalized_key`].
+    pub normalizes_keys: bool,
 }
 
 impl Encoders {
@@ -38,6 +38,13 @@ impl Encoders {
         Ok(RecordToProduce { key, value, headers: headers.into_owned(), timestamp })
     }
 
+    /// Whether a line is blank, and cannot be meant as a text either.
+    pub(super) fn means_nothing(&self, line: &Line<'_>) -> bool {
+        line.key.is_none()
+            && line.value.as_ref().is_some_and(|value| value.trim_ascii().is_empty())
+            && self.value.as_ref().is_some_and(|encoder| encoder.encode(r#""""#, self.style).is_err())
+    }
+
     pub(super) fn encode(&mut self, line: Line<'_>) -> Result<Line<'static>, String> {
         let mut headers = line.headers.into_owned();
         let mut encode = |part: Part, encoder: &Option<Encoder>, bytes: Option<&[u8]>| {
@@ -48,7 +55,7 @@ impl Encoders {
                 format!("the {} is not UTF-8; --encoding names another encoding", part.name())
             })?;
             let encoded = match (part, &mut self.typed_columns) {
-                (Part::Value, Some(typed)) => row(encoder, text, self.style, typed),
+                (Part::Value, Some(typed)) => typed.encode(encoder, text, self.style),
                 _ => json_or_text(encoder, text, self.style),
             };
             encoded.map(Some).map_err(|error| refusal(encoder, part, text, &error))
@@ -58,6 +65,8 @@ impl Encoders {
             &self.key,
             line.key.as_deref().or(self.default_key.as_deref().map(str::as_bytes)),
         )?;
+        let to_normalize = key.as_deref().filter(|_| self.normalizes_keys && self.key.is_none());
+        let key = to_normalize.and_then(normalized_key).or(key);
         let value = encode(Part::Value, &self.value, line.value.as_deref())?;
         Ok(Line {
             key: key.map(Cow::Owned),
@@ -76,49 +85,6 @@ fn json_or_text(encoder: &Encoder, text: &str, style: JsonStyle) -> Result<Vec<u
         }
         encoded => encoded,
     }
-}
-
-/// All cells arrive as texts. A cell that the schema refuses is read as JSON instead; an empty cell as null, and then as missing.
-fn row(
-    encoder: &Encoder,
-    text: &str,
-    style: JsonStyle,
-    typed: &mut BTreeSet<String>,
-) -> Result<Vec<u8>, DataError> {
-    let Json::Object(mut cells) = Json::parse(text, Comments::Refused)? else {
-        return encoder.encode(text, style);
-    };
-    for (_, cell) in cells.iter_mut().filter(|(column, _)| typed.contains(column)) {
-        convert(cell);
-    }
-    let mut conversions = 0..CONVERSIONS_MAX;
-    loop {
-        let encoded = encoder.encode(&Json::Object(cells.clone()).to_string(), style);
-        let (Err(DataError::Invalid { path, .. }), Some(_)) = (&encoded, conversions.next()) else {
-            return encoded;
-        };
-        let Some(at) = cells.iter().position(|(column, _)| path.strip_prefix('/') == Some(column)) else {
-            return encoded;
-        };
-        if cells[at].1 == Json::Null {
-            cells.remove(at);
-        } else if !convert(&mut cells[at].1) {
-            return encoded;
-        } else if cells[at].1 != Json::Null {
-            typed.insert(cells[at].0.clone());
-        }
-    }
-}
-
-/// Replaces a text by the value that it spells; false if it spells none.
-fn convert(cell: &mut Json) -> bool {
-    let value = cell.as_str().and_then(|text| match text {
-        "" => Some(Json::Null),
-        "TRUE" | "True" => Some(Json::Bool(true)),
-        "FALSE" | "False" => Some(Json::Bool(false)),
-        _ => Json::parse(text, Comments::Refused).ok(),
-    });
-    value.map(|value| *cell = value).is_some()
 }
 
 fn refusal(encoder: &Encoder, part: Part, text: &str, error: &DataError) -> String {

@@ -16,6 +16,7 @@ mod rows;
 mod separators;
 mod skipped;
 mod sources;
+mod typed_columns;
 
 pub use columns::Columns;
 pub use encoders::Encoders;
@@ -26,3 +27,4 @@ pub(crate) use place::Place;
 pub use reading::{Chunk, Form, InputError, read_in_thread};
 pub use rows::RowFormat;
 pub use sources::{Encoded, Input, progress, whole_text};
+pub use typed_columns::TypedColumns;

@@ -80,6 +80,9 @@ impl Chunk {
     pub fn encoded(&self, form: &Form, encoders: &mut Encoders) -> (Self, Option<InputError>) {
         let (mut records, mut error) = (Vec::new(), None);
         for (unit, number, record) in self.records(form) {
+            if matches!(form, Form::Lines(_)) && encoders.means_nothing(&record) {
+                continue;
+            }
             match encoders.encode(record) {
                 Ok(record) => records.push((number, record)),
                 Err(reason) => {

@@ -56,6 +56,7 @@ pub(super) fn encoders(visit: &Visit, values: &Query) -> Result<Encoders, Failur
         style: JsonStyle::Plain,
         default_key: None,
         typed_columns: None,
+        normalizes_keys: false,
     })
 }
 

@@ -115,3 +115,48 @@ fn kcat_prints_the_json_encoding_of_avro() {
         "{told:?}"
     );
 }
+
+#[test]
+fn filters_and_tables_have_the_zeros_of_protobuf() {
+    let site = Site::start(&[]);
+    site.save("item.proto", "syntax = 'proto3'; message Item { int32 stock = 1; bool is_paid = 2; }");
+    site.done("schema register t-value item.proto");
+    let table = "stock,isPaid\n0,false\n4,true\n";
+    site.produce("t --schema --csv", table);
+    assert_eq!(site.done("consume t -e --decode --csv"), table);
+    assert_eq!(site.done(r#"consume t -e --pattern {"data":{"isPaid":[false]}} -f %o"#), "0");
+    assert_eq!(site.done("consume t -e --condition event.data.stock<5 -f %o"), "01");
+}
+
+#[test]
+fn a_time_in_a_table_is_read_as_it_is_meant_or_causes_a_warning() {
+    let site = Site::start(&[]);
+    let day = r#",{"name":"day","type":["null",{"type":"int","logicalType":"date"}]}"#;
+    let at = r#",{"name":"at","type":{"type":"long","logicalType":"timestamp-millis"}}"#;
+    site.save("order.avsc", order(&[day, at].concat()));
+    site.done("schema register t-value order.avsc");
+    let produce = |rows: &str, code, words: &str| {
+        site.save("input", format!("id,day,at\n{rows}"));
+        site.ends("produce t --schema --csv input", code, words).err.matches("count as Avro's").count()
+    };
+    assert_eq!(produce("1,20260304,2026-03-04 13:00:00+01\n1,2026-03-04,1772625600000\n", 0, ""), 0);
+    let line = "{\"id\":1,\"day\":\"2026-03-04\",\"at\":\"2026-03-04T12:00:00.000Z\"}\n";
+    site.produce("t --schema", format!("\r\n{line}\n"));
+    assert_eq!(site.done("consume t -e --decode"), line.repeat(3));
+    assert_eq!(produce(&"1,46085,1772625600000\n".repeat(2), 0, "46085 is \"2096-03-05\""), 1);
+    assert_eq!(produce("1,,1772600000\n", 0, "1772600000 is \"1970-01-21"), 1);
+    assert_eq!(produce("1,20261304,1772625600000\n", 2, "/day"), 0);
+}
+
+#[test]
+fn the_rules_of_confluents_proxy_are_options() {
+    let site = Site::start(&[]);
+    site.save("table.json", r#"{"type":"object","properties":{"seats":{"default":4}}}"#);
+    site.done("schema register t-value table.json");
+    for options in ["--schema", "--schema --formats-and-defaults --normalize-keys"] {
+        site.produce(&format!("t -K : {options}"), r#""\u00f6":{}"#);
+    }
+    assert_eq!(site.done("consume t -e --decode -f %k%s"), r#""\u00f6"{}"ö"{"seats":4}"#);
+    site.produce("plain -K : --normalize-keys", "1.50:a\nno JSON:b\n");
+    assert_eq!(site.done("consume plain -e -f %k,"), "1.5,no JSON,");
+}
