@@ -1,11 +1,31 @@
 //! Fields of requests. Confluent's server takes `"3"` for `3` and `false` for `"false"`, and scripts rely on that.
 
 use std::borrow::Cow;
+use std::fmt::Display;
+use std::str::FromStr;
 
 use record_formats::json_parts::{take_raw, text_of};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
+
+/// A number or a boolean, with or without quotes.
+#[derive(Clone, Copy)]
+pub(crate) struct Quotable<T>(pub(crate) T);
+
+impl<'de, T: FromStr<Err: Display>> Deserialize<'de> for Quotable<T> {
+    fn deserialize<D: Deserializer<'de>>(field: D) -> Result<Self, D::Error> {
+        let text = scalar(field)?.ok_or_else(|| D::Error::custom("expected a value, not null"))?;
+        text.trim().parse::<T>().map(Self).map_err(|error| Error::custom(format!("{text:?}: {error}")))
+    }
+}
+
+/// A [`Quotable`]; `None` for null.
+pub(crate) fn quotable<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+    field: D,
+) -> Result<Option<T>, D::Error> {
+    Ok(Option::<Quotable<T>>::deserialize(field)?.map(|given| given.0))
+}
 
 /// A string, a number or a boolean as text; `None` for null.
 pub(crate) fn scalar<'de, D: Deserializer<'de>>(field: D) -> Result<Option<String>, D::Error> {

@@ -1,11 +1,13 @@
 //! How keys and values are embedded in the JSON of v2 and v3.
 
 use std::borrow::Cow;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use record_formats::json_parts::{on_one_line, text_of};
-use registry_client::{Encoder, JsonStyle, SchemaType};
+use record_formats::json_parts::{normalized_key, on_one_line, text_of};
+use registry_client::{DataError, Encoder, InputRules, JsonStyle, Part, SchemaType};
 
 use crate::error::{Code, Result};
+use crate::settings::Settings;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Format {
@@ -63,15 +65,21 @@ impl Format {
 pub(crate) enum Packer {
     Binary,
     Json,
+    /// Equal keys must have equal bytes, however they were spelled.
+    JsonKey,
     Text,
-    Schema(Encoder),
+    Schema {
+        encoder: Encoder,
+        drops_unknown_members: bool,
+    },
 }
 
 impl Packer {
     /// `None` if the format needs a schema.
-    pub(crate) fn plain(format: Format) -> Option<Self> {
+    pub(crate) fn plain(format: Format, part: Part, settings: &Settings) -> Option<Self> {
         match format {
             Format::Binary => Some(Self::Binary),
+            Format::Json if part == Part::Key && settings.has_confluent_rules => Some(Self::JsonKey),
             Format::Json => Some(Self::Json),
             Format::Text => Some(Self::Text),
             Format::Avro | Format::JsonSchema | Format::Protobuf => None,
@@ -79,17 +87,22 @@ impl Packer {
     }
 
     /// Fails if the request names another format than that of the schema.
-    pub(crate) fn with_schema(encoder: Encoder, named: Option<Format>) -> Result<Self> {
+    pub(crate) fn with_schema(encoder: Encoder, named: Option<Format>, settings: &Settings) -> Result<Self> {
+        let rules = InputRules {
+            applies_formats_and_defaults: settings.has_confluent_rules,
+            ..InputRules::default()
+        };
+        let drops_unknown_members = settings.has_confluent_rules && encoder.schema_type == SchemaType::Avro;
         match named.filter(|named| Some(*named) != Format::of_schema(&encoder)) {
             Some(named) => {
                 Err(Code::InvalidSchema.because(format!("schema {} is not {}", encoder.id, named.name())))
             }
-            None => Ok(Self::Schema(encoder)),
+            None => Ok(Self::Schema { encoder: encoder.with_rules(rules), drops_unknown_members }),
         }
     }
 
     pub(crate) fn schema(&self) -> Option<&Encoder> {
-        if let Self::Schema(encoder) = self { Some(encoder) } else { None }
+        if let Self::Schema { encoder, .. } = self { Some(encoder) } else { None }
     }
 
     /// `json` is a valid JSON text.
@@ -100,16 +113,37 @@ impl Packer {
                 let bytes = types::base64::decode_optional_padding(&text()?);
                 bytes.ok_or_else(|| Code::BadRequest.because("expected a string in Base64"))?.into()
             }
-            // Equal keys must have equal bytes, however they were indented.
-            Self::Json => on_one_line(json.as_bytes()).into(),
+            Self::JsonKey if let Some(key) = normalized_key(json.as_bytes()) => key.into(),
+            Self::Json | Self::JsonKey => on_one_line(json.as_bytes()).into(),
             Self::Text => match text()? {
                 Cow::Borrowed(text) => text.as_bytes().into(),
                 Cow::Owned(text) => text.into_bytes().into(),
             },
-            Self::Schema(encoder) => encoder
-                .encode(json, JsonStyle::Avro)
-                .map_err(|error| Code::DataMismatch.because(error))?
-                .into(),
+            Self::Schema { encoder, drops_unknown_members } => {
+                let encoded = match encoder.encode(json, JsonStyle::Avro) {
+                    Err(DataError::Invalid { .. }) if *drops_unknown_members => {
+                        without_unknown_members(encoder, json)
+                    }
+                    encoded => encoded,
+                };
+                encoded.map_err(|error| Code::DataMismatch.because(error))?.into()
+            }
         })
     }
+}
+
+/// The answer has no place for what was dropped, so the log tells it, each time that the count has doubled.
+fn without_unknown_members(encoder: &Encoder, json: &str) -> Result<Vec<u8>, DataError> {
+    static COUNT: AtomicU64 = AtomicU64::new(0);
+    let rules = InputRules { drops_unknown_members: true, ..InputRules::default() };
+    let bytes = encoder.clone().with_rules(rules).encode(json, JsonStyle::Avro)?;
+    let count = COUNT.fetch_add(1, Ordering::Relaxed) + 1;
+    if count.is_power_of_two() {
+        tracing::warn!(
+            count,
+            schema_id = encoder.id,
+            "records over HTTP lose members that their schema lacks"
+        );
+    }
+    Ok(bytes)
 }

@@ -72,7 +72,7 @@ static DESCRIPTION: &[Route] = &[Route {
 }];
 
 static MESSAGES: &[Route] = table! {
-    "POST /topics/{topic}/messages?key&key_base64&partition&timestamp&lines&schema&subject&message&key_schema&key_subject&key_message",
+    "POST /topics/{topic}/messages?key&key_base64&partition&timestamp&lines&schema&subject&message&key_schema&key_subject&key_message&formats_and_defaults&normalize_keys",
         messages::write::write, "NewMessage > 200 Written", "Write the body as one value, or a record for each line";
     "GET /topics/{topic}/messages?from&after&partition&limit&wait&isolation&schema&encoding&group",
         messages::read::read, "200 Line", "Read records as lines of JSON or as server-sent events";

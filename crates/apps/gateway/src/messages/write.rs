@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 
 use client::producer::Delivery;
-use record_formats::json_parts::each_field;
+use record_formats::json_parts::{each_field, normalized_key};
 use record_formats::{datetime, record_json};
-use registry_client::{Encoder, JsonStyle, Part, SchemaChoice, SchemaSource};
+use registry_client::{Encoder, InputRules, JsonStyle, Part, SchemaChoice, SchemaSource};
 use web_api::Body;
 
 use crate::call::{Answer, Call, NDJSON, without_bom};
@@ -27,6 +27,7 @@ struct Writer {
     headers: Vec<(String, Option<Vec<u8>>)>,
     key_schema: Option<Encoder>,
     value_schema: Option<Encoder>,
+    normalizes_keys: bool,
 }
 
 struct Lines {
@@ -100,11 +101,12 @@ impl Writer {
         let partition = query.parsed("partition")?;
         let key_schema = encoder(call, Part::Key, ["key_schema", "key_subject", "key_message"]).await?;
         let value_schema = encoder(call, Part::Value, ["schema", "subject", "message"]).await?;
+        let normalizes_keys = query.flag("normalize_keys")? && key_schema.is_none();
         let outlet = Outlet::open(call).await?;
         if let Some(index) = partition {
             outlet.check_partition(index).await?;
         }
-        Ok(Self { outlet, key, partition, timestamp, headers, key_schema, value_schema })
+        Ok(Self { outlet, key, partition, timestamp, headers, key_schema, value_schema, normalizes_keys })
     }
 
     async fn send_value(&self, value: &[u8]) -> Result<Delivery> {
@@ -141,6 +143,8 @@ impl Writer {
     async fn send(&self, own: Outgoing<'_>) -> Result<Delivery> {
         let key = encoded(self.key_schema.as_ref(), own.key.or(self.key.as_deref()))
             .map_err(|it| it.about("key"))?;
+        let normalized = key.as_deref().filter(|_| self.normalizes_keys).and_then(normalized_key);
+        let key = normalized.map(Cow::Owned).or(key);
         let value = encoded(self.value_schema.as_ref(), own.value).map_err(|it| it.about("value"))?;
         let (partition, timestamp) = (self.partition, own.timestamp.or(self.timestamp));
         self.outlet
@@ -163,7 +167,11 @@ async fn encoder(call: &Call, part: Part, names: [&'static str; 3]) -> Result<Op
     };
     let source = source.ok_or_else(|| bad(format!("{} can be encode, a version, or id:NUMBER", names[0])))?;
     let choice = SchemaChoice { source, subject, message, strategy: call.user.settings().strategy(part) };
-    Ok(Some(registry::of(call)?.encoder(call.topic(), part, &choice).await?))
+    let rules = InputRules {
+        applies_formats_and_defaults: call.query.flag("formats_and_defaults")?,
+        ..InputRules::default()
+    };
+    Ok(Some(registry::of(call)?.encoder(call.topic(), part, &choice).await?.with_rules(rules)))
 }
 
 fn encoded<'a>(schema: Option<&Encoder>, data: Option<&'a [u8]>) -> Result<Option<Cow<'a, [u8]>>> {

@@ -20,6 +20,7 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
         "The field `next` of an earlier response, or the id of an event. The header Last-Event-ID replaces it.",
     ),
     ("encoding", "string", "`base64` sends text in Base64, too."),
+    ("formats_and_defaults", "boolean", "Checks the formats of a JSON Schema, and fills in its defaults."),
     ("from", "string", "`earliest`, `latest`, an offset, `-COUNT`, an age such as `-10m`, or a time."),
     ("group", "string", "A share group. Each record then has a receipt for its acknowledgement."),
     ("include_authorized_operations", "boolean", "Adds the rights of the user."),
@@ -29,6 +30,7 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
     ("lines", "string", "Whether each line is one of the `records` or of the `values`."),
     ("max_bytes", "integer", "The limit for all keys and values. The first record can exceed it."),
     ("message", "string", "The name of a Protobuf message."),
+    ("normalize_keys", "boolean", "Gives a key that is JSON the spelling that it gets in v2 and v3."),
     (
         "schema",
         "string",

@@ -7,6 +7,7 @@ mod messages;
 mod openapi;
 mod queue;
 mod readers;
+mod rules;
 mod schemas;
 mod settings;
 mod v2;

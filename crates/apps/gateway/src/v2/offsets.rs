@@ -12,6 +12,7 @@ use super::instance::held;
 use super::subscription::{limited, named_partitions};
 use crate::call::{Answer, Call, no_content};
 use crate::error::{Code, Result};
+use crate::fields::Quotable;
 use crate::json::{Json, object};
 
 #[derive(Default, Deserialize)]
@@ -24,7 +25,8 @@ struct Positions {
 #[derive(Deserialize)]
 struct Position {
     topic: String,
-    partition: i32,
+    partition: Quotable<i32>,
+    #[serde(default, deserialize_with = "crate::fields::quotable")]
     offset: Option<i64>,
     #[serde(default, deserialize_with = "crate::fields::scalar")]
     timestamp: Option<String>,
@@ -33,7 +35,7 @@ struct Position {
 
 impl Position {
     fn partition(&self) -> TopicPartition {
-        TopicPartition::new(self.topic.as_str(), self.partition)
+        TopicPartition::new(self.topic.as_str(), self.partition.0)
     }
 
     fn offset_plus(&self, step: i64) -> Result<Offset> {

@@ -132,16 +132,15 @@ fn take_record<'a>(rest: &mut &'a [u8]) -> Result<Record<'a>, String> {
 
 /// `None` if the format needs a schema, and none is given.
 async fn packer(call: &Call, format: Format, part: Part, given: &GivenSchema<'_>) -> Result<Option<Packer>> {
+    let settings = call.user.settings();
     let source = match (format.schema_type(), given.id, &given.text) {
         (Some(_), Some(id), _) => SchemaSource::Id(id),
-        (Some(schema_type), None, Some(text)) => {
-            call.user.settings().source(SchemaText::new(schema_type, text))
-        }
-        _ => return Ok(Packer::plain(format)),
+        (Some(schema_type), None, Some(text)) => settings.source(SchemaText::new(schema_type, text)),
+        _ => return Ok(Packer::plain(format, part, settings)),
     };
-    let choice = SchemaChoice { strategy: call.user.settings().strategy(part), ..source.into() };
+    let choice = SchemaChoice { strategy: settings.strategy(part), ..source.into() };
     let encoder = registry::of(call)?.encoder(call.topic(), part, &choice).await?;
-    Packer::with_schema(encoder, Some(format)).map(Some)
+    Packer::with_schema(encoder, Some(format), settings).map(Some)
 }
 
 fn pack<'a>(packer: Option<&Packer>, data: Option<&'a str>, missing: Code) -> Result<Option<Cow<'a, [u8]>>> {

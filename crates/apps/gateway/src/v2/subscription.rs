@@ -6,6 +6,7 @@ use types::TopicPartition;
 use super::instance::held;
 use crate::call::{Answer, Call, no_content};
 use crate::error::{Code, Result};
+use crate::fields::Quotable;
 use crate::json::object;
 
 /// An instance keeps state for each topic or partition that a request names, whether it exists or not.
@@ -25,7 +26,7 @@ struct Partitions {
 #[derive(Deserialize)]
 struct Partition {
     topic: String,
-    partition: i32,
+    partition: Quotable<i32>,
 }
 
 pub(crate) async fn subscribe(mut call: Call) -> Answer {
@@ -74,7 +75,7 @@ pub(crate) async fn assignment(call: Call) -> Answer {
 #[io::boxed]
 pub(super) async fn named_partitions(call: &mut Call) -> Result<Vec<TopicPartition>> {
     let named = limited(call.body::<Partitions>().await?.partitions)?;
-    Ok(named.into_iter().map(|it| TopicPartition::new(it.topic, it.partition)).collect())
+    Ok(named.into_iter().map(|it| TopicPartition::new(it.topic, it.partition.0)).collect())
 }
 
 pub(super) fn limited<T>(named: Vec<T>) -> Result<Vec<T>> {

@@ -23,6 +23,7 @@ const OF_BROKER: &str = "KafkaBrokerConfig";
 #[serde(deny_unknown_fields)]
 struct Batch<T> {
     data: Vec<T>,
+    #[serde(default, deserialize_with = "crate::fields::quotable")]
     validate_only: Option<bool>,
 }
 

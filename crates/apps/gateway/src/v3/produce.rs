@@ -132,6 +132,11 @@ impl Writer {
         let (mut known, mut packed) = (Json::with_capacity(256).and(&self.topic), [None, None]);
         let parts = [(Part::Key, "key", &record.key), (Part::Value, "value", &record.value)];
         for (bytes, (part, name, data)) in packed.iter_mut().zip(parts) {
+            if self.user.settings().has_confluent_rules && data.as_ref().is_some_and(|data| !data.has_data) {
+                return Err(Code::BadRequest
+                    .because("the member data is missing; it may be null")
+                    .about(name));
+            }
             if let Some(data @ Data { json: Some(json), .. }) = data {
                 let (own, report) =
                     self.pack(&outlet.topic, part, data, json).await.map_err(|it| it.about(name))?;
@@ -162,11 +167,16 @@ impl Writer {
         data: &Data<'_>,
         json: &'a str,
     ) -> Result<(Cow<'a, [u8]>, Json)> {
-        let packer = match data.format.and_then(Packer::plain) {
+        let settings = self.user.settings();
+        let packer = match data.format.and_then(|format| Packer::plain(format, part, settings)) {
             Some(packer) => packer,
             None => {
-                let choice = data.choice(part, self.user.settings());
-                Packer::with_schema(self.registry.clone()?.encoder(topic, part, &choice).await?, data.format)?
+                let choice = data.choice(part, settings);
+                Packer::with_schema(
+                    self.registry.clone()?.encoder(topic, part, &choice).await?,
+                    data.format,
+                    settings,
+                )?
             }
         };
         let bytes = packer.pack(json)?;

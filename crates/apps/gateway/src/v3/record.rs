@@ -24,6 +24,8 @@ pub(super) struct Record<'a> {
 #[derive(Default)]
 pub(super) struct Data<'a> {
     pub(super) json: Option<&'a str>,
+    /// Whether the member `data` is there. Without it, the client has probably lost a variable, and does not mean a tombstone.
+    pub(super) has_data: bool,
     pub(super) format: Option<Format>,
     subject: Option<Cow<'a, str>>,
     strategy: Option<SubjectStrategy>,
@@ -65,7 +67,10 @@ impl<'a> Data<'a> {
     fn take(rest: &mut &'a [u8]) -> Result<Self, String> {
         let mut data = Self::default();
         take_fields(rest, &mut |name, rest| match name {
-            "data" => take_data(rest).map(|it| data.json = it),
+            "data" => take_data(rest).map(|it| {
+                data.json = it;
+                data.has_data = true;
+            }),
             "type" => take_parsed(rest, "a type", Format::named).map(|it| data.format = it),
             "subject" => take_text(rest).map(|it| data.subject = it),
             "subject_name_strategy" => {

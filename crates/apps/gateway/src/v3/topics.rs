@@ -12,6 +12,7 @@ use super::configs::effect;
 use super::resource::{Place, item_or_list};
 use crate::call::{Answer, Call, no_content};
 use crate::error::{Code, Result, only};
+use crate::fields::Quotable;
 use crate::json::{Json, object};
 use crate::lookup;
 
@@ -21,10 +22,13 @@ const KIND: &str = "KafkaTopic";
 #[serde(deny_unknown_fields)]
 struct Creation {
     topic_name: String,
+    #[serde(default, deserialize_with = "crate::fields::quotable")]
     partitions_count: Option<i32>,
+    #[serde(default, deserialize_with = "crate::fields::quotable")]
     replication_factor: Option<i16>,
-    replicas_assignments: Option<BTreeMap<usize, Vec<i32>>>,
+    replicas_assignments: Option<BTreeMap<usize, Vec<Quotable<i32>>>>,
     configs: Option<Vec<Config>>,
+    #[serde(default, deserialize_with = "crate::fields::quotable")]
     validate_only: Option<bool>,
 }
 
@@ -39,7 +43,7 @@ struct Config {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Growth {
-    partitions_count: i32,
+    partitions_count: Quotable<i32>,
 }
 
 pub(crate) async fn get(call: Call) -> Answer {
@@ -69,7 +73,10 @@ pub(crate) async fn create(mut call: Call) -> Answer {
         name: wanted.topic_name.clone(),
         partitions: wanted.partitions_count.filter(|_| assignments.is_empty()),
         replication_factor: wanted.replication_factor.filter(|_| assignments.is_empty()),
-        assignments: assignments.into_values().map(|ids| ids.into_iter().map(NodeId).collect()).collect(),
+        assignments: assignments
+            .into_values()
+            .map(|ids| ids.into_iter().map(|id| NodeId(id.0)).collect())
+            .collect(),
         configs: wanted.configs.into_iter().flatten().filter_map(|it| Some((it.name, it.value?))).collect(),
     };
     let effect = effect(wanted.validate_only);
@@ -89,7 +96,7 @@ pub(crate) async fn create(mut call: Call) -> Answer {
 }
 
 pub(crate) async fn grow(mut call: Call) -> Answer {
-    let Growth { partitions_count } = call.body().await?;
+    let Growth { partitions_count: Quotable(partitions_count) } = call.body().await?;
     let before = listing(&call).await?;
     let counts = BTreeMap::from([(before.name.clone(), partitions_count)]);
     only(call.admin().create_partitions(&counts, Effect::Apply).await?)?;
