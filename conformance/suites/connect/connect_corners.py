@@ -12,7 +12,7 @@ from harness.connect.rest import Rest, path_of
 from harness.nodes import brokers
 from harness.nodes.brokers import Node
 from harness.nodes.registries import Registry
-from suites.connect.parts import files, plain, sizes, two_clusters
+from suites.connect.parts import files, mirror_losses, plain, sizes, two_clusters
 
 SETTINGS = {
     "exactly.once.source.support": "enabled",
@@ -48,6 +48,7 @@ def run(world: Any) -> None:
             without_registry(node, worker.rest)
             commands(node, worker)
             two_clusters.play(node, other, worker)
+            mirror_losses.play(node, other, worker.rest)
     with world.Node(overrides=quick) as node:
         takeover(node)
     sizes.play(world)

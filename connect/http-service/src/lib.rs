@@ -9,14 +9,13 @@ use connector::clients::check_tls_keys;
 use net::tls::{ClientTls, EndpointIdentification, TlsSettings};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use web::access::Credentials;
-use web::client::header::{self, HeaderMap, HeaderValue};
+use web::client::header::{HeaderMap, HeaderValue};
 use web::client::{
     Client, Full, HttpAddress, Method, Pool, ProxySettings, Reach, Request, RequestError, Response,
-    StatusCode,
+    StatusCode, Verdict, retry_after,
 };
 
 const ANSWER_BYTES_MAX: usize = 16 << 20;
-const RETRY_AFTER_SECONDS_MAX: u64 = 3600;
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
 /// The names that a connector has for the settings of its service.
@@ -101,21 +100,26 @@ impl Service {
         Ok(Response::from_parts(head, content.whole().await.map_err(failed)?))
     }
 
-    /// The fault for an answer without success. Its body can repeat the record, and is not shown.
+    /// The fault for an answer without success, with the pause that it asks for. Its body can repeat the record, and is not shown.
+    pub fn refusal_of(&self, answer: &Response<Bytes>) -> Fault {
+        self.fault(answer.status(), answer.headers())
+    }
+
+    /// As [`Self::refusal_of`], for a status alone.
     pub fn refusal(&self, status: StatusCode) -> Fault {
+        self.fault(status, &HeaderMap::new())
+    }
+
+    fn fault(&self, status: StatusCode, headers: &HeaderMap) -> Fault {
         let cause = format!("{} answers {status}", self.name);
-        match status.as_u16() {
-            408 | 409 | 425 | 429 | 500.. => Fault::temporary(cause),
-            401 | 403 => Fault::lasting(cause, format!("correct {}", self.keys.login)),
+        match Verdict::of(status, headers) {
+            Verdict::Again => Fault::temporary(cause).after(retry_after(headers, io::Clock::System.now_ms())),
+            // The caller has no record to blame, so the conflict is one with another client.
+            _ if status == StatusCode::CONFLICT => Fault::temporary(cause),
+            Verdict::Denied => Fault::lasting(cause, format!("correct {}", self.keys.login)),
             _ => Fault::lasting(cause, "correct the URL; redirects are not followed"),
         }
     }
-}
-
-/// The pause for which an answer asks in seconds.
-pub fn retry_after(answer: &Response<Bytes>) -> Option<Duration> {
-    let seconds: u64 = answer.headers().get(header::RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
-    Some(Duration::from_secs(seconds.min(RETRY_AFTER_SECONDS_MAX)))
 }
 
 /// A text as one part of a path or of a query. The caller has to refuse `.` and `..`.

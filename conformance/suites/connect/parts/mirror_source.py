@@ -57,8 +57,12 @@ def play(apache: brokers.Node, node: brokers.Node) -> None:
             worker.rest.call("PUT", path_of(NAME, "resume"))
             search("(?s)news-0.*set its offsets", worker.rest.await_trace(NAME, "FAILED"))
 
-    with case("MirrorMaker goes on at our offsets, which have the id of the topic"):
-        equal({tuple(sorted(json.loads(offset))) for offset in offsets().values()}, {("offset", "topic_id")}, "the members")
+    with case("MirrorMaker goes on at our offsets, which have the id of the topic and the leader epoch"):
+        equal(
+            {tuple(sorted(json.loads(offset))) for offset in offsets().values()},
+            {("leader_epoch", "offset", "topic_id")},
+            "the members",
+        )
         mirror.write(flow, range(150, 160))
         copy_by_java(159)
         compare()

@@ -4,19 +4,20 @@ import http.server
 import json
 import ssl
 import threading
+from decimal import Decimal
 from typing import Any, Self
 
 from harness.checks import case, equal, search
 from harness.clients import kcat, wire
 from harness.connect.rest import Rest, path_of
 from harness.nodes import listeners
-from harness.nodes.brokers import Node
+from harness.nodes.brokers import ROOT, Node
 from suites.connect.parts import operating, plain
-from suites.connect.sinks.pipe import Bench
+from suites.connect.sinks.pipe import NO_CREATION, TOLERANT, Bench
 
 
 class Service(http.server.ThreadingHTTPServer):
-    """Takes bodies without the word `bad`, and serves `items` in pages of two."""
+    """Takes bodies without the word `bad`, and serves `items` in pages of two. `/status/N` answers N, and `/text` `text`."""
 
     def __init__(self, tls: ssl.SSLContext | None = None) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
@@ -25,6 +26,7 @@ class Service(http.server.ThreadingHTTPServer):
         self.url, self.status = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}", 200
         self.taken: list[tuple[str, str, str]] = []
         self.posts = 0
+        self.text = ""
         self.items = [{"id": number} for number in range(1, 4)]
 
     def __enter__(self) -> Self:
@@ -43,16 +45,21 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["Content-Length"])).decode()
         self.server.posts += 1
         status = 422 if "bad" in body else self.server.status
+        if self.path.startswith("/status/"):
+            status = int(self.path.removeprefix("/status/"))
         if status == 200:
             self.server.taken.append((self.path, self.headers["Idempotency-Key"], body))
         self.answer(status, None)
 
     def do_GET(self) -> None:
+        if self.path == "/text":
+            self.answer(200, self.server.text)
+            return
         first, items = int(self.path.partition("=")[2] or 0), list(self.server.items)
         self.answer(200, {"data": items[first : first + 2], "next": first + 2 if first + 2 < len(items) else None})
 
     def answer(self, status: int, body: object) -> None:
-        content = json.dumps(body).encode()
+        content = (body if isinstance(body, str) else json.dumps(body)).encode()
         self.send_response(status)
         self.send_header("Content-Length", str(len(content)))
         self.end_headers()
@@ -67,6 +74,8 @@ def play(world: Any) -> None:
         with Service() as service:
             sink(node, worker.rest, service)
             source(node, worker.rest, service)
+            numbers(node, worker.rest, service)
+        single_records(Bench(node, worker))
         long_outage(Bench(node, worker))
         over_tls(node, worker.rest)
 
@@ -76,6 +85,7 @@ def sink(node: Node, rest: Rest, service: Service) -> None:
         "topics": "events",
         "http.api.url": service.url + "/${topic}",
         "batch.max.size": "10",
+        "milena.idempotency.key": "position",
         "errors.retry.delay.max.ms": "200",
     }
     config |= {"errors.tolerance": "all", "errors.deadletterqueue.topic.name": "dead", "tasks.max": "2"}
@@ -112,6 +122,32 @@ def sink(node: Node, rest: Rest, service: Service) -> None:
         rest.wait_until("hook", lambda: "e" in bodies(), "the record")
 
 
+def single_records(bench: Bench) -> None:
+    with Service() as service:
+        config = {"connector.class": "HttpSink", "http.api.url": service.url + "/status/${key}", "max.retries": "2"}
+        records = [(status, "order") for status in (404, 409, 500, 200)]
+        with case("a record that the service never takes holds up only itself"), bench.pipe("odd", config | TOLERANT) as pipe:
+            pipe.deliver(*records)
+            equal((pipe.dead_keys(), len(service.taken)), (["404", "409", "500"], 1), "the dead letters and the orders")
+
+        with case("the status counts skipped records"), bench.pipe("lax", config | {"behavior.on.error": "log"}) as pipe:
+            pipe.deliver((200, None), *records)
+            notices = ("dropped 3: behavior.on.error", "dropped 1: tombstones")
+            pipe.rest.wait_until("lax", lambda: all(each in str(pipe.rest.statuses("lax")) for each in notices), "the counts")
+
+        with (
+            case("an Idempotency-Key recurs in a replay, but not in a new topic"),
+            bench.pipe("paid", config | NO_CREATION) as pipe,
+        ):
+            service.taken.clear()
+            pipe.deliver((200, "first"))
+            pipe.replay()
+            pipe.recreate()
+            pipe.send((200, "second"))
+            pipe.rest.wait_until("paid", lambda: service.taken[-1][2] == "second", "the new record")
+            equal(list({key: body for _, key, body in service.taken}.values()), ["first", "second"], "the bodies by their keys")
+
+
 def long_outage(bench: Bench) -> None:
     """An hour is twelve times the default of max.poll.interval.ms. Here 100 attempts are more than twelve times its value."""
     member = lambda: search(
@@ -145,6 +181,17 @@ def source(node: Node, rest: Rest, service: Service) -> None:
             rest.change(mode, "resume")
             equal(list(map(json.loads, plain.values(node, mode, len(service.items)))), service.items, "the records")
             rest.delete(mode)
+
+
+def numbers(node: Node, rest: Rest, service: Service) -> None:
+    with case("the source rounds no number"):
+        table = json.loads((ROOT / "crates/testing/hard-values/values.json").read_text())
+        texts = [*table["integers"], *table["decimals"], "1.123456789012345678"]
+        service.text = f"[{','.join(texts)}]"
+        rest.create(plain.connector("numbers", "HttpSource", {"url": service.url + "/text", "topic": "numbers"} | operating.JSON))
+        found = plain.values(node, "numbers", len(texts))[: len(texts)]
+        equal(list(map(Decimal, found)), list(map(Decimal, texts)), "the numbers")
+        rest.delete("numbers")
 
 
 def over_tls(node: Node, rest: Rest) -> None:

@@ -5,7 +5,10 @@ pub(crate) mod sink;
 pub(crate) mod source;
 
 use std::fmt::Display;
-use std::path::PathBuf;
+use std::fs::File;
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
 
 use connect_model::settings::Problems;
 use connector::{Directories, Fault};
@@ -17,6 +20,15 @@ fn path_of(directories: &Directories, file: &str) -> Result<PathBuf, Problems> {
         Err(Problems::of("file", "must be a regular file"))
     } else {
         Ok(path)
+    }
+}
+
+/// Whether `path` still leads to the open file, which a rotation or a removal ends.
+fn is_at(file: &File, path: &Path) -> io::Result<bool> {
+    let open = file.metadata()?;
+    match path.metadata() {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+        named => named.map(|named| (named.dev(), named.ino()) == (open.dev(), open.ino())),
     }
 }
 

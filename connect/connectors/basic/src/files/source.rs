@@ -1,20 +1,21 @@
 //! Follows a file, and makes a record of each line.
 
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::{BufRead, BufReader, ErrorKind, Read, Seek, SeekFrom};
-use std::os::unix::fs::MetadataExt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use connect_model::settings::{Key, Plugin, Problems};
 use connect_model::{Data, Map, Record, Text, Type, Value};
 use connector::{
-    Batch, Class, Connector, Context, Directories, Fault, Kind, Offsets, Outlet, Plan, Source, Step, Task,
-    TaskContext,
+    Batch, Class, Connector, Context, Directories, Fault, Kind, Notices, Offsets, Outlet, Plan, Source, Step,
+    Task, TaskContext,
 };
 use io::{Blocking, Clock};
 
 use super::place::Place;
-use super::{path_of, unusable};
+use super::{is_at, path_of, unusable};
 
 pub(crate) static CLASS: Class = Class {
     plugin: Plugin {
@@ -23,7 +24,7 @@ pub(crate) static CLASS: Class = Class {
         keys: &[
             Key::string(
                 "file",
-                "The file. The task waits until it exists, and fails if it is cut, removed or replaced.",
+                "The file. The task waits until it exists. It fails if the file is cut, or after the last line of one that is removed or replaced.",
             )
             .required(),
             Key::string("topic", "The topic for the lines.").required(),
@@ -70,7 +71,14 @@ impl Connector for FileSource {
         Box::pin(async {
             let place = Place::of_offsets(&task.offsets, &self.partition())?;
             let directories = task.connector.directories.clone();
-            Ok(Task::Source(Box::new(Reader { source: self.clone(), directories, place, inode: None })))
+            let notices = task.connector.notices.clone();
+            Ok(Task::Source(Box::new(Reader {
+                source: self.clone(),
+                directories,
+                place,
+                file: None,
+                notices,
+            })))
         })
     }
 
@@ -100,7 +108,9 @@ struct Reader {
     source: FileSource,
     directories: Directories,
     place: Place,
-    inode: Option<u64>,
+    /// Stays open, so that its last lines can be read after a rotation.
+    file: Option<Arc<File>>,
+    notices: Notices,
 }
 
 impl Source for Reader {
@@ -108,8 +118,11 @@ impl Source for Reader {
         Box::pin(async move {
             loop {
                 let mut reader = self.clone();
-                let (lines, reader) =
-                    Blocking::Threads.run(move || reader.next_lines().map(|lines| (lines, reader))).await?;
+                // The span names the connector in the log.
+                let span = tracing::Span::current();
+                let (lines, reader) = Blocking::Threads
+                    .run(move || span.in_scope(|| reader.next_lines()).map(|lines| (lines, reader)))
+                    .await?;
                 *self = reader;
                 if lines.is_empty() {
                     tokio::time::sleep(IDLE_TIME).await;
@@ -137,36 +150,49 @@ impl Source for Reader {
 }
 
 impl Reader {
-    /// Opens the file each time, which shows whether it was replaced.
     fn next_lines(&mut self) -> Result<Vec<Text>, Fault> {
-        let (name, position) = (&self.source.name, self.place.position);
-        let failed = |error| unusable(name, error);
-        let mut file = match File::open(path_of(&self.directories, name)?) {
-            // Lines can have been added to the file before it was removed, so a person has to look.
-            Err(error) if error.kind() == ErrorKind::NotFound && self.inode.is_some() && position > 0 => {
-                return Err(Fault::lasting(
-                    format!("{name} was removed after {position} bytes had been read"),
-                    "to read a new file, stop the connector, delete its offsets, and resume it",
-                ));
+        let name = self.source.name.clone();
+        let failed = |error| unusable(&name, error);
+        let path = path_of(&self.directories, &name)?;
+        // Only a new handle shows what other machines have written to a file of NFS.
+        let opened = File::open(&path);
+        if let Some(former) = self.file.clone()
+            && !is_at(&former, &path).map_err(failed)?
+        {
+            let lines = self.read(&former)?;
+            // Its writer can still add lines, and further files can have come and gone, so a person has to look.
+            if self.place.position > 0 {
+                return if lines.is_empty() { Err(self.replaced()) } else { Ok(lines) };
             }
+        }
+        let file = match opened {
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 return Err(Fault::temporary(format!("{name} does not exist")));
             }
-            opened => opened.map_err(failed)?,
+            opened => Arc::new(opened.map_err(failed)?),
         };
-        let replaced = || {
-            Fault::lasting(
-                format!("{name} was cut or replaced after {position} bytes had been read"),
-                "to read it from the start, stop the connector, delete its offsets, and resume it",
-            )
-        };
-        let inode = file.metadata().map_err(failed)?.ino();
-        if *self.inode.get_or_insert(inode) != inode {
-            return Err(replaced());
-        }
+        self.file = Some(file.clone());
+        self.read(&file)
+    }
+
+    fn replaced(&self) -> Fault {
+        Fault::lasting(
+            format!(
+                "{} was cut or replaced after {} bytes had been read",
+                self.source.name, self.place.position
+            ),
+            "to read it from the start, stop the connector, delete its offsets, and resume it",
+        )
+    }
+
+    fn read(&mut self, mut file: &File) -> Result<Vec<Text>, Fault> {
+        let name = &self.source.name;
+        let position = self.place.position;
+        let failed = |error| unusable(name, error);
         file.seek(SeekFrom::Start(position)).map_err(failed)?;
-        let (mut rest, mut lines, mut line) =
-            (BufReader::new(&file).take(BATCH_BYTES_MAX), Vec::new(), Vec::new());
+        let mut rest = BufReader::new(file).take(BATCH_BYTES_MAX);
+        let mut lines = Vec::new();
+        let mut line = Vec::new();
         let mut read_bytes = 0;
         while lines.len() < self.source.lines_max {
             line.clear();
@@ -182,33 +208,19 @@ impl Reader {
                 }
                 break;
             };
-            lines.push(String::from_utf8_lossy(text.strip_suffix(b"\r").unwrap_or(text)).into());
+            let text = String::from_utf8_lossy(text.strip_suffix(b"\r").unwrap_or(text));
+            if matches!(text, Cow::Owned(_)) {
+                let place = format!("the line at byte {}", position + read_bytes);
+                self.notices.dropped("the bytes of a line that are not UTF-8", 1, place);
+            }
+            lines.push(text.into());
             read_bytes += length;
         }
-        self.place = self.place.advanced(&file, read_bytes).map_err(failed)?.ok_or_else(replaced)?;
+        self.place = self.place.advanced(file, read_bytes).map_err(failed)?.ok_or_else(|| self.replaced())?;
         Ok(lines)
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_complete_lines_are_read_and_a_cut_or_rotated_file_fails() {
-        let scratch = tempfile::tempdir().unwrap();
-        let source = FileSource { name: "in".into(), topic: "lines".into(), lines_max: 2 };
-        let directories =
-            Directories { roots: vec![scratch.path().canonicalize().unwrap()], withheld: Vec::new() };
-        let mut reader = Reader { source, directories, place: Place::default(), inode: None };
-        assert!(reader.next_lines().unwrap_err().is_temporary());
-        std::fs::write(scratch.path().join("in"), "ä\r\n\nthird\nunfinished").unwrap();
-        assert_eq!(reader.next_lines().unwrap(), ["ä", ""]);
-        assert_eq!(reader.next_lines().unwrap(), ["third"]);
-        assert_eq!((reader.next_lines().unwrap().len(), reader.place.position), (0, 11));
-        std::fs::write(scratch.path().join("in"), "new\n").unwrap();
-        assert!(reader.next_lines().unwrap_err().cause.contains("was cut"));
-        std::fs::rename(scratch.path().join("in"), scratch.path().join("old")).unwrap();
-        assert!(!reader.next_lines().unwrap_err().is_temporary());
-    }
-}
+#[path = "source_test.rs"]
+mod tests;

@@ -18,6 +18,10 @@ macro_rules! with_endpoint_keys {
 }
 
 mod endpoint;
+mod idempotency;
+mod paging;
 mod pointer;
+mod refusals;
 pub(crate) mod sink;
+mod sink_keys;
 pub(crate) mod source;

@@ -25,7 +25,11 @@ impl Pointer {
     }
 
     pub(super) fn text(&self, root: &Value) -> Option<String> {
-        let found = self.find(root).filter(|found| !found.is_null())?;
-        Some(Data::schemaless(found.clone()).to_string()).filter(|text| !text.is_empty())
+        match self.find(root)? {
+            Value::Null => None,
+            // Java's form has an exponent from ten million on, and so for any time in seconds.
+            Value::Float64(number) if number.abs() >= 1e7 => Some(number.to_string()),
+            found => Some(Data::schemaless(found.clone()).to_string()).filter(|text| !text.is_empty()),
+        }
     }
 }

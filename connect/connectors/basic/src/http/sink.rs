@@ -1,51 +1,32 @@
 //! Sends records to an HTTP service, one request at a time.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use connect_model::converters::JsonFormat;
-use connect_model::settings::{Key, Plugin, Problems, Settings};
+use connect_model::settings::{Plugin, Problems, Settings};
 use connect_model::{DataError, Record, Text, Value};
 use connector::{
-    Class, Connector, Fault, Feedback, Flush, Kind, Positions, Sink, SinkRecord, Step, Task, TaskContext,
+    Class, Connector, Fault, Feedback, Flush, Kind, Notices, Origin, Positions, Sink, SinkRecord, Step, Task,
+    TaskContext,
 };
-use http_service::retry_after;
 use tokio::time::Instant;
-use web::client::Method;
+use types::{TopicName, TopicPartition, Uuid};
+use web::client::{Method, Verdict};
 
 use super::endpoint::Endpoint;
+use super::idempotency;
+use super::refusals::Refusals;
+use super::sink_keys::{KEYS, ON_ERROR};
 
 pub(crate) static CLASS: Class = Class {
     plugin: Plugin {
         class: "io.confluent.connect.http.HttpSinkConnector",
-        summary: "Sends values to an HTTP service, in order and at least once. The header `Idempotency-Key` is `TOPIC-PARTITION-OFFSET`, \
-                  for a batch with `-LAST`. The answers 400, 413, 415 and 422 mean a bad record; 408, 409, 425, 429 and 5xx are \
-                  tried again; others fail the task.",
-        keys: with_endpoint_keys![
-            Key::string("http.api.url", "The URL. Its path and query may contain `${topic}` and `${key}`.")
-                .required(),
-            Key::string("request.method", "The method.").one_of(&["POST", "PUT", "PATCH"]).default("POST"),
-            Key::string("request.body.format", "`string` sends strings and bytes as they are.")
-                .one_of(&["string", "json"])
-                .default("string"),
-            Key::int("batch.max.size", "The most records in a request.").default("1").range(1, 10_000),
-            Key::boolean("batch.json.as.array", "Whether `json` is an array also with `batch.max.size=1`.")
-                .default("true"),
-            Key::string("batch.prefix", "For `string`: the beginning of a body.").default(""),
-            Key::string(
-                "batch.separator",
-                "For `string`: what stands between values. An empty one is a line feed."
-            )
-            .default(","),
-            Key::string("batch.suffix", "For `string`: the end of a body.").default(""),
-            Key::string(
-                "behavior.on.null.values",
-                "A tombstone is skipped, becomes a request DELETE, or is a bad record."
-            )
-            .one_of(&["ignore", "log", "delete", "fail"])
-            .default("ignore"),
-        ],
+        summary: "Sends values to an HTTP service, in order and at least once. Answers such as 408, 429 and 503, and refusals with \
+                  `Retry-After`, are tried again. Answers such as 400, 409 and 422 mean a bad record, and so do 404 and 410 if the URL \
+                  has `${key}`. A refused login, a redirect or a wrong method fails the task.",
+        keys: KEYS,
         create: |settings| Ok(Box::new(HttpSink::read(settings)?)),
     },
     kind: Kind::Sink,
@@ -67,6 +48,13 @@ struct HttpSink {
     on_null: Text,
     /// How many of the next records go alone, because the service has refused them as a batch.
     suspects: usize,
+    refusals: Refusals,
+    backoff: Option<Duration>,
+    /// A worker that tolerates bad records skips them itself, and writes the dead letters.
+    skips_bad: bool,
+    /// `None` if the keys of requests are mere positions.
+    topic_ids: Option<BTreeMap<TopicName, Uuid>>,
+    notices: Notices,
 }
 
 impl HttpSink {
@@ -87,6 +75,12 @@ impl HttpSink {
             records_max,
             frame,
             suspects: 0,
+            refusals: Refusals::read(settings)?,
+            backoff: settings.optional("retry.backoff.ms")?.map(Duration::from_millis),
+            skips_bad: settings.text(ON_ERROR) != Some("fail")
+                && settings.text("errors.tolerance") != Some("all"),
+            topic_ids: (settings.text("milena.idempotency.key") == Some("record")).then(BTreeMap::new),
+            notices: Notices::default(),
         })
     }
 
@@ -126,15 +120,13 @@ impl HttpSink {
     ) -> Result<usize, Fault> {
         let SinkRecord { record, origin } = &records[0];
         if record.value.value.is_null() && matches!(&*self.on_null, "ignore" | "log") {
-            if self.on_null == "log" {
-                tracing::info!(partition = %origin.partition, offset = %origin.offset, "a tombstone is skipped");
-            }
+            self.notices.dropped("tombstones", 1, place_of(origin));
             return Ok(1);
         }
         let (path, value) = match self.render(record) {
             Ok(rendered) => rendered,
             Err(error) => {
-                feedback.rejected.push((origin.clone(), error));
+                self.blame(origin, error, feedback);
                 return Ok(1);
             }
         };
@@ -151,47 +143,75 @@ impl HttpSink {
                 (&self.method, values.len(), [prefix, &values.join(separator), suffix].concat())
             }
         };
-        let last = if count > 1 { format!("-{}", records[count - 1].origin.offset) } else { String::new() };
-        let id = format!("{}-{}{last}", origin.partition, origin.offset);
+        let origins = Vec::from_iter(records.range(..count).map(|each| &*each.origin));
+        let topic_id =
+            self.topic_ids.as_ref().map(|ids| *ids.get(&origin.partition.topic).unwrap_or(&Uuid::ZERO));
+        let key = idempotency::key(&origins, topic_id);
         let media_type = if self.is_json { "application/json" } else { "text/plain; charset=utf-8" };
-        let answer = self
-            .endpoint
-            .service
-            .send(method, &path, &[("content-type", media_type), ("idempotency-key", &id)], body.into())
-            .await?;
-        let refusal = self.endpoint.service.refusal(answer.status());
-        match answer.status().as_u16() {
-            200..300 => {}
-            // A repeated deletion finds nothing.
-            404 | 410 if method == Method::DELETE => {}
-            400 | 413 | 415 | 422 if count > 1 => {
+        let headers = [("content-type", media_type), ("idempotency-key", &key)];
+        let answer = match self.endpoint.service.send(method, &path, &headers, body.into()).await {
+            Err(fault) if fault.is_temporary() && !self.refusals.count_failure() => {
+                let remedy = "restart the task; without max.retries it waits for the service";
+                return Err(Fault::lasting(fault.cause, remedy));
+            }
+            sent => sent?,
+        };
+        // A repeated deletion finds nothing.
+        if method == Method::DELETE && Verdict::of(answer.status(), answer.headers()) == Verdict::Absent {
+            return Ok(count);
+        }
+        let refusal = || self.endpoint.service.refusal_of(&answer);
+        match self.refusals.judge(&answer) {
+            Verdict::Done => {}
+            Verdict::Again => return Err(Fault { remedy: None, ..refusal() }),
+            Verdict::BadItem if count > 1 => {
                 self.suspects = count;
                 return Ok(0);
             }
-            400 | 413 | 415 | 422 => feedback.rejected.push((origin.clone(), DataError::new(refusal.cause))),
-            _ => {
-                feedback.retry_after = retry_after(&answer);
-                return Err(refusal);
-            }
+            Verdict::BadItem => self.blame(origin, DataError::new(refusal().cause), feedback),
+            Verdict::Absent | Verdict::Denied | Verdict::BadSettings => return Err(refusal()),
         }
         Ok(count)
     }
+
+    fn blame(&self, origin: &Arc<Origin>, error: DataError, feedback: &mut Feedback) {
+        if self.skips_bad {
+            self.notices.dropped(ON_ERROR, 1, format_args!("{}: {error}", place_of(origin)));
+            feedback.dropped.push(origin.clone());
+        } else {
+            feedback.rejected.push((origin.clone(), error));
+        }
+    }
+}
+
+fn place_of(origin: &Origin) -> String {
+    format!("offset {} of {}", origin.offset, origin.partition)
 }
 
 impl Connector for HttpSink {
-    fn open<'a>(&'a self, _: &'a TaskContext<'a>) -> Step<'a, Task> {
-        Box::pin(async { Ok(Task::Sink(Box::new(self.clone()))) })
+    fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
+        let sink = Self { notices: task.connector.notices.clone(), ..self.clone() };
+        Box::pin(async { Ok(Task::Sink(Box::new(sink))) })
     }
 }
 
 impl Sink for HttpSink {
+    fn assigned<'a>(&'a mut self, _: &'a [TopicPartition], feedback: &'a mut Feedback) -> Step<'a> {
+        if let Some(ids) = &mut self.topic_ids {
+            ids.extend(feedback.topic_ids.clone());
+        }
+        Box::pin(async { Ok(()) })
+    }
+
     fn put<'a>(&'a mut self, records: &'a mut VecDeque<SinkRecord>, feedback: &'a mut Feedback) -> Step<'a> {
         Box::pin(async move {
             let began = Instant::now();
             feedback.flush_within = Some(TURN);
             // No later record goes out before the worker has decided about a rejected one.
             while !records.is_empty() && feedback.rejected.is_empty() && began.elapsed() < TURN {
-                let done = self.send_first(records, feedback).await?;
+                let done =
+                    self.send_first(records, feedback).await.map_err(|fault| fault.after(self.backoff))?;
+                self.refusals.end_request();
                 self.suspects = self.suspects.saturating_sub(done);
                 records.drain(..done);
             }

@@ -8,14 +8,14 @@ use connect_model::converters::JsonFormat;
 use connect_model::settings::{Key, Plugin, Problems, Settings};
 use connect_model::{Data, Map, Record, Text, Value};
 use connector::{
-    Batch, Class, Commit, Connector, Context, Fault, Kind, Offsets, Outlet, Plan, Source, Step, Task,
-    TaskContext,
+    Batch, Class, Commit, Connector, Context, Fault, Kind, Notices, Offsets, Outlet, Plan, Source, Step,
+    Task, TaskContext,
 };
-use http_service::retry_after;
 use tokio::time::sleep;
 use web::client::Method;
 
 use super::endpoint::Endpoint;
+use super::paging::{Paging, Position};
 use super::pointer::Pointer;
 
 pub(crate) static CLASS: Class = Class {
@@ -41,14 +41,17 @@ pub(crate) static CLASS: Class = Class {
                 "The array of items, or the only item, such as `/data`."
             )
             .default(""),
-            Key::string("http.offset.json.pointer", "For `CHAINING`: the offset in an item, such as `/id`."),
+            Key::string(
+                "http.offset.json.pointer",
+                "For `CHAINING`: the offset in an item, such as `/id`. Pages are asked for with an overlap, so items may share an offset if they fit into one page."
+            ),
             Key::string(
                 "http.next.page.json.pointer",
-                "For `CURSOR_PAGINATION`: the next cursor. The last page may only grow at its end."
+                "For `CURSOR_PAGINATION`: the next cursor. While it is missing or the same, a page is copied whole unless it begins with the one before."
             ),
             Key::int(
                 "request.interval.ms",
-                "The pause after an answer without new items, or without a next page."
+                "The pause after an answer without items, or without a new offset."
             )
             .default("60000")
             .range(10, 86_400_000),
@@ -69,16 +72,8 @@ struct HttpSource {
     items: Pointer,
     paging: Paging,
     interval: Duration,
-    offset: String,
-    /// The items of the page at `offset` that were sent already.
-    sent: usize,
-}
-
-#[derive(Clone)]
-enum Paging {
-    Count,
-    LastItem(Pointer),
-    Cursor(Pointer),
+    position: Position,
+    notices: Notices,
 }
 
 impl HttpSource {
@@ -99,7 +94,15 @@ impl HttpSource {
         };
         let (topic, items) = (settings.filled("topic")?, settings.get("http.response.data.json.pointer")?);
         let interval = Duration::from_millis(settings.get("request.interval.ms")?);
-        Ok(Self { endpoint, topic, items, paging, interval, offset, sent: 0 })
+        Ok(Self {
+            endpoint,
+            topic,
+            items,
+            paging,
+            interval,
+            position: Position::at(offset),
+            notices: Notices::default(),
+        })
     }
 
     /// The URL is no part of the partition, because it can contain a token.
@@ -107,11 +110,14 @@ impl HttpSource {
         Map::from_iter([("topic", self.topic.clone())])
     }
 
-    /// Returns the new items of an answer, and moves the offset behind them.
-    fn advance(&mut self, body: &[u8]) -> Result<Vec<Value>, String> {
+    /// Returns the new items of an answer, and whether it has any items. Moves the position behind them.
+    fn advance(&mut self, body: &[u8]) -> Result<(Vec<Value>, bool), String> {
+        if body.is_empty() {
+            return Ok((Vec::new(), false));
+        }
         let answer = JsonFormat::default()
             .read(None, body)
-            .map_err(|error| format!("the answer is no JSON: {error}"))?;
+            .map_err(|error| format!("the answer cannot be read: {error}"))?;
         let items = match self
             .items
             .find(&answer)
@@ -121,23 +127,8 @@ impl HttpSource {
             Value::Null => &[],
             item => std::slice::from_ref(item),
         };
-        let next = match &self.paging {
-            Paging::Count => {
-                let count = self.offset.parse::<u64>().map_err(|_| "the stored offset is no count")?;
-                Some(count.saturating_add(items.len() as u64).to_string())
-            }
-            Paging::LastItem(pointer) => items
-                .last()
-                .map(|last| pointer.text(last).ok_or("an item has nothing at http.offset.json.pointer"))
-                .transpose()?,
-            Paging::Cursor(pointer) => pointer.text(&answer),
-        };
-        let new = items.get(self.sent..).unwrap_or_default().to_vec();
-        match next.filter(|next| *next != self.offset) {
-            Some(next) => (self.offset, self.sent) = (next, 0),
-            None => self.sent += new.len(),
-        }
-        Ok(new)
+        let new = self.position.advance(&self.paging, &answer, items, &self.notices)?;
+        Ok((new.to_vec(), !items.is_empty()))
     }
 }
 
@@ -148,9 +139,9 @@ impl Connector for HttpSource {
 
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
         Box::pin(async {
-            let mut source = self.clone();
+            let mut source = Self { notices: task.connector.notices.clone(), ..self.clone() };
             if let Some(stored) = task.offsets.get(&self.partition()) {
-                (source.offset, source.sent) = position(stored)?;
+                source.position = Position::of_stored(stored)?;
             }
             Ok(Task::Source(Box::new(source)))
         })
@@ -158,17 +149,12 @@ impl Connector for HttpSource {
 
     fn alter_offsets<'a>(&'a self, changes: &'a Offsets) -> Step<'a> {
         Box::pin(async {
-            changes.iter().flat_map(|(_, offset)| offset).try_for_each(|offset| position(offset).map(drop))
+            changes
+                .iter()
+                .flat_map(|(_, offset)| offset)
+                .try_for_each(|offset| Position::of_stored(offset).map(drop))
         })
     }
-}
-
-fn position(stored: &Map) -> Result<(String, usize), Fault> {
-    let sent = stored.get("sent").map_or(Some(0), |sent| sent.as_i64()?.try_into().ok());
-    let offset = stored.get("offset").and_then(Value::as_str).map(str::to_owned);
-    offset
-        .zip(sent)
-        .ok_or_else(|| Fault::lasting("an offset is invalid", r#"set one such as {"offset":"17","sent":0}"#))
 }
 
 impl Source for HttpSource {
@@ -179,7 +165,7 @@ impl Source for HttpSource {
         Box::pin(async move {
             loop {
                 outlet.ready().await;
-                let before = self.offset.clone();
+                let before = self.position.offset.clone();
                 let path = self
                     .endpoint
                     .path(&[(OFFSET, &before)])
@@ -190,27 +176,19 @@ impl Source for HttpSource {
                     .send(&Method::GET, &path, &[("accept", "application/json")], Bytes::new())
                     .await?;
                 if !answer.status().is_success() {
-                    sleep(retry_after(&answer).unwrap_or_default()).await;
-                    return Err(self.endpoint.service.refusal(answer.status()));
+                    return Err(self.endpoint.service.refusal_of(&answer));
                 }
-                let items = if answer.body().is_empty() {
-                    Vec::new()
-                } else {
-                    self.advance(answer.body()).map_err(|cause| misfit(&cause))?
-                };
-                let has_more = !items.is_empty() && self.offset != before && self.endpoint.uses(OFFSET);
-                if !items.is_empty() || self.offset != before {
+                let (items, has_items) = self.advance(answer.body()).map_err(|cause| misfit(&cause))?;
+                let has_moved = self.position.offset != before;
+                let has_more = has_items && has_moved && self.endpoint.uses(OFFSET);
+                if !items.is_empty() || has_moved {
                     let record = |item| Record {
                         topic: self.topic.clone(),
                         value: Data::schemaless(item),
                         ..Record::default()
                     };
-                    let offset = Map::from_iter([
-                        ("offset", Value::from(&*self.offset)),
-                        ("sent", (self.sent as i64).into()),
-                    ]);
-                    let (records, offsets) =
-                        (items.into_iter().map(record).collect(), Offsets::of(self.partition(), offset));
+                    let records = items.into_iter().map(record).collect();
+                    let offsets = Offsets::of(self.partition(), self.position.stored());
                     outlet.send(Batch { records, offsets, commit: Commit::Now }).await;
                 }
                 if !has_more {

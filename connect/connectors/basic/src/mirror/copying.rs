@@ -1,27 +1,32 @@
 //! The task that reads partitions of the other cluster.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
+use std::slice;
 use std::time::Duration;
 
 use bytes::Bytes;
 use client::consumer::{Consumer, OffsetReset, PartitionRecords};
-use client::{NetworkClient, Offset, TopicPartition, Uuid};
+use client::{LeaderEpoch, NetworkClient, Offset, TopicPartition, Uuid};
 use connect_model::{Data, Header, Map, Record, Schema, Text, Type, Value};
-use connector::{Batch, Fault, Outlet, Source, Step, TaskContext};
-use tokio::time::timeout;
+use connector::{Batch, Fault, Notices, Outlet, Source, Step, TaskContext};
+use tokio::time::{Instant, sleep_until, timeout};
 
 use super::naming::Naming;
+use super::progress::Progress;
 use super::{ASSIGNED, Mirror};
 
 /// A batch can be a transaction, so it collects what the consumer has ready, up to about this size in memory.
 const BATCH_BYTES: usize = 4 << 20;
+/// How often the task looks for partitions that it cannot read.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 pub(super) struct Copier {
     client: NetworkClient,
     consumer: Consumer,
-    /// The id that the topic of each partition had when it was first read. Offsets keep it as `topic_id`, which Java ignores.
-    topic_ids: BTreeMap<TopicPartition, Uuid>,
+    progress: BTreeMap<TopicPartition, Progress>,
+    notices: Notices,
+    next_check: Instant,
     naming: Naming,
     schema: Schema,
 }
@@ -41,30 +46,29 @@ impl Copier {
         let mut copier = Self {
             consumer: Consumer::new(&client, config),
             client,
-            topic_ids: BTreeMap::new(),
+            progress: BTreeMap::new(),
+            notices: task.connector.notices.clone(),
+            next_check: Instant::now() + CHECK_INTERVAL,
             naming: mirror.naming.clone(),
             schema: Schema::from(Type::Bytes).optional(),
         };
-        let mut positions = Vec::new();
         let mut new = Vec::new();
         for partition in &partitions {
-            let key = copier.key_of(partition);
-            let id = task
-                .offsets
-                .get(&key)
-                .and_then(|offset| offset.get("topic_id")?.as_str()?.parse::<Uuid>().ok());
-            copier.topic_ids.extend(id.map(|id| (partition.clone(), id)));
-            match task.offsets.number(&key, "offset")? {
-                Some(last) => positions.push((partition.clone(), Offset(last + 1))),
+            match Progress::of_offsets(&task.offsets, &copier.key_of(partition))? {
+                Some(progress) => _ = copier.progress.insert(partition.clone(), progress),
                 None => new.push(partition.clone()),
             }
         }
         // Without a position, even for a moment, a partition would fail by `auto.offset.reset=none`.
         let begins_at_start = copier.consumer.config().offset_reset == OffsetReset::Fail;
         new.retain(|_| begins_at_start);
-        copier.consumer.assign_at(
-            positions.into_iter().chain(new.iter().map(|partition| (partition.clone(), Offset(0)))),
-        )?;
+        let positions = copier.progress.iter().map(|(partition, it)| (partition.clone(), it.next));
+        copier
+            .consumer
+            .assign_at(positions.chain(new.iter().map(|partition| (partition.clone(), Offset(0)))))?;
+        for (partition, progress) in &copier.progress {
+            copier.consumer.seek_in_epoch(partition, progress.next, progress.epoch)?;
+        }
         copier.consumer.seek_to_beginning(&new)?;
         copier.consumer.assign(partitions)?;
         Ok(copier)
@@ -76,7 +80,7 @@ impl Copier {
     }
 
     /// Returns about the memory of the added records.
-    fn add(&mut self, polled: &PartitionRecords, batch: &mut Batch) -> Result<usize, Fault> {
+    fn add(&self, polled: &PartitionRecords, batch: &mut Batch) -> Result<usize, Fault> {
         let (topic, mut size_bytes) = (Text::from(self.naming.copy_of(&polled.partition.topic)), 0);
         let mut data = |bytes: Option<&[u8]>| {
             size_bytes += size_of::<Record>() / 2 + bytes.map_or(0, <[u8]>::len);
@@ -98,51 +102,111 @@ impl Copier {
             });
             ControlFlow::<()>::Continue(())
         })?;
-        self.note(&polled.partition, polled.next_position, batch)?;
         Ok(size_bytes)
     }
 
-    /// Java's connector stores the last offset that was read.
-    fn note(&mut self, partition: &TopicPartition, next: Offset, batch: &mut Batch) -> Result<(), Fault> {
-        // The consumer keeps its position in a new topic with the same name, and so skips the first records. Old brokers have no ids.
-        if let Some(topic) = self.client.known_topic(&partition.topic).filter(|topic| topic.id != Uuid::ZERO)
-            && *self.topic_ids.entry(partition.clone()).or_insert(topic.id) != topic.id
-        {
+    /// The id of the topic, unless it has changed: the consumer keeps its position in a new topic with the same name, and so skips
+    /// the first records.
+    fn checked_id(&self, partition: &TopicPartition) -> Result<Option<Uuid>, Fault> {
+        let first = self.progress.get(partition).and_then(|progress| progress.topic_id);
+        let present =
+            self.client.known_topic(&partition.topic).map(|topic| topic.id).filter(|id| !id.is_zero());
+        if first.zip(present).is_some_and(|(first, present)| first != present) {
             return Err(Fault::lasting(
                 format!("{} was deleted and created again", partition.topic),
                 "stop the connector, delete its offsets for this topic, and resume it",
             ));
         }
-        let id = self.topic_ids.get(partition).map(|id| ("topic_id", id.to_string().into()));
-        let offset = [("offset", Value::from(next.0 - 1))].into_iter().chain(id).collect();
-        batch.offsets.set(self.key_of(partition), Some(offset));
+        Ok(first.or(present))
+    }
+
+    /// Notes that the consumer has read from `first` up to `next`, and counts what `auto.offset.reset` has skipped before that.
+    async fn pass(&mut self, partition: &TopicPartition, first: Offset, next: Offset) -> Result<(), Fault> {
+        let progress = Progress { topic_id: self.checked_id(partition)?, ..Progress::at(next) };
+        let expected = self.progress.insert(partition.clone(), progress).map_or(first, |before| before.next);
+        if first < expected {
+            let text = format!("it has gone back from offset {expected} to {first}, so the copy can differ");
+            self.notices.warn(&partition.to_string(), text);
+        } else if first > expected && self.consumer.config().offset_reset != OffsetReset::Fail {
+            // Markers of transactions leave gaps, too.
+            let starts = self.consumer.beginning_offsets(slice::from_ref(partition)).await?;
+            if starts.get(partition) > Some(&expected) {
+                let place = format!("from offset {expected} of {partition}");
+                self.notices.dropped(
+                    "offsets that were deleted before they were copied",
+                    first.0.abs_diff(expected.0),
+                    place,
+                );
+            }
+        }
         Ok(())
+    }
+
+    /// The consumer waits in silence for a cluster or a leader that is away, and meanwhile records can expire.
+    fn warn_of_unreadable(&self) {
+        let subject = "the other cluster";
+        let mut unreadable = self.consumer.assignment();
+        unreadable.retain(|partition| self.consumer.readable_lag(partition).is_none());
+        match &unreadable[..] {
+            [] => self.notices.clear(subject),
+            [only] => self.notices.warn(subject, format!("{only} cannot be read")),
+            [first, more @ ..] => {
+                self.notices.warn(subject, format!("{first} and {} more cannot be read", more.len()))
+            }
+        }
+    }
+
+    async fn next_batch(&mut self) -> Result<Batch, Fault> {
+        let is_new = |partition: &TopicPartition, end| {
+            end > self.progress.get(partition).map_or(Offset(0), |it| it.next)
+        };
+        let (mut ready, ends) = loop {
+            tokio::select! {
+                biased;
+                () = sleep_until(self.next_check) => self.warn_of_unreadable(),
+                polled = self.consumer.poll() => break (Some(polled?), Vec::new()),
+                // A partition can end with markers of transactions. Their deletion must not look like lost records.
+                ends = self.consumer.reached_ends(is_new) => break (None, ends),
+            }
+            self.next_check = Instant::now() + CHECK_INTERVAL;
+        };
+        let mut moved = BTreeSet::new();
+        for (partition, end) in ends {
+            self.pass(&partition, end, end).await?;
+            moved.insert(partition);
+        }
+        let mut batch = Batch::default();
+        let mut size_bytes = 0;
+        while let Some(polled) = ready.take() {
+            self.pass(&polled.partition, polled.position, polled.next_position).await?;
+            size_bytes += self.add(&polled, &mut batch)?;
+            moved.insert(polled.partition);
+            if size_bytes < BATCH_BYTES {
+                ready = timeout(Duration::ZERO, self.consumer.poll()).await.ok().transpose()?;
+            }
+        }
+        let positions = self.consumer.positions();
+        for partition in &moved {
+            let epoch = positions.get(partition).map_or(LeaderEpoch::NONE, |it| it.leader_epoch);
+            batch
+                .offsets
+                .set(self.key_of(partition), Some(Progress { epoch, ..self.progress[partition] }.offset()));
+        }
+        Ok(batch)
     }
 }
 
 impl Source for Copier {
     fn run<'a>(&'a mut self, outlet: &'a mut Outlet) -> Step<'a> {
         Box::pin(async move {
-            let mut noted = connector::Positions::new();
             loop {
-                let (mut batch, mut size_bytes) = (Batch::default(), 0);
-                let mut ready = tokio::select! {
-                    biased;
-                    polled = self.consumer.poll() => Some(polled?),
-                    // A partition can end with markers of transactions. Their deletion must not look like lost records.
-                    ends = self.consumer.reached_ends(|partition, end| end.0 > 0 && noted.get(partition) < Some(&end)) => {
-                        ends.iter().try_for_each(|(partition, end)| self.note(partition, *end, &mut batch))?;
-                        noted.extend(ends);
-                        None
-                    }
-                };
-                while let Some(polled) = ready.take() {
-                    size_bytes += self.add(&polled, &mut batch)?;
-                    noted.insert(polled.partition.clone(), polled.next_position);
-                    if size_bytes < BATCH_BYTES {
-                        ready = timeout(Duration::ZERO, self.consumer.poll()).await.ok().transpose()?;
-                    }
-                }
+                // To the consumer, a new topic with fewer records looks like a log that was cut.
+                let batch = self.next_batch().await.map_err(|fault| {
+                    self.progress
+                        .keys()
+                        .find_map(|partition| self.checked_id(partition).err())
+                        .unwrap_or(fault)
+                })?;
                 outlet.send(batch).await;
             }
         })

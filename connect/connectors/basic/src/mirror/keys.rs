@@ -13,7 +13,7 @@ pub(super) const KEYS: &[Key] = &[
     Key::string(
         "source.consumer.",
         "Settings of the consumer. It reads committed records from the start. Without `auto.offset.reset`, the task fails if records \
-         were deleted before they were copied.",
+         were deleted before they were copied; with it, the status counts their offsets.",
     ),
     Key::string("consumer.", "Settings of the consumer, which `source.consumer.*` overrides."),
     Key::string("source.admin.", "Settings of the client that lists topics."),
@@ -27,7 +27,7 @@ pub(super) const KEYS: &[Key] = &[
     Key::short("replication.factor", "The replicas of a new copy; -1 is the default of the cluster.").default("-1").range(-1, 32_767),
     Key::boolean("refresh.topics.enabled", "Whether the connector looks for new topics and partitions.").default("true"),
     Key::long("refresh.topics.interval.seconds", "How often.").default("600").range(1, YEAR_SECONDS),
-    Key::boolean("sync.topic.configs.enabled", "Whether copies follow the settings of their topics. This also finds new topics.").default("true"),
+    Key::boolean("sync.topic.configs.enabled", "Whether copies follow the settings of their topics. This also finds new topics. A copy keeps a longer retention than its topic inherits. The status names copies that keep less, and what the target refuses.").default("true"),
     Key::long("sync.topic.configs.interval.seconds", "How often.").default("600").range(1, YEAR_SECONDS),
     Key::list("config.properties.exclude", "Patterns of the settings that copies do not get.").default(
         r".*\.replication\.throttled\.replicas,message\.timestamp\..*,unclean\.leader\.election\.enable,min\.insync\.replicas",

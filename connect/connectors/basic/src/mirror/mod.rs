@@ -1,10 +1,13 @@
 //! Copies topics of another cluster, with the names, tasks and offsets of MirrorMaker 2's source connector (KIP-382).
 
+mod configs;
 mod copying;
 mod keys;
 mod naming;
+mod progress;
 mod topics;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use client::ClientConfig;
@@ -13,6 +16,7 @@ use client::settings::{ClientKind, ConfigKey};
 use connect_model::settings::{Config, Plugin, Problems, Settings};
 use connector::clients::{check_kerberos, pairs, problem};
 use connector::{Class, Connector, Context, Fault, Kind, Offsets, Plan, Step, Task, TaskContext};
+use types::Mutex;
 
 use naming::{Naming, Patterns};
 
@@ -43,6 +47,8 @@ struct Mirror {
     excluded_configs: Patterns,
     syncs_configs: bool,
     refresh_interval: Option<Duration>,
+    /// The topics that the last plan has warned of.
+    warned: Mutex<BTreeSet<String>>,
 }
 
 impl Mirror {
@@ -90,6 +96,7 @@ impl Mirror {
             excluded_configs: settings.get("config.properties.exclude")?,
             syncs_configs: syncs.is_some(),
             refresh_interval: interval("refresh.topics")?.into_iter().chain(syncs).min(),
+            warned: Mutex::default(),
         })
     }
 }

@@ -1,16 +1,17 @@
-//! Gives each copy the partitions and the settings of its topic.
+//! Gives each copy the partitions and the settings of its topic. A refusal holds up only its own topic, and becomes a warning.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::slice;
 
 use client::NetworkClient;
 use client::admin::{
-    Admin, ConfigChange, ConfigOperation, ConfigResource, ConfigSource, Effect, NewTopic, ResourceType,
+    Admin, ConfigChange, ConfigResource, ConfigSource, Effect, NewTopic, ResourceType, TopicListing,
 };
-use connect_model::settings::Config;
 use connector::clients::{cluster_id, create_missing};
 use connector::{Context, Fault};
 
 use super::Mirror;
+use super::configs::{self, Configs, OF_RETENTION};
 
 /// Returns the partitions to copy, as `TOPIC-PARTITION`.
 pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<String>, Fault> {
@@ -40,65 +41,148 @@ pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<St
         topics.iter().filter(|_| is_same_cluster).map(|topic| mirror.naming.copy_of(&topic.name)),
     );
     let mut partitions = Vec::new();
+    let mut warned = BTreeSet::new();
     for topic in topics {
-        let (name, count) = (mirror.naming.copy_of(&topic.name), topic.partitions as i32);
+        let name = mirror.naming.copy_of(&topic.name);
         if copies.contains(&topic.name)
             || context.worker_topics.contains(&name)
             || !mirror.naming.is_copied(&topic.name)?
         {
             continue;
         }
+        let mut copy =
+            TopicCopy { mirror, source: &source, target: &target, topic: &topic, name, warnings: Vec::new() };
+        let count = copy.prepare(existing.get(&copy.name).copied()).await?;
         partitions.extend((0..count).map(|index| format!("{}-{index}", topic.name)));
-        let Some(present) = existing.get(&name) else {
-            let configs = own_configs(mirror, &source, &topic.name).await?.into_iter().collect();
-            let copy = NewTopic {
-                name,
-                partitions: Some(count),
-                replication_factor: mirror.replicas,
-                configs,
-                ..NewTopic::default()
-            };
-            create_missing(&target, &copy).await?;
-            continue;
-        };
-        if *present < topic.partitions {
-            target
-                .create_partitions(&[(name.clone(), count)].into(), Effect::Apply)
-                .await?
-                .into_values()
-                .collect::<Result<(), _>>()?;
-        }
-        if mirror.syncs_configs {
-            let wanted = own_configs(mirror, &source, &topic.name).await?;
-            set_configs(&target, &name, own_configs(mirror, &target, &name).await?, wanted).await?;
+        if copy.warnings.is_empty() {
+            context.notices.clear(&topic.name);
+        } else {
+            context.notices.warn(&topic.name, copy.warnings.join("; "));
+            warned.insert(topic.name);
         }
     }
+    let mut earlier = mirror.warned.lock();
+    earlier.difference(&warned).for_each(|deleted| context.notices.clear(deleted));
+    *earlier = warned;
     Ok(partitions)
 }
 
-/// The settings that a topic does not inherit, without the excluded ones.
-async fn own_configs(mirror: &Mirror, admin: &Admin, topic: &str) -> Result<Config, Fault> {
-    let described = admin.describe_configs(&[ConfigResource::new(ResourceType::Topic, topic)]).await?;
-    let mut configs = Config::new();
-    for entry in described.into_values().next().transpose()?.unwrap_or_default() {
-        if entry.source == ConfigSource::DynamicTopic && !mirror.excluded_configs.contain(&entry.name)? {
-            configs.extend(entry.value.map(|value| (entry.name, value)));
-        }
-    }
-    Ok(configs)
+struct TopicCopy<'a> {
+    mirror: &'a Mirror,
+    source: &'a Admin,
+    target: &'a Admin,
+    topic: &'a TopicListing,
+    name: String,
+    warnings: Vec<String>,
 }
 
-async fn set_configs(admin: &Admin, topic: &str, present: Config, wanted: Config) -> Result<(), Fault> {
-    if present == wanted {
-        return Ok(());
+impl TopicCopy<'_> {
+    /// Returns how many partitions can be copied. `present` is the number that the copy has, if it exists.
+    async fn prepare(&mut self, present: Option<usize>) -> Result<usize, Fault> {
+        let wanted = self.topic.partitions;
+        let Some(present) = present else {
+            let created = self.create().await;
+            return Ok(if self.succeeds("it is not copied", created)? { wanted } else { 0 });
+        };
+        if self.mirror.syncs_configs {
+            let synced = self.sync().await;
+            self.succeeds("its settings are not copied", synced)?;
+        }
+        let grown = if present < wanted { self.grow().await } else { Ok(()) };
+        Ok(if self.succeeds("its new partitions are not copied", grown)? { wanted } else { present })
     }
-    let mut operations = BTreeMap::from_iter(present.into_keys().map(|name| (name, ConfigOperation::Delete)));
-    operations.extend(wanted.into_iter().map(|(name, value)| (name, ConfigOperation::Set(value))));
-    let changes = operations.into_iter().map(|(name, operation)| ConfigChange { name, operation }).collect();
-    let changes = [(ConfigResource::new(ResourceType::Topic, topic), changes)].into();
-    Ok(admin
-        .incremental_alter_configs(&changes, Effect::Apply)
-        .await?
-        .into_values()
-        .collect::<Result<(), _>>()?)
+
+    /// Turns a lasting fault into a warning. A temporary one, as of a cluster that is away, would recur with each topic.
+    fn succeeds(&mut self, loss: &str, outcome: Result<(), Fault>) -> Result<bool, Fault> {
+        match outcome {
+            Err(fault) if !fault.is_temporary() => {
+                self.warnings.push(format!("{loss}: {}", fault.cause));
+                Ok(false)
+            }
+            outcome => outcome.map(|()| true),
+        }
+    }
+
+    async fn create(&mut self) -> Result<(), Fault> {
+        let wanted = self.configs(self.source, &self.topic.name).await?;
+        let own = wanted.iter().filter(|(_, (_, source))| *source == ConfigSource::DynamicTopic);
+        let copy = NewTopic {
+            name: self.name.clone(),
+            partitions: Some(self.topic.partitions as i32),
+            replication_factor: self.mirror.replicas,
+            configs: own.map(|(name, (value, _))| (name.clone(), value.clone())).collect(),
+            ..NewTopic::default()
+        };
+        match create_missing(self.target, &copy).await {
+            Err(fault) if !fault.is_temporary() => {
+                create_missing(self.target, &self.acceptable(copy).await?).await?
+            }
+            created => created?,
+        }
+        // A broker may not know the copy yet. The next plan then gives the warnings.
+        if self.mirror.syncs_configs
+            && let Ok(present) = self.configs(self.target, &self.name).await
+        {
+            self.warnings.extend(configs::compare(&wanted, &present).1);
+        }
+        Ok(())
+    }
+
+    /// The copy without the settings that the target refuses. Without those of its retention, it could lose records.
+    async fn acceptable(&mut self, mut copy: NewTopic) -> Result<NewTopic, Fault> {
+        let optional =
+            Vec::from_iter(copy.configs.extract_if(.., |(name, _)| !OF_RETENTION.contains(&name.as_str())));
+        self.validate(&copy).await?;
+        for config in optional {
+            let loss = format!("{} is not copied", config.0);
+            copy.configs.push(config);
+            if !self.succeeds(&loss, self.validate(&copy).await)? {
+                copy.configs.pop();
+            }
+        }
+        Ok(copy)
+    }
+
+    async fn validate(&self, copy: &NewTopic) -> Result<(), Fault> {
+        let outcomes = self.target.create_topics(slice::from_ref(copy), Effect::ValidateOnly).await?;
+        Ok(outcomes.into_values().try_for_each(|outcome| outcome.map(drop))?)
+    }
+
+    async fn grow(&self) -> Result<(), Fault> {
+        let counts = [(self.name.clone(), self.topic.partitions as i32)].into();
+        let outcomes = self.target.create_partitions(&counts, Effect::Apply).await?;
+        Ok(outcomes.into_values().collect::<Result<(), _>>()?)
+    }
+
+    async fn sync(&mut self) -> Result<(), Fault> {
+        let wanted = self.configs(self.source, &self.topic.name).await?;
+        let (changes, warnings) = configs::compare(&wanted, &self.configs(self.target, &self.name).await?);
+        self.warnings.extend(warnings);
+        // Some settings are valid only together, but a refused one must not hold up the others.
+        if changes.len() > 1 && self.alter(changes.clone()).await.is_ok() {
+            return Ok(());
+        }
+        for change in changes {
+            self.succeeds(&format!("{} is not copied", change.name), self.alter(vec![change]).await)?;
+        }
+        Ok(())
+    }
+
+    async fn alter(&self, changes: Vec<ConfigChange>) -> Result<(), Fault> {
+        let changes = [(ConfigResource::new(ResourceType::Topic, &*self.name), changes)].into();
+        let outcomes = self.target.incremental_alter_configs(&changes, Effect::Apply).await?;
+        Ok(outcomes.into_values().collect::<Result<(), _>>()?)
+    }
+
+    /// The settings of a topic, without the excluded ones.
+    async fn configs(&self, admin: &Admin, topic: &str) -> Result<Configs, Fault> {
+        let described = admin.describe_configs(&[ConfigResource::new(ResourceType::Topic, topic)]).await?;
+        let mut configs = Configs::new();
+        for entry in described.into_values().next().transpose()?.unwrap_or_default() {
+            if !self.mirror.excluded_configs.contain(&entry.name)? {
+                configs.extend(entry.value.map(|value| (entry.name, (value, entry.source))));
+            }
+        }
+        Ok(configs)
+    }
 }

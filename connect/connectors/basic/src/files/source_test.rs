@@ -1,0 +1,62 @@
+//! A file that grows, is cut, is rotated, or has odd content.
+
+use std::fs;
+use std::path::PathBuf;
+
+use tempfile::TempDir;
+
+use super::*;
+
+fn reader(scratch: &TempDir) -> (Reader, PathBuf) {
+    let reader = Reader {
+        source: FileSource { name: "in".into(), topic: "lines".into(), lines_max: 2 },
+        directories: Directories {
+            roots: vec![scratch.path().canonicalize().unwrap()],
+            withheld: Vec::new(),
+        },
+        place: Place::default(),
+        file: None,
+        notices: Notices::default(),
+    };
+    (reader, scratch.path().join("in"))
+}
+
+#[test]
+fn only_complete_lines_are_read_and_a_cut_or_rotated_file_fails() {
+    let scratch = tempfile::tempdir().unwrap();
+    let (mut reader, path) = reader(&scratch);
+    assert!(reader.next_lines().unwrap_err().is_temporary());
+    fs::write(&path, "ä\r\n\nthird\nunfinished").unwrap();
+    assert_eq!(reader.next_lines().unwrap(), ["ä", ""]);
+    assert_eq!(reader.next_lines().unwrap(), ["third"]);
+    assert_eq!((reader.next_lines().unwrap().len(), reader.place.position), (0, 11));
+    fs::write(&path, "new\n").unwrap();
+    assert!(reader.next_lines().unwrap_err().cause.contains("was cut"));
+    fs::rename(&path, scratch.path().join("old")).unwrap();
+    assert!(!reader.next_lines().unwrap_err().is_temporary());
+}
+
+#[test]
+fn a_replaced_file_is_read_to_its_end_before_the_task_fails() {
+    let scratch = tempfile::tempdir().unwrap();
+    let (mut reader, path) = reader(&scratch);
+    fs::write(&path, "1\n2\n3\n").unwrap();
+    assert_eq!(reader.next_lines().unwrap(), ["1", "2"]);
+    fs::remove_file(&path).unwrap();
+    fs::write(&path, "1\n2\n4\n5\n").unwrap();
+    assert_eq!(reader.next_lines().unwrap(), ["3"]);
+    assert!(!reader.next_lines().unwrap_err().is_temporary());
+}
+
+#[test]
+fn a_line_arrives_unchanged_or_is_counted() {
+    let scratch = tempfile::tempdir().unwrap();
+    let lines = hard_values::texts().into_iter().map(String::into_bytes).chain(hard_values::bytes());
+    for line in lines.filter(|line| !line.contains(&b'\n')) {
+        let (mut reader, path) = reader(&scratch);
+        fs::write(path, [&line[..], b"\n"].concat()).unwrap();
+        let is_text = str::from_utf8(&line).is_ok();
+        assert_eq!(reader.next_lines().unwrap()[0].as_bytes() == line, is_text, "{line:?}");
+        assert_eq!(reader.notices.dropped_count(), u64::from(!is_text), "{line:?}");
+    }
+}
