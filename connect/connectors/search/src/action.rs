@@ -109,7 +109,7 @@ impl Action {
 fn document_of(rules: &Rules, record: &Record) -> Result<Vec<u8>, DataError> {
     let (Data { schema, value }, mut json) = (&record.value, Vec::new());
     if schema.is_none() || rules.unmapped.contains(&record.topic) {
-        JsonFormat { decimals: Decimals::Base64, nulls: Nulls::Replace }.write(
+        JsonFormat { decimals: Decimals::Base64, nulls: Nulls::Keep }.write(
             schema.as_ref(),
             value,
             &mut json,
@@ -130,8 +130,10 @@ fn document_of(rules: &Rules, record: &Record) -> Result<Vec<u8>, DataError> {
 }
 
 fn with_timestamp(json: &[u8], stream: &Stream, record: &Record) -> Result<Vec<u8>, DataError> {
-    let invalid = |_| DataError::new("the document is nested too deeply, or has a number out of range");
-    let mut document: serde_json::Value = serde_json::from_slice(json).map_err(invalid)?;
+    // The tree of `serde_json` would round long numbers.
+    let Value::Map(mut document) = JsonFormat::default().read(None, json)? else {
+        unreachable!("a document begins with a brace")
+    };
     let own = |field: &str| document.get(field).filter(|time| !time.is_null()).cloned();
     let time = match &stream.timestamp {
         Timestamp::OfRecord => None,
@@ -139,9 +141,10 @@ fn with_timestamp(json: &[u8], stream: &Stream, record: &Record) -> Result<Vec<u
         Timestamp::FirstOf(fields) => fields.iter().chain([&stream.field]).find_map(|field| own(field)),
     };
     let time = time.or(record.timestamp_ms.map(Into::into));
-    document[&*stream.field] =
+    *document.entry(&stream.field) =
         time.ok_or_else(|| DataError::new("the record has no time for the data stream"))?;
-    serde_json::to_vec(&document).map_err(invalid)
+    let mut json = Vec::with_capacity(json.len());
+    JsonFormat::default().write(None, &document.into(), &mut json).map(|()| json)
 }
 
 fn key_of(record: &Record) -> Result<String, DataError> {

@@ -1,6 +1,6 @@
 //! The mapping for a schema, and values in the form that fits this mapping.
 
-use connect_model::{Logical, Map, Nulls, Schema, Type, Value};
+use connect_model::{Logical, Map, Schema, Type, Value};
 use serde_json::json;
 
 /// The form of maps whose keys are strings. Other maps are always entries.
@@ -16,10 +16,10 @@ impl Maps {
     }
 }
 
-/// A value that needs no schema: structs are maps, and defaults replace nulls.
+/// A value that needs no schema: structs are maps.
 pub(crate) fn plain(schema: Option<&Schema>, value: &Value, maps: Maps) -> Value {
     let Some(schema) = schema else { return value.clone() };
-    match Nulls::Replace.resolve(schema, value) {
+    match value {
         Value::Array(items) => {
             Value::Array(items.iter().map(|item| plain(schema.items(), item, maps)).collect())
         }

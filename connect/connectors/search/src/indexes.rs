@@ -127,7 +127,7 @@ impl Index<'_> {
         if answer.status().is_success() || error.kind == "resource_already_exists_exception" {
             return Ok(());
         }
-        let refusal = self.cluster.node().refusal(answer.status());
+        let refusal = self.cluster.node().refusal_of(answer);
         let Some(reason) = error.reason.filter(|_| answer.status() == 400) else { return Err(refusal) };
         let cause = format!("{} for {}: {reason:.500}", refusal.cause, self.name);
         Err(Fault::lasting(

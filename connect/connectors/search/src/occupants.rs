@@ -25,7 +25,7 @@ pub(crate) async fn recognise(
         let body = json!({"docs": Vec::from_iter(places.iter().map(|(_, place)| place))});
         let answer = cluster.send(Method::POST, "/_mget", body.to_string().into()).await?;
         if !answer.status().is_success() {
-            return Err(cluster.node().refusal(answer.status()));
+            return Err(cluster.node().refusal_of(&answer));
         }
         let found: Value = serde_json::from_slice(answer.body()).unwrap_or_default();
         for (number, (at, _)) in places.iter().enumerate() {

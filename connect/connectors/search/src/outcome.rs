@@ -7,30 +7,46 @@ use connect_model::DataError;
 use connector::Fault;
 use serde::Deserialize;
 use types::Offset;
+use web::client::header::HeaderMap;
+use web::client::{StatusCode, Verdict};
 
 use crate::action::{Action, Conflict};
 
 /// The path for answers with only the members that are read here.
-pub(crate) const BULK: &str =
-    "/_bulk?filter_path=error,items.*.status,items.*.error.type,items.*.error.reason,items.*.error.index";
+pub(crate) const BULK: &str = "/_bulk?filter_path=error,items.*.status,items.*.result,items.*.error.type,items.*.error.reason,items.*.error.index";
 
-const OF_DOCUMENTS: [&str; 8] = [
+/// The errors of mappings and of the processors of ingest pipelines. Some come with the status 500.
+const OF_DOCUMENTS: &[&str] = &[
     "action_request_validation_exception",
+    "date_time_parse_exception",
     "document_parsing_exception",
+    "fail_processor_exception",
     "illegal_argument_exception",
+    "json_e_o_f_exception",
+    "json_parse_exception",
     "mapper_exception",
     "mapper_parsing_exception",
+    "number_format_exception",
     "routing_missing_exception",
+    "script_exception",
     "strict_dynamic_mapping_exception",
     "x_content_parse_exception",
 ];
-/// The beginnings of reasons for which `illegal_argument_exception` is about the index.
-const OF_INDEXES: [&str; 4] =
-    ["only write ops", "no write index", "pipeline with id", "index request targeting data stream"];
+/// The beginnings of reasons for which those errors are about the index.
+const OF_INDEXES: &[&str] = &[
+    "only write ops",
+    "no write index",
+    "pipeline with id",
+    "index request targeting data stream",
+    "compile error",
+    "timed out while waiting",
+];
 
 #[derive(Debug, PartialEq)]
 pub(crate) enum Outcome {
     Written,
+    /// An ingest pipeline has discarded the document.
+    Dropped,
     /// The id of the position was in use.
     Repeated,
     /// This index of a data stream has an event with the key.
@@ -56,7 +72,16 @@ pub(crate) struct Answer {
 #[derive(Deserialize)]
 struct Item {
     status: u16,
+    result: Option<Effect>,
     error: Option<Error>,
+}
+
+#[derive(Deserialize, PartialEq)]
+enum Effect {
+    #[serde(rename = "noop")]
+    Nothing,
+    #[serde(other)]
+    Other,
 }
 
 #[derive(Default, Deserialize)]
@@ -101,6 +126,10 @@ impl Item {
     fn outcome(&self, action: &Action) -> Outcome {
         let (kind, reason) = match &self.error {
             Some(error) => (&*error.kind, error.reason.as_deref().unwrap_or_default()),
+            // An upsert also has no effect if the document has its values already.
+            None if self.result == Some(Effect::Nothing) && !matches!(action.conflict, Conflict::Race) => {
+                return Outcome::Dropped;
+            }
             // A new document gets 201.
             None if matches!((self.status, action.conflict), (200, Conflict::Repeated)) => {
                 return Outcome::Repeated;
@@ -118,6 +147,7 @@ impl Item {
                 None if is_of_index => format!("{cause}: {reason:.300}"),
                 None => cause,
             };
+        let verdict = StatusCode::from_u16(self.status).map(|status| Verdict::of(status, &HeaderMap::new()));
         match (self.status, action.conflict) {
             (409, Conflict::Repeated) => Outcome::Repeated,
             (409, Conflict::Outdated) => Outcome::Outdated(DataError::new(
@@ -127,8 +157,9 @@ impl Item {
             (409, Conflict::Occupied) => {
                 Outcome::Occupied { index: self.error.as_ref().and_then(|error| error.index.clone()) }
             }
+            (409 | 429 | 503, _) => Outcome::Failed(Fault::temporary(cause)),
             _ if OF_DOCUMENTS.contains(&kind) && !is_of_index => Outcome::Malformed(DataError::new(cause)),
-            (408 | 409 | 429 | 500.., _) => Outcome::Failed(Fault::temporary(cause)),
+            _ if matches!(verdict, Ok(Verdict::Again)) => Outcome::Failed(Fault::temporary(cause)),
             _ => Outcome::Failed(Fault::lasting(
                 cause,
                 "let the index take these writes of this user, then restart",
@@ -160,8 +191,12 @@ mod tests {
     }
 
     fn outcome(status: u16, kind: &str, reason: &str) -> Outcome {
-        Item { status, error: Some(Error { kind: kind.into(), reason: Some(reason.into()), index: None }) }
-            .outcome(&upsert("a"))
+        Item {
+            status,
+            result: None,
+            error: Some(Error { kind: kind.into(), reason: Some(reason.into()), index: None }),
+        }
+        .outcome(&upsert("a"))
     }
 
     #[test]
@@ -181,7 +216,8 @@ mod tests {
     #[test]
     fn a_position_that_is_in_use_is_noticed_in_indexes_and_data_streams() {
         let action = Action { conflict: Conflict::Repeated, ..upsert("t+0+0") };
-        let outcomes = [201, 200, 409].map(|status| Item { status, error: None }.outcome(&action));
+        let outcomes =
+            [201, 200, 409].map(|status| Item { status, result: None, error: None }.outcome(&action));
         assert_eq!(outcomes, [Outcome::Written, Outcome::Repeated, Outcome::Repeated]);
     }
 
@@ -206,6 +242,7 @@ mod tests {
         for (status, kind, reason) in [
             (400, "illegal_argument_exception", "no write index is defined for alias [i]"),
             (400, "index_closed_exception", "closed"),
+            (400, "script_exception", "compile error"),
             (403, "security_exception", ""),
             (404, "index_not_found_exception", ""),
         ] {
@@ -214,5 +251,32 @@ mod tests {
                 "{kind}"
             );
         }
+    }
+
+    #[test]
+    fn a_document_that_a_pipeline_refuses_is_a_bad_record() {
+        for (status, kind) in [(500, "fail_processor_exception"), (400, "script_exception")] {
+            assert!(matches!(outcome(status, kind, "runtime error"), Outcome::Malformed(_)), "{kind}");
+        }
+    }
+
+    #[test]
+    fn a_busy_server_is_no_bad_record() {
+        for (status, kind, reason) in [
+            (500, "mapper_exception", "timed out while waiting for a dynamic mapping update"),
+            (429, "script_exception", "runtime error"),
+        ] {
+            assert!(matches!(outcome(status, kind, reason), Outcome::Failed(fault) if fault.is_temporary()));
+        }
+    }
+
+    #[test]
+    fn a_document_that_a_pipeline_drops_is_noticed() {
+        let items =
+            ["noop", "updated", "noop"].map(|result| json!({"index": {"status": 200, "result": result}}));
+        let actions = [Conflict::Behind, Conflict::Behind, Conflict::Race]
+            .map(|conflict| Action { conflict, ..upsert("a") });
+        let outcomes = Answer::read(json!({"items": items}).to_string().as_bytes()).outcomes(&actions);
+        assert_eq!(outcomes.unwrap(), [Outcome::Dropped, Outcome::Written, Outcome::Written]);
     }
 }

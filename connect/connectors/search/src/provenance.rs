@@ -96,10 +96,11 @@ async fn call(
     if answer.status().is_success() {
         return Ok(serde_json::from_slice(answer.body()).unwrap_or_default());
     }
-    let Fault { cause, remedy, .. } = cluster.node().refusal(answer.status());
-    let remedy =
-        remedy.map(|_| format!("let the user read and change the mapping of the index, or set {KEY}=false"));
-    Err(Fault::new(cause, remedy))
+    let refusal = cluster.node().refusal_of(&answer);
+    let remedy = refusal
+        .remedy
+        .map(|_| format!("let the user read and change the mapping of the index, or set {KEY}=false"));
+    Err(Fault { remedy, ..refusal })
 }
 
 #[cfg(test)]

@@ -7,9 +7,9 @@ use std::time::Duration;
 use connect_model::DataError;
 use connect_model::settings::{Problems, Settings};
 use connector::{
-    Connector, Fault, Feedback, Flush, Lookup, Origin, Positions, Sink, SinkRecord, Step, Task, TaskContext,
+    Connector, Fault, Feedback, Flush, Lookup, Notices, Origin, Positions, Sink, SinkRecord, Step, Task,
+    TaskContext,
 };
-use http_service::retry_after;
 use tokio::time::timeout;
 use types::TopicPartition;
 use web::client::Method;
@@ -22,7 +22,7 @@ use crate::outcome::{Answer, BULK, Outcome};
 use crate::provenance::{self, Provenance};
 use crate::rules::Rules;
 use crate::successors;
-use crate::treatment::Treatment;
+use crate::treatment::{Treatment, place_of};
 
 const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
 /// The default limit of both servers.
@@ -40,6 +40,7 @@ pub(crate) struct SearchSink {
     provenance: Option<Provenance>,
     /// `None` until a task is opened.
     lookup: Option<Arc<dyn Lookup>>,
+    notices: Notices,
     records_max: usize,
     bytes_max: usize,
     /// The limit of the next request. It is halved when a whole request fails, and then grows again.
@@ -60,8 +61,7 @@ pub(crate) struct SearchSink {
 impl SearchSink {
     pub(crate) fn new(cluster: Cluster, rules: Rules, settings: &Settings) -> Result<Self, Problems> {
         let treatment = |key| match settings.text(key) {
-            Some("ignore") => Treatment::Ignore,
-            Some("warn" | "true") => Treatment::Warn(0),
+            Some("ignore" | "warn" | "true") => Treatment::Skip(key),
             _ => Treatment::Reject,
         };
         // A worker that tolerates bad records goes on, too, and also counts them and writes the dead letters.
@@ -75,6 +75,7 @@ impl SearchSink {
             indexes: Indexes::default(),
             provenance: settings.get::<bool>(provenance::KEY)?.then(Provenance::default),
             lookup: None,
+            notices: Notices::default(),
             records_max: usize::min(settings.get("batch.size")?, settings.get("max.buffered.records")?),
             bytes_max,
             window_bytes: bytes_max,
@@ -84,14 +85,16 @@ impl SearchSink {
             failures: 0,
             on_invalid: of_bad("drop.invalid.message"),
             on_malformed: of_bad("behavior.on.malformed.documents"),
-            on_outdated: settings.text(ON_CONFLICT).map_or(Treatment::Warn(0), |_| treatment(ON_CONFLICT)),
+            on_outdated: settings
+                .text(ON_CONFLICT)
+                .map_or(Treatment::Skip(ON_CONFLICT), |_| treatment(ON_CONFLICT)),
             on_conflict: treatment(ON_CONFLICT),
             repeated: 0,
         })
     }
 
     /// An action for each of the first records. Records that give no action are removed, up to one that is rejected.
-    fn next_actions(&mut self, records: &mut VecDeque<SinkRecord>, feedback: &mut Feedback) -> Vec<Action> {
+    fn next_actions(&self, records: &mut VecDeque<SinkRecord>, feedback: &mut Feedback) -> Vec<Action> {
         let (mut actions, mut size_bytes) = (Vec::new(), 0);
         while let Some(record) = records.get(actions.len())
             && actions.len() < self.records_max
@@ -108,8 +111,8 @@ impl SearchSink {
                     actions.push(action);
                     continue;
                 }
-                Ok(None) => {}
-                Err(error) => self.on_invalid.apply_to_bad(record, error, feedback),
+                Ok(None) => self.notices.dropped("tombstones", 1, place_of(record)),
+                Err(error) => self.on_invalid.apply_to_bad(record, error, feedback, &self.notices),
             }
             records.remove(actions.len());
         }
@@ -117,7 +120,7 @@ impl SearchSink {
     }
 
     /// An outcome for each action, or none if they have to be sent in smaller requests.
-    async fn send(&mut self, actions: &[Action], feedback: &mut Feedback) -> Result<Vec<Outcome>, Fault> {
+    async fn send(&mut self, actions: &[Action]) -> Result<Vec<Outcome>, Fault> {
         let mut body = Vec::new();
         for action in actions {
             self.indexes.prepare(&self.cluster, &self.rules, action).await?;
@@ -129,14 +132,13 @@ impl SearchSink {
         let window_bytes = std::mem::replace(&mut self.window_bytes, body.len() / 2);
         let response = self.cluster.send(Method::POST, BULK, body).await?;
         let (status, answer) = (response.status(), Answer::read(response.body()));
-        let refusal = self.cluster.node().refusal(status);
-        if status == 413 || status == 400 && answer.blames_a_document() {
+        let refusal = self.cluster.node().refusal_of(&response);
+        if status == 413 && !refusal.is_temporary() || status == 400 && answer.blames_a_document() {
             return Ok(Vec::from_iter(
                 (actions.len() == 1).then(|| Outcome::Malformed(DataError::new(refusal.cause))),
             ));
         }
         if !status.is_success() {
-            feedback.retry_after = feedback.retry_after.max(retry_after(&response));
             return Err(refusal);
         }
         self.window_bytes = self.bytes_max.min(window_bytes + window_bytes / 4 + 1024);
@@ -159,7 +161,7 @@ impl SearchSink {
         }
         let late =
             Fault::temporary("a batch takes longer than flush.timeout.ms").about(self.cluster.node().name());
-        let mut outcomes = timeout(self.write_time, self.send(&actions, feedback)).await.or(Err(late))??;
+        let mut outcomes = timeout(self.write_time, self.send(&actions)).await.or(Err(late))??;
         if let (Treatment::Reject, Some(lookup)) = (self.on_conflict, &self.lookup) {
             successors::recognise(&**lookup, &self.rules, records, &actions, &mut outcomes).await?;
             occupants::recognise(&self.cluster, &actions, &mut outcomes).await?;
@@ -173,11 +175,18 @@ impl SearchSink {
                     return true;
                 }
                 Some(Outcome::Written) => {}
-                Some(Outcome::Malformed(error)) => self.on_malformed.apply_to_bad(record, error, feedback),
-                Some(Outcome::Outdated(error)) => self.on_outdated.apply(record, error, feedback),
-                Some(Outcome::Behind(_)) => self.on_conflict.apply(record, DataError::new(MOVED), feedback),
+                Some(Outcome::Dropped) => self.notices.dropped("by an ingest pipeline", 1, place_of(record)),
+                Some(Outcome::Malformed(error)) => {
+                    self.on_malformed.apply_to_bad(record, error, feedback, &self.notices)
+                }
+                Some(Outcome::Outdated(error)) => {
+                    self.on_outdated.apply(record, error, feedback, &self.notices)
+                }
+                Some(Outcome::Behind(_)) => {
+                    self.on_conflict.apply(record, DataError::new(MOVED), feedback, &self.notices)
+                }
                 Some(Outcome::Occupied { .. }) => {
-                    self.on_conflict.apply_to_bad(record, DataError::new(OCCUPIED), feedback)
+                    self.on_conflict.apply_to_bad(record, DataError::new(OCCUPIED), feedback, &self.notices)
                 }
                 Some(Outcome::Repeated) => self.warn_of_repetition(&record.origin),
             }
@@ -197,7 +206,11 @@ impl SearchSink {
 
 impl Connector for SearchSink {
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
-        let mut sink = Self { lookup: Some(task.connector.lookup.clone()), ..self.clone() };
+        let mut sink = Self {
+            lookup: Some(task.connector.lookup.clone()),
+            notices: task.connector.notices.clone(),
+            ..self.clone()
+        };
         sink.cluster.advance(task.number as usize);
         Box::pin(async { Ok(Task::Sink(Box::new(sink))) })
     }
@@ -212,7 +225,7 @@ impl Sink for SearchSink {
     }
 
     fn put<'a>(&'a mut self, records: &'a mut VecDeque<SinkRecord>, feedback: &'a mut Feedback) -> Step<'a> {
-        (feedback.flush_within, feedback.retry_after) = (Some(COMMIT_INTERVAL), Some(self.backoff));
+        feedback.flush_within = Some(COMMIT_INTERVAL);
         Box::pin(async {
             let offered = records.len();
             let written = self.write(records, feedback).await.inspect_err(|_| self.cluster.advance(1));
@@ -226,7 +239,7 @@ impl Sink for SearchSink {
                         "restart the task; without max.retries it waits for the server",
                     ))
                 }
-                written => written,
+                written => written.map_err(|fault| fault.after(Some(self.backoff))),
             }
         })
     }

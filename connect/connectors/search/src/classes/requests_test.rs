@@ -2,7 +2,7 @@
 
 use connect_model::converters::JsonFormat;
 use connect_model::settings::Settings;
-use connect_model::{Data, Record};
+use connect_model::{Data, Decimal, Field, Record, Schema, Type};
 use connector::{Class, Origin, SinkRecord};
 use serde_json::{Value, json};
 use types::{Offset, TopicPartition};
@@ -27,6 +27,10 @@ fn of_confluent(pairs: &str) -> Rules {
 /// The lines for a record that a transform has moved from the topic `raw` to `Orders`.
 fn lines(rules: &Rules, key: &str, value: &str) -> Option<Value> {
     let value = Data::schemaless(JsonFormat::default().read(None, value.as_bytes()).unwrap());
+    Some(request(rules, key, value)?.lines().map(|line| line.parse::<Value>().unwrap()).collect())
+}
+
+fn request(rules: &Rules, key: &str, value: Data) -> Option<String> {
     let record = Record {
         topic: "Orders".into(),
         key: Data::schemaless(key),
@@ -43,8 +47,7 @@ fn lines(rules: &Rules, key: &str, value: &str) -> Option<Value> {
         headers: Vec::new(),
     };
     let action = Action::of(rules, &SinkRecord { record, origin: origin.into() }).ok()?;
-    let text = String::from_utf8(action.map(|action| action.lines).unwrap_or_default()).unwrap();
-    Some(text.lines().map(|line| line.parse::<Value>().unwrap()).collect())
+    String::from_utf8(action.map(|action| action.lines).unwrap_or_default()).ok()
 }
 
 #[test]
@@ -91,4 +94,46 @@ fn settings_that_do_not_fit_together_are_refused_by_name() {
     ] {
         assert_eq!(aiven::rules(&settings(&aiven::CLASS, pairs)).err().unwrap().0[0].key, key);
     }
+}
+
+/// The JSON of the only field of a struct, in an index and in a data stream.
+fn written(schema: impl Into<Schema>, value: connect_model::Value) -> [String; 2] {
+    let schema = Schema::structure([Field::new("n", schema.into())]).unwrap();
+    let value = Data::new(schema, connect_model::Value::Struct(vec![value]));
+    ["", "data.stream.type=logs data.stream.dataset=shop"].map(|pairs| {
+        let lines = request(&of_confluent(pairs), "k", value.clone()).unwrap();
+        let field = lines.split_once("\n{\"n\":").unwrap().1.strip_suffix("}\n").unwrap();
+        field.trim_end_matches(r#","@timestamp":99"#).to_owned()
+    })
+}
+
+#[test]
+fn hard_values_arrive_unchanged() {
+    for digits in hard_values::integers().into_iter().chain(hard_values::decimals()) {
+        let number = Decimal::parse(&digits).unwrap();
+        for json in written(
+            Schema::from(connect_model::Logical::Decimal { scale: number.scale() }),
+            connect_model::Value::Decimal(number.clone()),
+        ) {
+            assert_eq!(Decimal::parse(&json).unwrap().with_scale(number.scale()).as_ref(), Some(&number));
+        }
+    }
+    for number in
+        hard_values::doubles().into_iter().chain(hard_values::seeded(1).take(200).map(f64::from_bits))
+    {
+        for json in written(Type::Float64, number.into()) {
+            assert_eq!(json.trim_matches('"').parse::<f64>().unwrap().to_string(), number.to_string());
+        }
+    }
+    for text in hard_values::texts() {
+        for json in written(Type::String, text.as_str().into()) {
+            assert_eq!(json.parse::<Value>().unwrap(), text);
+        }
+    }
+}
+
+#[test]
+fn a_null_that_the_converter_has_kept_does_not_become_the_default() {
+    let schema = Schema::from(Type::Int64).optional().with_default(0_i64);
+    assert_eq!(written(schema, connect_model::Value::Null), ["null", "null"]);
 }
