@@ -5,7 +5,19 @@ from typing import Any
 from harness.checks import case
 from harness.connect import workers
 from harness.services.postgres import Postgres
-from suites.connect.postgres import corners, faults, full_disk, logins, moves, operating, oracle, slots
+from suites.connect.postgres import (
+    contents,
+    corners,
+    failovers,
+    faults,
+    full_disk,
+    logins,
+    moves,
+    operating,
+    oracle,
+    publications,
+    slots,
+)
 from suites.connect.postgres.stage import Stage
 
 BROKER = {"group.min.session.timeout.ms": 2000, "group.initial.rebalance.delay.ms": 0}
@@ -15,7 +27,7 @@ SERVER |= {"max_prepared_transactions": 1}
 
 
 def run(world: Any) -> None:
-    for play in [beside_debezium] if world.ci else [beside_debezium, alone]:
+    for play in [beside_debezium] if world.ci else [beside_debezium, with_own_publications, alone]:
         title = f"{play.__name__.replace('_', ' ')}: everything starts, and all was tried"
         with case(title), world.Node(overrides=BROKER) as node, Postgres(**SERVER) as database:
             play(world, Stage(node, database))
@@ -32,6 +44,14 @@ def beside_debezium(world: Any, stage: Stage) -> None:
         if not world.ci:
             moves.play(stage, java)
             moves.by_topics(stage, java)
+
+
+def with_own_publications(_world: Any, stage: Stage) -> None:
+    """These cases need a database without a publication of all tables."""
+    with stage.worker:
+        publications.play(stage)
+        contents.play(stage)
+        failovers.play(stage)
 
 
 def alone(world: Any, stage: Stage) -> None:

@@ -12,6 +12,7 @@ from suites.connect.postgres.stage import Stage
 RULES = """hostssl all certified all cert
 hostssl all hashed all md5
 hostssl all clear all password
+hostnossl all nearby all md5
 host all postgres all scram-sha-256
 """
 
@@ -38,6 +39,8 @@ def play(stage: Stage) -> None:
     attempt("verify-full with SCRAM", sslmode="verify-full", **ours)
     attempt("prefer uses TLS, with MD5", user="hashed")
     attempt("require takes any certificate, with a plain password", user="clear", sslmode="require")
+    attempt("prefer does without TLS where the server demands that", user="nearby")
+    attempt("require never does without TLS", "pg_hba.conf", user="nearby", sslmode="require")
     attempt("disable uses no TLS", "pg_hba.conf", user="clear", sslmode="disable")
     for mode in ("require", "verify-ca"):
         attempt(f"{mode} refuses another authority", "help: correct sslmode", sslmode=mode, **other)
@@ -63,7 +66,7 @@ def secure(stage: Stage) -> None:
     identity = shutil.copy(ours.identity("server"), database.scratch)
     os.chown(identity, database.scratch.stat().st_uid, -1)
     os.chmod(identity, 0o600)
-    for user in ("certified", "hashed", "clear"):
+    for user in ("certified", "hashed", "clear", "nearby"):
         stage.sql(f"set password_encryption = md5; create user {user} superuser password '{database.password}'")
     (database.scratch / "data/pg_hba.conf").write_text(RULES)
     database.settings |= {"ssl": "on", "ssl_cert_file": identity, "ssl_key_file": identity, "ssl_ca_file": identity}

@@ -39,6 +39,8 @@ VARIANTS = {
 LOST = re.compile(r".* [cud]/.*/c_name(_\d+)?|.*toasted [cu]/.*/c_(float8s|bytea)|strings.*/c_(pair|count|label)s")
 # Debezium allows no null in unknown arrays, and makes an excluded column of a key optional after the snapshot.
 OPTIONAL = re.compile(r"(strings.*/c_(pair|count|label)s/items|connect.public.composite [cd]/key/schema/fields/a)/optional")
+# Debezium has a generated column in the snapshot, although the stream lacks it.
+STALE = re.compile(r".*generated r/.*/twice")
 CLOCKS = ("ts_ms", "ts_us", "ts_ns")
 
 
@@ -87,7 +89,7 @@ def compare(our_lines: list[bytes], java_lines: list[bytes]) -> None:
         path: f"{own!r:.200}, but Debezium has {theirs!r:.200}"
         for a, b in zip(ours, java)
         for path, own, theirs in differences(a, b, a["title"])
-        if not (OPTIONAL.fullmatch(path) or (theirs is None and LOST.fullmatch(path)))
+        if not (OPTIONAL.fullmatch(path) or STALE.fullmatch(path) or (theirs is None and LOST.fullmatch(path)))
     }
     true(not found, "\n".join(f"{path}: {text}" for path, text in found.items()))
     print(f"       {len(ours)} records compared", flush=True)

@@ -17,6 +17,11 @@ JSON = "org.apache.kafka.connect.json.JsonConverter"
 SCHEMAS = {"key.converter": JSON, "value.converter": JSON}
 
 
+def filtered(publication: str) -> dict[str, str]:
+    """The settings for a publication of only the captured tables."""
+    return {"publication.name": publication, "publication.autocreate.mode": "filtered"}
+
+
 class Stage:
     def __init__(self, node: Node, database: Postgres):
         self.node, self.database, self.sql = node, database, database.sql
@@ -61,6 +66,14 @@ class Stage:
         api.change(name, "stop")
         api.call("PATCH", rest.path_of(name, "config"), {"max.batch.size": str(records)})
         api.change(name, "resume")
+
+    def version(self) -> int:
+        """The major version of the server."""
+        return int(self.sql("show server_version_num")[0]) // 10000
+
+    def await_notice(self, name: str, text: str) -> None:
+        lines = lambda: (line for each in self.rest.statuses(name) for line in each.get("notices", []))
+        self.rest.wait_until(name, lambda: any(text in line for line in lines()), text)
 
     def await_sql(self, condition: str) -> None:
         processes.wait_until(lambda: self.sql(f"select {condition}") == ["t"], rest.SECONDS, condition, pause=0.3)

@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use connect_model::settings::{Plugin, Problems};
 use connector::{
-    Class, Connector, Context, Directories, Fault, Kind, Offsets, Outlet, Plan, Source, Step, Task,
+    Class, Connector, Context, Directories, Fault, Kind, Notices, Offsets, Outlet, Plan, Source, Step, Task,
     TaskContext,
 };
 use postgres_connection::Server;
@@ -45,6 +45,7 @@ struct Changes {
     pace: Pace,
     server: Server,
     stored: Option<Position>,
+    notices: Notices,
 }
 
 impl Connector for Postgres {
@@ -66,7 +67,8 @@ impl Connector for Postgres {
             } else {
                 self.0.pace.without_transactions()
             };
-            Ok(Task::Source(Box::new(Changes { options: self.0.clone(), pace, server, stored })))
+            let notices = task.connector.notices.clone();
+            Ok(Task::Source(Box::new(Changes { options: self.0.clone(), pace, server, stored, notices })))
         })
     }
 
@@ -102,7 +104,9 @@ impl Connector for Postgres {
 impl Source for Changes {
     fn run<'a>(&'a mut self, outlet: &'a mut Outlet) -> Step<'a> {
         Box::pin(async {
-            let ended = task::run(&self.options, self.pace, &self.server, self.stored.clone(), outlet).await;
+            let ended =
+                task::run(&self.options, self.pace, &self.server, self.stored.clone(), &self.notices, outlet)
+                    .await;
             ended.map_err(|fault| fault.about(format!("PostgreSQL at {}", self.server.login.address)))
         })
     }

@@ -109,7 +109,7 @@ fn relation(mut data: Reader<'_>) -> Option<Relation> {
             ..Column::default()
         })
     })?;
-    Some(Relation { oid, name, columns })
+    Some(Relation { oid, name, columns, withheld: Vec::new() })
 }
 
 fn change(operation: Operation, mut data: Reader<'_>) -> Option<Message<'_>> {

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use connect_model::Text;
+use connector::Notices;
 use postgres_connection::identifier;
 
 /// The number of a table or a type.
@@ -21,6 +22,8 @@ pub(crate) struct Relation {
     pub(crate) name: TableName,
     /// In the order of the cells of a row.
     pub(crate) columns: Vec<Column>,
+    /// The other columns, which the publication does not send.
+    pub(crate) withheld: Vec<Column>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -29,6 +32,7 @@ pub(crate) struct Column {
     pub(crate) type_oid: Oid,
     pub(crate) data_type: DataType,
     pub(crate) is_required: bool,
+    pub(crate) is_generated: bool,
     /// An expression of SQL; empty without a default.
     pub(crate) default: String,
     /// The place in the key.
@@ -61,7 +65,8 @@ pub(crate) enum Cell<'a> {
 
 impl Relation {
     /// Adds to a description from the stream what the `present` columns of the catalog tell.
-    pub(crate) fn complete(&mut self, present: &[Column]) {
+    pub(crate) fn complete(&mut self, present: &[Column], notices: &Notices) {
+        let warn = |text: &str| notices.warn(&format!("the key of {}", self.name), text);
         let key_width =
             |columns: &[Column]| columns.iter().filter(|column| column.key_rank.is_some()).count();
         let (knows_key, has_same_places) =
@@ -75,7 +80,7 @@ impl Relation {
                 column.default.clone_from(&now.default);
             } else if now.key_rank.is_some() && !knows_key {
                 column.is_required = now.is_required;
-                tracing::warn!(table = ?self.name.to_string(), column = ?column.name, "a column of the key is taken to be renamed");
+                warn(&format!("its column {} is taken to be renamed", column.name));
             }
             if !knows_key || column.key_rank.is_some() {
                 column.key_rank = now.key_rank.or(column.key_rank);
@@ -84,8 +89,34 @@ impl Relation {
         if !knows_key && (present.is_empty() || key_width(&self.columns) < key_width(present)) {
             // With a part of the key, compaction would take different rows for one.
             self.columns.iter_mut().for_each(|column| column.key_rank = None);
-            tracing::warn!(table = ?self.name.to_string(), "the key at the time of a change is unknown; see message.key.columns");
+            warn(
+                "records lack it, because it is unknown for the time of their change; see message.key.columns",
+            );
         }
+    }
+
+    /// Whether the columns have room for the rows. The stream announces neither labels of enums nor `NOT NULL`, and the catalog
+    /// that told them can be older or newer than the rows.
+    pub(crate) fn admits(&self, old: Option<&[Cell<'_>]>, new: Option<&[Cell<'_>]>) -> bool {
+        let columns = || self.columns.iter();
+        columns().zip(new.unwrap_or_default()).all(|(column, cell)| column.admits(*cell))
+            && columns()
+                .zip(old.unwrap_or_default())
+                .all(|(column, cell)| column.is_outside_identity || column.admits(*cell))
+    }
+
+    /// A relation that [`Self::admits`] the rows.
+    pub(crate) fn admitting(mut self, old: Option<&[Cell<'_>]>, new: Option<&[Cell<'_>]>) -> Self {
+        for (at, column) in self.columns.iter_mut().enumerate() {
+            for row in old.filter(|_| !column.is_outside_identity).into_iter().chain(new) {
+                match row[at] {
+                    cell if column.admits(cell) => {}
+                    Cell::Text(text) => column.data_type.labels.get_or_insert_default().push(text.into()),
+                    Cell::Null | Cell::Unchanged => column.is_required = false,
+                }
+            }
+        }
+        self
     }
 
     fn differs_only_in_names(&self, present: &[Column]) -> bool {
@@ -102,7 +133,17 @@ impl Relation {
     }
 }
 
-fn namesake<'a>(columns: &'a [Column], column: &Column) -> Option<&'a Column> {
+impl Column {
+    fn admits(&self, cell: Cell<'_>) -> bool {
+        match (cell, &self.data_type.labels) {
+            (Cell::Null, _) => !self.is_required,
+            (Cell::Text(text), Some(labels)) => labels.iter().any(|label| label == text),
+            _ => true,
+        }
+    }
+}
+
+pub(crate) fn namesake<'a>(columns: &'a [Column], column: &Column) -> Option<&'a Column> {
     columns.iter().find(|other| other.name == column.name)
 }
 
@@ -143,7 +184,7 @@ mod tests {
             ("A b", "", "a"),
         ] {
             let mut relation = Relation { columns: columns(then), ..Relation::default() };
-            relation.complete(&columns(now));
+            relation.complete(&columns(now), &Notices::default());
             let found = relation.columns.iter().filter(|column| column.key_rank.is_some());
             assert_eq!(String::from_iter(found.map(|column| column.name.as_str())), key, "{then}, {now}");
         }

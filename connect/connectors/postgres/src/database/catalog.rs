@@ -1,9 +1,10 @@
 //! Tables, columns and types from the system catalog.
 
-use connector::Fault;
+use connector::{Fault, Notices};
 use postgres_connection::{Connection, malformed, number};
 
-use crate::relation::{Column, DataType, Oid, Relation, TableName};
+use super::routes::Selection;
+use crate::relation::{Column, DataType, Oid, Relation, TableName, namesake};
 use crate::settings::Options;
 use crate::values::array_items;
 
@@ -42,15 +43,34 @@ pub(crate) async fn tables(connection: &mut Connection, options: &Options) -> Re
     Ok(tables.into_iter().map(|(_, table)| table).collect())
 }
 
-pub(crate) async fn describe(connection: &mut Connection, table: &Listed) -> Result<Relation, Fault> {
-    let columns = columns(connection, table.oid).await?;
-    with_types(connection, Relation { oid: table.oid, name: table.name.clone(), columns }).await
+pub(crate) async fn describe(
+    connection: &mut Connection,
+    table: &Listed,
+    selection: &Selection,
+) -> Result<Relation, Fault> {
+    let mut columns = columns(connection, table.oid).await?;
+    let withheld =
+        columns.extract_if(.., |column| selection.withheld.contains(column.name.as_str())).collect();
+    with_types(connection, Relation { oid: table.oid, name: table.name.clone(), columns, withheld }).await
 }
 
 /// Adds what the stream does not tell. The catalog can be newer than the stream, and can lack the table.
-pub(crate) async fn complete(connection: &mut Connection, mut relation: Relation) -> Result<Relation, Fault> {
-    let present = columns(connection, relation.oid).await?;
-    relation.complete(&present);
+pub(crate) async fn complete(
+    connection: &mut Connection,
+    options: &Options,
+    version: u32,
+    notices: &Notices,
+    mut relation: Relation,
+) -> Result<Relation, Fault> {
+    let mut present = columns(connection, relation.oid).await?;
+    let is_unsent = |column: &Column| namesake(&relation.columns, column).is_none();
+    if present.iter().any(is_unsent) {
+        let names = Selection::of(connection, options, version, relation.oid).await?.withheld;
+        relation.withheld = present
+            .extract_if(.., |column| is_unsent(column) && names.contains(column.name.as_str()))
+            .collect();
+    }
+    relation.complete(&present, notices);
     with_types(connection, relation).await
 }
 
@@ -60,16 +80,17 @@ async fn columns(connection: &mut Connection, table: Oid) -> Result<Vec<Column>,
         "SELECT attname, atttypid, atttypmod, attnotnull, pg_get_expr(adbin, adrelid), array_position(( \
             SELECT (indkey::int2[])[0:indnkeyatts - 1] FROM pg_index JOIN pg_class c ON c.oid = indexrelid \
             WHERE indrelid = {table} AND indisunique AND indisvalid AND indexprs IS NULL AND indpred IS NULL \
-            ORDER BY NOT indisprimary, NOT indisreplident, relname LIMIT 1), attnum) \
+            ORDER BY NOT indisprimary, NOT indisreplident, relname LIMIT 1), attnum), attgenerated \
          FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum) \
          WHERE attrelid = {table} AND attnum > 0 AND NOT attisdropped ORDER BY attnum"
     );
-    let column = |[name, type_oid, modifier, is_required, default, rank]: [String; 6]| {
+    let column = |[name, type_oid, modifier, is_required, default, rank, generated]: [String; 7]| {
         Ok(Column {
             name: name.into(),
             type_oid: number(&type_oid)?,
             data_type: DataType { modifier: number(&modifier)?, ..DataType::default() },
             is_required: is_required == "t",
+            is_generated: !generated.is_empty(),
             default,
             key_rank: rank.parse().ok(),
             ..Column::default()

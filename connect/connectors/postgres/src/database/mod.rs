@@ -1,17 +1,21 @@
 //! What the connector asks of the database, and what it creates there.
 
 pub(crate) mod catalog;
+mod coverage;
+mod identities;
 pub(crate) mod order;
 pub(crate) mod partitions;
 pub(crate) mod publication;
+pub(crate) mod routes;
 pub(crate) mod slot;
+pub(crate) mod watch;
 
 use std::time::Duration;
 
 use connector::Fault;
 use postgres_connection::{Connection, Purpose, Server, number};
 
-use crate::position::Lsn;
+use crate::position::{History, Lsn};
 
 /// A snapshot can take hours, must see all rows or fail, and relies on scans that begin at the first page.
 const SESSION: &str = "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('statement_timeout', \
@@ -22,6 +26,8 @@ const SESSION: &str = "SELECT set_config(name, '0', false) FROM pg_settings WHER
 pub(crate) const OWN_PATH: &str = "SET search_path = pg_catalog, pg_temp";
 /// For the statements in the settings. [`OWN_PATH`] must follow them.
 pub(crate) const USER_PATH: &str = "RESET search_path";
+const BEGIN_WRITING: &str = "BEGIN ISOLATION LEVEL READ COMMITTED";
+const NAMES_SHOWN_MAX: usize = 10;
 
 pub(crate) struct Facts {
     /// The major version.
@@ -39,6 +45,32 @@ pub(crate) async fn connect(server: &Server, purpose: Purpose) -> Result<Connect
     let limit = lock_limit(server.login.query_time / 10 * 9);
     connection.execute(&format!("{OWN_PATH}; {SESSION}; {limit}")).await?;
     Ok(connection)
+}
+
+/// Needs a connection for replication.
+pub(crate) async fn history(connection: &mut Connection) -> Result<History, Fault> {
+    let [system, timeline, end] = connection.row("IDENTIFY_SYSTEM").await?;
+    let timeline = number(&timeline)?;
+    let mut file = String::new();
+    if timeline > 1 {
+        match connection.row(&format!("TIMELINE_HISTORY {timeline}")).await {
+            Ok([_, content]) => file = content,
+            // A server from a backup can lack the file.
+            Err(fault) if fault.has_code("58P01") => drop(connection.next_of(b'Z').await?),
+            Err(fault) => return Err(fault),
+        }
+    }
+    Ok(History::new(&system, timeline, number(&end)?, &file))
+}
+
+/// A list of bounded length for a message; `None` without names.
+fn some_of(names: impl IntoIterator<Item: ToString>) -> Option<String> {
+    let mut names = names.into_iter();
+    let shown = Vec::from_iter(names.by_ref().take(NAMES_SHOWN_MAX).map(|name| name.to_string())).join(", ");
+    match names.count() {
+        0 => (!shown.is_empty()).then_some(shown),
+        more => Some(format!("{shown} and {more} more")),
+    }
 }
 
 /// The statement that lowers the session's `lock_timeout` to `limit`.

@@ -4,6 +4,7 @@ use connector::Fault;
 use postgres_connection::{Connection, identifier, literal};
 
 use super::catalog::Listed;
+use super::routes::Selection;
 use crate::relation::{Cell, Relation};
 
 /// The primary key, or else the place of the rows in their file. The default has no columns, and cannot be continued.
@@ -56,14 +57,24 @@ impl Order {
     }
 
     /// The query for the rows after `last`, which can be empty. The columns of the order come first.
-    pub(crate) fn select(&self, table: &Listed, wanted: &[&str], last: &[String]) -> String {
+    pub(crate) fn select(
+        &self,
+        table: &Listed,
+        selection: &Selection,
+        wanted: &[&str],
+        last: &[String],
+    ) -> String {
         let own = Vec::from_iter(self.columns.iter().map(|[name, _]| name.as_str()));
         let all = own.iter().chain(wanted.iter().filter(|name| !own.contains(name)));
         let all = Vec::from_iter(all.map(|name| identifier(name)));
         let (order, only) = (all[..own.len()].join(", "), if table.is_partitioned { "" } else { "ONLY " });
         let mut sql = format!("SELECT {} FROM {only}{}", all.join(", "), table.name.quoted());
-        if !last.is_empty() {
-            sql += &format!(" WHERE {}", self.is_after(&order, last));
+        // `coalesce` hides a filter from the indexes, which would return the rows in another order.
+        let filters = selection.filters.iter().map(|filter| format!("coalesce({filter}, false)"));
+        let conditions =
+            Vec::from_iter(filters.chain((!last.is_empty()).then(|| self.is_after(&order, last))));
+        if !conditions.is_empty() {
+            sql += &format!(" WHERE {}", conditions.join(" AND "));
         }
         if self.is_key {
             sql += &format!(" ORDER BY {order}");

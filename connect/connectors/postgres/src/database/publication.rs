@@ -1,114 +1,155 @@
-//! The publication, which selects the tables in the stream, and their replica identities.
+//! Creates and alters the publication, which selects the changes in the stream. Other readers can share it.
 
-use std::collections::BTreeSet;
-use std::time::Duration;
+use std::collections::{BTreeMap, BTreeSet};
 
-use connector::Fault;
+use connector::{Fault, Notices};
 use postgres_connection::{Connection, identifier, literal};
 
 use super::catalog::{self, Listed};
-use super::{lock_limit, partitions};
-use crate::settings::{Autocreate, Identity, Options, first_match};
+use super::coverage::Coverage;
+use super::routes::ALL_TABLES;
+use super::{BEGIN_WRITING, identities};
+use crate::settings::{Autocreate, Options};
 
-/// All other users of a table wait behind an `ALTER TABLE` that waits for its lock.
-const ALTER_WAIT_MAX: Duration = Duration::from_secs(2);
+/// The names in `skipped.operations`, and in a publication.
+const OPERATIONS: [(&str, &str); 4] = [("c", "insert"), ("u", "update"), ("d", "delete"), ("t", "truncate")];
+/// Marks a publication whose operations no administrator has chosen.
+const COMMENT: &str = "milena-connect adds the operations that its connectors need";
 
-/// The server looks a publication up as of each change, so this must happen before the slot is created.
-pub(crate) async fn prepare(connection: &mut Connection, options: &Options) -> Result<(), Fault> {
-    let tables = catalog::tables(connection, options).await?;
-    // Connectors that start together must not both create the publication.
-    connection
-        .execute(
-            "BEGIN ISOLATION LEVEL READ COMMITTED; SELECT pg_advisory_xact_lock(hashtext('milena-connect'))",
-        )
-        .await?;
-    if let Some(sql) = statement(connection, options, &tables).await? {
-        connection.execute(&sql).await.map_err(|fault| fault.about("publication.autocreate.mode"))?;
-    }
-    let sql = format!(
-        "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = {}",
-        literal(&options.publication)
-    );
-    let published = BTreeSet::from_iter(connection.query(&sql).await?);
-    for table in tables.iter().filter(|table| !published.contains(&[table.name.to_string()])) {
-        if table.is_partitioned {
-            partitions::check(connection, options, table, &published).await?;
-        }
-        tracing::warn!(table = ?table.name.to_string(), options.publication, "the publication has no changes under this name");
-    }
-    // A new publication that was refused above is not kept, so that corrected settings create it again.
-    connection.execute("COMMIT").await?;
-    for table in &tables {
-        if let Some(identity) = first_match(&options.identities, &table.name.to_string())? {
-            set_identity(connection, table, identity).await?;
-        }
-    }
-    Ok(())
+pub(super) struct Publication {
+    has_all_tables: bool,
+    has_comment: bool,
+    operations: BTreeSet<&'static str>,
 }
 
-/// What makes the publication fit the settings.
-async fn statement(
+impl Publication {
+    pub(super) async fn find(connection: &mut Connection, options: &Options) -> Result<Option<Self>, Fault> {
+        let sql = format!(
+            "SELECT puballtables, obj_description(oid, 'pg_publication'), pubinsert, pubupdate, pubdelete, pubtruncate \
+             FROM pg_publication WHERE pubname = {}",
+            literal(&options.publication)
+        );
+        Ok(connection.query::<6>(&sql).await?.pop().map(|[has_all, comment, flags @ ..]| Self {
+            has_all_tables: has_all == "t",
+            has_comment: comment == COMMENT,
+            operations: OPERATIONS
+                .iter()
+                .zip(flags)
+                .filter_map(|((_, name), flag)| (flag == "t").then_some(*name))
+                .collect(),
+        }))
+    }
+
+    /// The operations that the settings do not skip, and that the server does not send.
+    pub(super) fn missing(&self, options: &Options) -> impl Iterator<Item = &'static str> {
+        OPERATIONS
+            .into_iter()
+            .filter(|(letter, name)| !options.skips(letter) && !self.operations.contains(name))
+            .map(|(_, name)| name)
+    }
+}
+
+/// The server looks a publication up as of each change, so this must happen before the slot is created.
+/// After a fault, the caller closes the connection, which undoes the change of the publication.
+pub(crate) async fn prepare(
+    connection: &mut Connection,
+    options: &Options,
+    version: u32,
+    notices: &Notices,
+) -> Result<(), Fault> {
+    let tables = catalog::tables(connection, options).await?;
+    identities::set(connection, options, version, &tables).await?;
+    // Connectors that start together must not both create the publication.
+    connection
+        .execute(&format!("{BEGIN_WRITING}; SELECT pg_advisory_xact_lock(hashtext('milena-connect'))"))
+        .await?;
+    let found = Publication::find(connection, options).await?;
+    let mut sql = definition(found.as_ref(), options, version)?;
+    if options.autocreate == Autocreate::Filtered {
+        sql += &members(connection, options, &tables, notices).await?;
+    }
+    if !sql.is_empty() {
+        let altered = identities::alter(connection, options, version, ALL_TABLES, &sql).await;
+        altered.map_err(|fault| fault.about("publication.autocreate.mode"))?;
+    }
+    Coverage::ask(connection, options, version, &tables).await?.check_parents(&tables)?;
+    connection.execute("COMMIT").await
+}
+
+/// The statements that create the publication, or add operations to it.
+fn definition(found: Option<&Publication>, options: &Options, version: u32) -> Result<String, Fault> {
+    let name = identifier(&options.publication);
+    // Only updates and deletes need a replica identity. An update of a key is reported as a delete, too.
+    let mut operations = BTreeSet::from(["insert", "truncate"]);
+    operations.extend((!options.skips("u") || !options.skips("d")).then_some("update"));
+    operations.extend((!options.skips("d")).then_some("delete"));
+    operations.extend(found.iter().flat_map(|found| &found.operations));
+    let publish = format!("publish = '{}'", Vec::from_iter(operations).join(","));
+    match (options.autocreate, found) {
+        (Autocreate::Filtered, Some(found)) if found.has_all_tables => Err(refused(
+            options,
+            "has all tables, and cannot be filtered",
+            "set publication.autocreate.mode=all_tables",
+        )),
+        (Autocreate::Disabled, None) => {
+            Err(refused(options, "does not exist", "create it, or change publication.autocreate.mode"))
+        }
+        (mode, Some(found))
+            if mode != Autocreate::Disabled && found.has_comment && found.missing(options).count() > 0 =>
+        {
+            Ok(format!("ALTER PUBLICATION {name} SET ({publish});"))
+        }
+        (_, Some(_)) => Ok(String::new()),
+        (mode, None) => Ok(format!(
+            "CREATE PUBLICATION {name} {} WITH ({publish}, publish_via_partition_root = {}{}); \
+             COMMENT ON PUBLICATION {name} IS '{COMMENT}';",
+            if mode == Autocreate::AllTables { "FOR ALL TABLES" } else { "" },
+            options.publishes_roots,
+            if version >= 18 { ", publish_generated_columns = stored" } else { "" }
+        )),
+    }
+}
+
+/// The statements that add the `tables`, and drop others unless another slot may need them. `SET TABLE` would also erase the column
+/// lists and row filters of the tables that stay.
+async fn members(
     connection: &mut Connection,
     options: &Options,
     tables: &[Listed],
-) -> Result<Option<String>, Fault> {
-    let name = identifier(&options.publication);
-    let refused = |cause, remedy| Err(Fault::lasting(format!("the publication {name} {cause}"), remedy));
+    notices: &Notices,
+) -> Result<String, Fault> {
+    if !tables.iter().any(|table| table.is_logged) {
+        return Err(refused(
+            options,
+            "would have no table",
+            "create the tables, or correct table.include.list",
+        ));
+    }
+    let sql = "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND plugin = 'pgoutput'";
+    let slots = connection.query::<1>(sql).await?.into_flattened();
+    let has_slot = slots.contains(&options.slot);
     let sql = format!(
-        "SELECT puballtables, prrelid FROM pg_publication p LEFT JOIN pg_publication_rel ON prpubid = p.oid WHERE pubname = {}",
+        "SELECT prrelid, prrelid::regclass FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid WHERE pubname = {}",
         literal(&options.publication)
     );
-    let members = connection.query::<2>(&sql).await?;
-    let logged = || tables.iter().filter(|table| table.is_logged);
-    let list = Vec::from_iter(logged().map(|table| format!("ONLY {}", table.name.quoted()))).join(", ");
-    let content = match (options.autocreate, members.first()) {
-        (Autocreate::Filtered, Some([has_all, _])) if has_all == "t" => {
-            return refused(
-                "has all tables, and cannot be filtered",
-                "set publication.autocreate.mode=all_tables",
-            );
-        }
-        (Autocreate::Filtered, _) if list.is_empty() => {
-            return refused("would have no table", "create the tables, or correct table.include.list");
-        }
-        (Autocreate::Filtered, Some(_)) => {
-            let present = BTreeSet::from_iter(members.into_iter().map(|[_, oid]| oid));
-            let differs = present != logged().map(|table| table.oid.to_string()).collect();
-            return Ok(differs.then(|| format!("ALTER PUBLICATION {name} SET TABLE {list}")));
-        }
-        (_, Some(_)) => return Ok(None),
-        (Autocreate::Disabled, None) => {
-            return refused("does not exist", "create it, or change publication.autocreate.mode");
-        }
-        (Autocreate::Filtered, None) => format!("FOR TABLE {list}"),
-        (Autocreate::AllTables, None) => "FOR ALL TABLES".into(),
-        (Autocreate::NoTables, None) => String::new(),
-    };
-    Ok(Some(format!(
-        "CREATE PUBLICATION {name} {content} WITH (publish_via_partition_root = {})",
-        options.publishes_roots
-    )))
+    let mut others =
+        BTreeMap::from_iter(connection.query(&sql).await?.into_iter().map(|[oid, name]| (oid, name)));
+    let added = Vec::from_iter(
+        tables.iter().filter(|table| table.is_logged && others.remove(&table.oid.to_string()).is_none()),
+    );
+    if has_slot && let Some(names) = super::some_of(added.iter().map(|table| &table.name)) {
+        notices
+            .warn("tables that join the publication", format!("earlier changes may be missing for {names}"));
+    }
+    let name = identifier(&options.publication);
+    let statement = |verb: &str, table: &str| format!("ALTER PUBLICATION {name} {verb} TABLE ONLY {table};");
+    let mut sql = String::from_iter(added.iter().map(|table| statement("ADD", &table.name.quoted())));
+    if has_slot && slots.len() == 1 {
+        sql.extend(others.values().map(|table| statement("DROP", table)));
+    }
+    Ok(sql)
 }
 
-/// `ALTER TABLE` locks the table, so it runs only for a difference.
-async fn set_identity(connection: &mut Connection, table: &Listed, identity: &Identity) -> Result<(), Fault> {
-    let sql = format!(
-        "SELECT upper(t.relreplident::text), i.relname FROM pg_class t LEFT JOIN pg_index ON indrelid = t.oid AND indisreplident \
-         LEFT JOIN pg_class i ON i.oid = indexrelid WHERE t.oid = {}",
-        table.oid
-    );
-    let clause = match (identity, connection.query(&sql).await?.pop()) {
-        (Identity::Word(word), Some([letter, _])) if !word.starts_with(&letter) => (*word).to_owned(),
-        (Identity::Index(name), Some([_, index])) if *name != index => {
-            format!("USING INDEX {}", identifier(name))
-        }
-        _ => return Ok(()),
-    };
-    let [before] = connection.row("SELECT current_setting('lock_timeout')").await?;
-    let (limit, name, before) = (lock_limit(ALTER_WAIT_MAX), table.name.quoted(), literal(&before));
-    let sql = format!("{limit}; ALTER TABLE {name} REPLICA IDENTITY {clause}; SET lock_timeout = {before}");
-    connection
-        .execute(&sql)
-        .await
-        .map_err(|fault| fault.about(format!("the replica identity of {}", table.name)))
+fn refused(options: &Options, cause: &str, remedy: &str) -> Fault {
+    Fault::lasting(format!("the publication {} {cause}", identifier(&options.publication)), remedy)
 }

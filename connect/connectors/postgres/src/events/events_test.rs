@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use connect_model::Value;
+use connect_model::converters::JsonFormat;
+use connector::Notices;
 
 use super::{Events, Table};
 use crate::pgoutput::Operation;
@@ -11,6 +13,10 @@ use crate::relation::{Column, DataType, Relation, TableName};
 use crate::settings::tests::options;
 
 fn orders(settings: &[(&str, &str)]) -> (Events, Table) {
+    altered(settings, &Notices::default(), |_| {})
+}
+
+fn altered(settings: &[(&str, &str)], notices: &Notices, alter: impl Fn(&mut Relation)) -> (Events, Table) {
     let column = |name: &str, key_rank: Option<usize>| Column {
         name: name.into(),
         data_type: DataType { name: "numeric".into(), modifier: -1, ..DataType::default() },
@@ -21,18 +27,18 @@ fn orders(settings: &[(&str, &str)]) -> (Events, Table) {
     };
     let name = TableName { schema: "../a".into(), table: "orders".into() };
     let options = Arc::new(options(settings).unwrap());
-    let table = Table::new(
-        Relation { oid: 1, name, columns: vec![column("id", Some(0)), column("price", None)] },
-        &options,
-    );
+    let columns = vec![column("id", Some(0)), column("price", None)];
+    let mut relation = Relation { name, columns, ..Relation::default() };
+    alter(&mut relation);
+    let table = Table::new(relation, &options, notices);
     (Events::new(options.clone(), options.pace, [0; 16]), table.unwrap())
 }
 
 #[test]
 fn a_new_key_gives_a_delete_a_tombstone_and_an_insert() {
-    let (mut events, table) = orders(&[]);
+    let (mut events, mut table) = orders(&[]);
     for old in [Text("1"), Null] {
-        events.change(&table, Operation::Update, Some(&[old, Null]), Some(&[Text("2"), Null])).unwrap();
+        events.change(&mut table, Operation::Update, Some(&[old, Null]), Some(&[Text("2"), Null])).unwrap();
     }
     let records = events.take();
     let operations =
@@ -47,19 +53,19 @@ fn a_bad_value_becomes_null_only_where_that_is_allowed() {
     for (mode, row, is_ok) in
         [("warn", ["1", "NaN"], true), ("warn", ["NaN", "1"], false), ("fail", ["1", "NaN"], false)]
     {
-        let (mut events, table) = orders(&[("event.converting.failure.handling.mode", mode)]);
-        assert_eq!(events.read(&table, &row.map(Text), "true").is_ok(), is_ok, "{mode} {row:?}");
+        let (mut events, mut table) = orders(&[("event.converting.failure.handling.mode", mode)]);
+        assert_eq!(events.read(&mut table, &row.map(Text), "true").is_ok(), is_ok, "{mode} {row:?}");
     }
 }
 
 #[test]
 fn a_delete_without_its_key_fails_unless_it_is_skipped() {
     for (skipped, is_ok) in [("t", false), ("d", true)] {
-        let (mut events, table) =
+        let (mut events, mut table) =
             orders(&[("message.key.columns", ".*:price"), ("skipped.operations", skipped)]);
         let old = [Text("1"), Null];
-        events.change(&table, Operation::Update, Some(&old), Some(&[Text("2"), Text("5")])).unwrap();
-        assert_eq!(events.change(&table, Operation::Delete, Some(&old), None).is_ok(), is_ok);
+        events.change(&mut table, Operation::Update, Some(&old), Some(&[Text("2"), Text("5")])).unwrap();
+        assert_eq!(events.change(&mut table, Operation::Delete, Some(&old), None).is_ok(), is_ok);
         assert_eq!(events.count(), 1);
     }
 }
@@ -67,7 +73,7 @@ fn a_delete_without_its_key_fails_unless_it_is_skipped() {
 #[test]
 fn a_mask_on_a_number_is_refused() {
     let options = options(&[("column.mask.with.3.chars", ".*price")]).unwrap();
-    let fault = Table::new(orders(&[]).1.relation, &options).err().unwrap();
+    let fault = Table::new(orders(&[]).1.relation, &options, &Notices::default()).err().unwrap();
     assert_eq!(fault.cause, "../a.orders.price is not a string, and cannot be masked");
 }
 
@@ -87,4 +93,58 @@ fn a_placeholder_is_whole_and_becomes_null_only_on_request() {
         let row = table.value(Some(&[Text("1"), Unchanged]), &events.options);
         assert_eq!(row.ok(), price.map(|price| Value::Struct(vec![price])));
     }
+}
+
+#[test]
+fn null_stays_null_in_a_column_with_a_default() {
+    for (name, default, cell, drops) in [
+        ("timestamp", "now()", Null, 0),
+        ("int4", "7", Null, 0),
+        ("timestamp", "now()", Text("294276-12-31"), 1),
+    ] {
+        let notices = Notices::default();
+        let (mut events, mut table) = altered(&[], &notices, |relation| {
+            relation.columns[1].data_type.name = name.into();
+            relation.columns[1].default = default.into();
+        });
+        let with_default = table.envelope.clone();
+        events.change(&mut table, Operation::Delete, Some(&[Text("1"), Null]), None).unwrap();
+        assert_eq!(table.envelope, with_default);
+        events.read(&mut table, &[Text("1"), cell], "true").unwrap();
+        assert_ne!(table.envelope, with_default);
+        let mut out = Vec::new();
+        JsonFormat::default().write(Some(&table.envelope), &events.take()[2].value.value, &mut out).unwrap();
+        assert!(String::from_utf8(out).unwrap().contains(r#""price":null"#));
+        assert_eq!(notices.dropped_count(), drops);
+    }
+}
+
+#[test]
+fn an_update_to_zero_is_a_change_whether_the_old_value_is_null_or_unknown() {
+    let old = [Text("1"), Null];
+    let new = [Text("1"), Text("0")];
+    for is_unknown in [false, true] {
+        let (mut events, mut table) =
+            altered(&[("skip.messages.without.change", "true")], &Notices::default(), |relation| {
+                relation.columns[1].is_required = true;
+                relation.columns[1].is_outside_identity = is_unknown;
+                assert_eq!(relation.admits(Some(&old), Some(&new)), is_unknown);
+                *relation = relation.clone().admitting(Some(&old), Some(&new));
+            });
+        events.change(&mut table, Operation::Update, Some(&old), Some(&new)).unwrap();
+        let records = events.take();
+        let Some(Value::Struct(before)) = records[0].value.field("before") else { panic!("no old row") };
+        assert_eq!(before[1].is_null(), !is_unknown);
+    }
+}
+
+#[test]
+fn a_part_of_a_key_is_no_key() {
+    let notices = Notices::default();
+    let (mut events, mut table) = altered(&[], &notices, |relation| {
+        relation.withheld.push(Column { key_rank: Some(1), ..Column::default() });
+    });
+    events.read(&mut table, &[Text("1"), Null], "true").unwrap();
+    assert!(events.take()[0].key.value.is_null());
+    assert_eq!(notices.lines().len(), 1);
 }

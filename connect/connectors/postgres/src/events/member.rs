@@ -1,12 +1,10 @@
 //! A column as a field of a key or a value.
 
-use std::sync::Once;
-
 use connect_model::{Schema, Type, Value};
-use connector::Fault;
+use connector::{Fault, Notices};
 
 use crate::relation::{Cell, Column};
-use crate::settings::{BadValues, Edit, Options};
+use crate::settings::{Edit, Options};
 use crate::values::{Kind, default_value};
 
 pub(super) struct Member {
@@ -20,12 +18,18 @@ pub(super) struct Member {
     /// The value for null. An old row has null also in the required columns that the replica identity lacks.
     absent: Value,
     unchanged: Option<Value>,
-    value_warning: Once,
+    notices: Notices,
 }
 
 impl Member {
     /// `None` for an unknown type.
-    pub(super) fn new(at: usize, column: &Column, path: &str, options: &Options) -> Option<Self> {
+    pub(super) fn new(
+        at: usize,
+        column: &Column,
+        path: &str,
+        options: &Options,
+        notices: &Notices,
+    ) -> Option<Self> {
         let (kind, schema) = options.modes.mapping(&column.data_type)?;
         let default = default_value(column, &kind);
         let absent =
@@ -40,7 +44,7 @@ impl Member {
             edit: None,
             absent,
             unchanged,
-            value_warning: Once::new(),
+            notices: notices.clone(),
         })
     }
 
@@ -82,7 +86,7 @@ impl Member {
             }
             (_, Some(value)) => value,
             (_, None) if cell == Cell::Unchanged => return self.without_placeholder(options),
-            (_, None) => return self.bad_value(options.bad_values),
+            (_, None) => return self.bad_value(options),
         })
     }
 
@@ -90,7 +94,10 @@ impl Member {
     #[cold]
     fn without_placeholder(&self, options: &Options) -> Result<Value, Fault> {
         let remedy = match self.schema.is_optional() {
-            true if options.nulls_unavailable => return Ok(Value::Null),
+            true if options.nulls_unavailable => {
+                self.notices.dropped("an unchanged large value became null", 1, &self.path);
+                return Ok(Value::Null);
+            }
             true => "set milena.unavailable.as.null=true or leave the column out",
             false => "leave the column out",
         };
@@ -104,15 +111,13 @@ impl Member {
     }
 
     #[cold]
-    fn bad_value(&self, mode: BadValues) -> Result<Value, Fault> {
+    fn bad_value(&self, options: &Options) -> Result<Value, Fault> {
         let cause = format!("the schema of {} cannot hold a value, such as NaN or a nested array", self.path);
         let remedy = "choose another handling mode for its type, or leave the column out";
-        if mode == BadValues::Fail || !self.schema.is_optional() {
+        if options.refuses_bad_values || !self.schema.is_optional() {
             return Err(Fault::lasting(cause, remedy));
         }
-        if mode == BadValues::Warn {
-            self.value_warning.call_once(|| tracing::warn!(cause, remedy, "values are replaced with null"));
-        }
+        self.notices.dropped("a value that its schema cannot hold became null", 1, &self.path);
         Ok(Value::Null)
     }
 }

@@ -2,6 +2,7 @@
 
 #[cfg(test)]
 mod events_test;
+mod layout;
 mod member;
 mod rows;
 mod schemas;

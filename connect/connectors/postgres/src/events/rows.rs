@@ -22,8 +22,9 @@ struct Event {
 
 impl Events {
     /// A row of a snapshot; `label` is its `source.snapshot`.
-    pub(crate) fn read(&mut self, table: &Table, row: Row<'_>, label: &'static str) -> Result<(), Fault> {
-        self.emit(table, Event { snapshot: Some(label), ..self.event(table, "r", None, Some(row))? });
+    pub(crate) fn read(&mut self, table: &mut Table, row: Row<'_>, label: &'static str) -> Result<(), Fault> {
+        let event = self.event(table, "r", None, Some(row))?;
+        self.emit(table, Event { snapshot: Some(label), ..event });
         Ok(())
     }
 
@@ -40,7 +41,7 @@ impl Events {
     /// An update of the key becomes a delete and an insert, so that compaction removes the old key.
     pub(crate) fn change(
         &mut self,
-        table: &Table,
+        table: &mut Table,
         operation: Operation,
         old: Option<Row<'_>>,
         new: Option<Row<'_>>,
@@ -56,7 +57,7 @@ impl Events {
             (Operation::Insert, ..) => self.event(table, "c", None, new)?,
             (Operation::Delete, ..) => self.event(table, "d", old, None)?,
         };
-        if !self.options.skips_unchanged || event.before != event.after {
+        if !self.options.skips_unchanged || event.before != event.after || !table.has_whole_old_rows() {
             self.emit(table, event);
         }
         Ok(())
@@ -65,13 +66,14 @@ impl Events {
     /// The delete of the old key, if an update changes the key.
     pub(crate) fn leave_key(
         &mut self,
-        table: &Table,
+        table: &mut Table,
         old: Option<Row<'_>>,
         new: Row<'_>,
     ) -> Result<(), Fault> {
         if old.is_some_and(|old| table.changes_key(old, new)) {
             let header = Header { name: "__debezium.newkey".into(), data: table.key(new, &self.options)? };
-            self.emit(table, Event { other_key: Some(header), ..self.event(table, "d", old, None)? });
+            let event = self.event(table, "d", old, None)?;
+            self.emit(table, Event { other_key: Some(header), ..event });
         }
         Ok(())
     }
@@ -82,7 +84,7 @@ impl Events {
 
     fn event(
         &self,
-        table: &Table,
+        table: &mut Table,
         operation: &'static str,
         old: Option<Row<'_>>,
         new: Option<Row<'_>>,
@@ -92,13 +94,11 @@ impl Events {
         {
             table.check_old_key(old)?;
         }
-        Ok(Event {
-            operation,
-            key: new.or(old).map(|row| table.key(row, &self.options)).transpose()?.unwrap_or_default(),
-            before: table.value(old, &self.options)?,
-            after: table.value(new, &self.options)?,
-            ..Event::default()
-        })
+        let key = new.or(old).map(|row| table.key(row, &self.options)).transpose()?.unwrap_or_default();
+        let before = table.value(old, &self.options)?;
+        let after = table.value(new, &self.options)?;
+        table.keep_nulls(&before, &after, &self.options)?;
+        Ok(Event { operation, key, before, after, ..Event::default() })
     }
 
     fn emit(&mut self, table: &Table, Event { operation, key, before, after, other_key, snapshot }: Event) {

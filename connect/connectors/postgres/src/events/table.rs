@@ -1,12 +1,12 @@
-//! The topic and the schemas of a table, and how its rows become keys and values.
+//! How the rows of a table become keys and values.
 
-use connect_model::{Data, Field, Schema, Text, Value};
-use connector::Fault;
+use connect_model::{Data, Schema, Text, Value};
+use connector::{Fault, Notices};
 
+use super::layout;
 use super::member::Member;
-use super::schemas;
-use crate::relation::{Cell, Column, Relation};
-use crate::settings::{Options, first_match, is_topic_letter};
+use crate::relation::{Cell, Relation};
+use crate::settings::Options;
 
 pub(crate) struct Table {
     pub(crate) relation: Relation,
@@ -20,87 +20,47 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    pub(crate) fn new(relation: Relation, options: &Options) -> Result<Self, Fault> {
-        let name = relation.name.to_string();
-        let path = |column: &Column| format!("{name}.{}", column.name);
-        let (mut chosen, mut primary, mut value) = (Vec::new(), Vec::new(), Vec::new());
-        for (at, column) in relation.columns.iter().enumerate() {
-            let path = path(column);
-            chosen.extend(options.key_columns.position(&path)?.map(|rank| (rank, at)));
-            primary.extend(column.key_rank.map(|rank| (rank, at)));
-            if options.columns.allows(&path)? {
-                match Member::new(at, column, &path, options) {
-                    Some(member) => {
-                        value.push(member.edited(first_match(&options.edits, &path)?.copied(), column)?)
-                    }
-                    None => {
-                        tracing::warn!(column = path, "a column is left out; see include.unknown.datatypes")
-                    }
-                }
-            }
-        }
-        let mut ranked = if chosen.is_empty() { primary } else { chosen };
-        ranked.sort_unstable();
-        let key = ranked.into_iter().map(|(_, at)| {
-            let path = path(&relation.columns[at]);
-            Member::new(at, &relation.columns[at], &path, options).ok_or_else(|| {
-                Fault::lasting(
-                    format!("the key {path} has an unknown type"),
-                    "set include.unknown.datatypes=true",
-                )
-            })
-        });
-        let key = key.collect::<Result<Vec<_>, _>>()?;
-        if key.iter().any(|member| relation.columns[member.at].is_outside_identity) {
-            tracing::warn!(
-                table = name,
-                "the replica identity lacks a part of the key, so old keys are unknown"
-            );
-        }
-
-        let whole =
-            [options.prefix.as_str(), &relation.name.schema, &relation.name.table].join(&options.delimiter);
-        let topic = topic_name(&whole);
-        let structure = |members: &[Member], role: &str| {
-            let name_of = |member: &Member| options.field_names.field_name(&relation.columns[member.at].name);
-            Schema::structure(members.iter().map(|member| Field::new(name_of(member), member.schema.clone())))
-                .map(|schema| schema.named(options.schema_names.schema_name(&format!("{topic}.{role}"))))
-                .map_err(|error| {
-                    Fault::lasting(error, "set field.name.adjustment.mode=avro_unicode").about(&name)
-                })
-        };
-        let (key_schema, row) = (structure(&key, "Key")?, structure(&value, "Value")?.optional());
-        let envelope =
-            schemas::envelope(&options.schema_names.schema_name(&format!("{topic}.Envelope")), row);
-        Ok(Self { relation, name, topic, envelope, key_schema, key, value })
-    }
-
-    /// Whether the schema has room for a new row. The stream announces neither labels of enums nor `NOT NULL`, and the catalog
-    /// that told them can be older or newer than the row.
-    pub(crate) fn admits(&self, row: &[Cell<'_>]) -> bool {
-        self.relation.columns.iter().zip(row).all(|(column, cell)| match (cell, &column.data_type.labels) {
-            (Cell::Null, _) => !column.is_required,
-            (Cell::Text(text), Some(labels)) => labels.iter().any(|label| label == text),
-            _ => true,
+    pub(crate) fn new(relation: Relation, options: &Options, notices: &Notices) -> Result<Self, Fault> {
+        let value = layout::value(&relation, options, notices)?;
+        let key = layout::key(&relation, options, notices)?;
+        Ok(Self {
+            name: relation.name.to_string(),
+            topic: layout::topic(&relation, options),
+            key_schema: layout::structure(&relation, &key, "Key", options)?,
+            envelope: layout::envelope(&relation, &value, options)?,
+            relation,
+            key,
+            value,
         })
     }
 
-    /// A table that [`Self::admits`] the row.
-    pub(crate) fn admitting(
-        row: &[Cell<'_>],
-        mut relation: Relation,
+    /// Converters, transforms and sinks replace null with the default of its field. So the field loses its default at its first
+    /// null; up to then, the schema is Debezium's.
+    pub(super) fn keep_nulls(
+        &mut self,
+        before: &Value,
+        after: &Value,
         options: &Options,
-    ) -> Result<Self, Fault> {
-        for (column, cell) in relation.columns.iter_mut().zip(row) {
-            match (cell, &mut column.data_type.labels) {
-                (Cell::Null, _) => column.is_required = false,
-                (Cell::Text(text), Some(labels)) if labels.iter().all(|label| label != text) => {
-                    labels.push((*text).into())
-                }
-                _ => {}
+    ) -> Result<(), Fault> {
+        let is_null = |row: &Value, at: usize| matches!(row, Value::Struct(values) if values[at].is_null());
+        let mut has_changed = false;
+        for (at, member) in self.value.iter_mut().enumerate() {
+            let has_null = is_null(after, at)
+                || (is_null(before, at) && !self.relation.columns[member.at].is_outside_identity);
+            if has_null && !member.schema.default_value().is_null() {
+                member.schema = member.schema.clone().with_default(Value::Null);
+                has_changed = true;
             }
         }
-        Self::new(relation, options)
+        if has_changed {
+            self.envelope = layout::envelope(&self.relation, &self.value, options)?;
+        }
+        Ok(())
+    }
+
+    /// Whether `before` has only true values, and no stand-ins for columns outside the replica identity.
+    pub(super) fn has_whole_old_rows(&self) -> bool {
+        self.value.iter().all(|member| !self.relation.columns[member.at].is_outside_identity)
     }
 
     /// The columns in the key or in the value. The user may lack the right to read others.
@@ -152,11 +112,4 @@ fn convert(members: &[Member], row: &[Cell<'_>], options: &Options) -> Result<Va
         values.push(member.value(row[member.at], options)?);
     }
     Ok(Value::Struct(values))
-}
-
-/// Each unit of UTF-16 that Kafka refuses becomes `_`.
-fn topic_name(name: &str) -> Text {
-    let letter =
-        |unit: u16| char::from_u32(unit.into()).filter(|letter| is_topic_letter(*letter)).unwrap_or('_');
-    name.encode_utf16().map(letter).take(249).collect()
 }

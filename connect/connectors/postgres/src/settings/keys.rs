@@ -14,7 +14,7 @@ pub(crate) const KEYS: &[Key] = &[
     Key::string("database.dbname", "The database.").required(),
     Key::string("database.user", "A user with the attribute `REPLICATION`.").required(),
     Key::password("database.password", "The password of the user.").default(""),
-    Key::string("database.sslmode", "`allow` and `prefer` use TLS if the server has it. Only `verify-full` checks the host name.")
+    Key::string("database.sslmode", "`allow` and `prefer` use TLS if the server accepts the login with it. Only `verify-full` checks the host name.")
         .default("prefer")
         .one_of(&["disable", "allow", "prefer", "require", "verify-ca", "verify-full"]),
     Key::string("database.sslrootcert", "A file with the trusted authorities, also for `require`. Without it, `verify-full` trusts those of the system."),
@@ -35,13 +35,15 @@ pub(crate) const KEYS: &[Key] = &[
     Key::string("lsn.flush.mode", "With either value, committed offsets are confirmed, and they advance while the tables are idle.")
         .default("connector")
         .one_of(&["connector", "connector_and_driver"]),
-    Key::int("status.update.interval.ms", "The longest time between confirmations to the server.").default("10000").range(10, DAY_MS),
+    Key::int("status.update.interval.ms", "The longest time between confirmations to the server, and the usual time between checks of the publication.").default("10000").range(10, DAY_MS),
     Key::string("publication.name", "The publication.").default("dbz_publication"),
     Key::string("publication.autocreate.mode", "The tables of a new publication. `filtered` also updates the publication at each start.")
         .default("all_tables")
         .one_of(&["all_tables", "filtered", "no_tables", "disabled"]),
     Key::boolean("publish.via.partition.root", "Whether a new publication reports partitions under the name of their parent.").default("false"),
     Key::string("replica.identity.autoset.values", "Entries `PATTERN:FULL`, `:DEFAULT`, `:NOTHING` or `:INDEX name`. The tables are altered at each start."),
+    Key::boolean("milena.allow.blocked.tables", "Whether the connector sets up a publication or an identity with which the server refuses updates and deletes in a table.")
+        .default("false"),
     Key::string("schema.include.list", "Patterns of schemas. In all lists, a pattern matches a whole name in either case."),
     Key::string("schema.exclude.list", "Patterns of schemas to leave out."),
     Key::string("table.include.list", "Patterns of `schema.table`, in the order of the snapshot."),
@@ -76,7 +78,7 @@ pub(crate) const KEYS: &[Key] = &[
         .default("__debezium_unavailable_value"),
     Key::boolean("milena.unavailable.as.null", "Whether such a column becomes null if its type cannot hold the placeholder, as in Debezium. Otherwise the task fails.")
         .default("false"),
-    Key::string("event.converting.failure.handling.mode", "Whether a value that its schema cannot hold fails the task, or becomes null with or without a warning.")
+    Key::string("event.converting.failure.handling.mode", "Whether a value that its schema cannot hold fails the task, or becomes null and is counted.")
         .default("warn")
         .one_of(&["fail", "warn", "skip"]),
     Key::string("event.processing.failure.handling.mode", "An unreadable change fails the task.").default("fail").one_of(&["fail"]),

@@ -43,7 +43,6 @@ choices! { SnapshotMode {
     Initial = "initial", WhenNeeded = "when_needed", Always = "always", InitialOnly = "initial_only", NoData = "no_data" | "never"
 } }
 choices! { Autocreate { AllTables = "all_tables", Filtered = "filtered", NoTables = "no_tables", Disabled = "disabled" } }
-choices! { BadValues { Fail = "fail", Warn = "warn", Skip = "skip" } }
 
 /// [`Options::read`] shows the key of each field.
 pub(crate) struct Options {
@@ -58,6 +57,7 @@ pub(crate) struct Options {
     pub(crate) publication: String,
     pub(crate) autocreate: Autocreate,
     pub(crate) publishes_roots: bool,
+    pub(crate) may_block_tables: bool,
     pub(crate) identities: Vec<(Patterns, Identity)>,
 
     schemas: Filter,
@@ -74,7 +74,7 @@ pub(crate) struct Options {
     pub(crate) snapshot_queries: Config,
 
     pub(crate) modes: Modes,
-    pub(crate) bad_values: BadValues,
+    pub(crate) refuses_bad_values: bool,
     pub(crate) nulls_unavailable: bool,
     pub(crate) schema_names: NameAdjustment,
     pub(crate) field_names: NameAdjustment,
@@ -118,6 +118,7 @@ impl Options {
             publication: settings.filled("publication.name")?,
             autocreate: settings.get("publication.autocreate.mode")?,
             publishes_roots: settings.get("publish.via.partition.root")?,
+            may_block_tables: settings.get("milena.allow.blocked.tables")?,
             identities: rules::identities(settings)?,
             schemas: Filter::read(settings, "schema")?,
             tables: Filter::read(settings, "table")?,
@@ -131,7 +132,7 @@ impl Options {
             snapshot_tables: Filter { included, ..Filter::default() },
             snapshot_queries: rules::queries(settings)?,
             modes: Modes::read(settings)?,
-            bad_values: settings.get("event.converting.failure.handling.mode")?,
+            refuses_bad_values: settings.text("event.converting.failure.handling.mode") == Some("fail"),
             nulls_unavailable: settings.get("milena.unavailable.as.null")?,
             schema_names: settings.get("schema.name.adjustment.mode")?,
             field_names: settings.get("field.name.adjustment.mode")?,

@@ -11,11 +11,13 @@ use crate::database::{catalog, partitions};
 use crate::events::Table;
 use crate::pgoutput::{Message, Operation};
 use crate::position::{Lsn, Mark};
-use crate::relation::Oid;
+use crate::relation::{Oid, TableName};
 
 pub(super) struct Decoder {
     /// Only the captured tables.
     tables: BTreeMap<Oid, Table>,
+    /// The other partitions of captured tables. The server also describes those whose changes have the name of their parent.
+    left_out: BTreeMap<Oid, TableName>,
     xid: Option<u32>,
     mark: Mark,
     unread: Option<Unread>,
@@ -24,7 +26,14 @@ pub(super) struct Decoder {
 
 impl Decoder {
     pub(super) fn new(unread: Option<Unread>) -> Self {
-        Self { tables: BTreeMap::new(), xid: None, mark: Mark::default(), unread, has_reached_view: false }
+        Self {
+            tables: BTreeMap::new(),
+            left_out: BTreeMap::new(),
+            xid: None,
+            mark: Mark::default(),
+            unread,
+            has_reached_view: false,
+        }
     }
 
     pub(super) fn is_in_transaction(&self) -> bool {
@@ -47,7 +56,7 @@ impl Decoder {
             self.has_reached_view = true;
             return Ok(());
         }
-        let Capture { events, position, side, options, .. } = capture;
+        let Capture { events, position, side, options, facts, notices, .. } = capture;
         let count = events.count();
         events.source.lsn = lsn;
         match message {
@@ -55,17 +64,21 @@ impl Decoder {
             Message::Keepalive { .. } | Message::Type => {}
             Message::Origin { lsn, name } => events.source.origin = Some((name.into(), lsn)),
             Message::Relation(relation) if options.captures(&relation.name)? => {
-                let relation = Box::pin(catalog::complete(side, relation)).await?;
-                self.tables.insert(relation.oid, Table::new(relation, options)?);
+                let relation =
+                    Box::pin(catalog::complete(side, options, facts.version, notices, relation)).await?;
+                self.tables.insert(relation.oid, Table::new(relation, options, notices)?);
             }
             Message::Relation(relation) => {
                 self.tables.remove(&relation.oid);
-                Box::pin(partitions::warn_of_captured_parent(side, options, &relation)).await?;
+                self.left_out.remove(&relation.oid);
+                if Box::pin(partitions::has_captured_parent(side, options, relation.oid)).await? {
+                    self.left_out.insert(relation.oid, relation.name);
+                }
             }
             Message::Begin { time_us, xid, .. } => {
                 (self.xid, position.time_us) = (Some(xid), time_us);
                 events.begin(xid, time_us);
-                self.pass(capture, Mark { lsn, number: -1 }, "BEGIN", count)?;
+                self.pass(capture, Mark::begin(lsn), "BEGIN", count)?;
             }
             Message::Commit => {
                 (self.xid, position.commit, position.partial) = (None, lsn, None);
@@ -77,7 +90,7 @@ impl Decoder {
             }
             Message::Custom { prefix, content } => {
                 events.message(prefix, content)?;
-                self.pass(capture, Mark { lsn, number: 0 }, "MESSAGE", count)?;
+                self.pass(capture, self.mark.followed_by_custom(lsn), "MESSAGE", count)?;
             }
             Message::Truncate(oids) => {
                 for oid in oids {
@@ -92,11 +105,12 @@ impl Decoder {
                     if old.iter().chain(&new).any(|row| row.len() != table.relation.columns.len()) {
                         return Err(malformed());
                     }
-                    if let Some(row) = new.as_ref().filter(|row| !table.admits(row)) {
+                    let old = old.as_deref();
+                    let new = new.as_deref();
+                    if !table.relation.admits(old, new) {
                         let relation = Box::pin(catalog::with_types(side, table.relation.clone())).await?;
-                        *table = Table::admitting(row, relation, options)?;
+                        *table = Table::new(relation.admitting(old, new), options, notices)?;
                     }
-                    let (old, new) = (old.as_deref(), new.as_deref());
                     match (&self.unread, new, &mut position.snapshot) {
                         (Some(unread), Some(row), _)
                             if Box::pin(unread.contains(side, &table.relation, row)).await? =>
@@ -109,6 +123,8 @@ impl Decoder {
                         }
                         _ => events.change(table, operation, old, new)?,
                     }
+                } else if let Some(name) = self.left_out.get(&table) {
+                    notices.dropped("the lists leave out a partition of a captured table", 1, name);
                 }
                 let kind = match operation {
                     Operation::Insert => "INSERT",

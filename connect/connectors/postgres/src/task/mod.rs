@@ -11,13 +11,14 @@ mod unread;
 use std::sync::Arc;
 
 use connect_model::Map;
-use connector::{Batch, Commit, Fault, Offsets, Outlet};
+use connector::{Batch, Commit, Fault, Notices, Offsets, Outlet};
 use postgres_connection::{Connection, Purpose, Server};
 
 use crate::database::slot::{Slot, View, gap};
+use crate::database::watch::Watch;
 use crate::database::{self, Facts, publication};
 use crate::events::Events;
-use crate::position::{Position, Progress};
+use crate::position::{History, Lsn, Position, Progress};
 use crate::settings::{Options, Pace, SnapshotMode};
 
 /// What the snapshot and the stream share.
@@ -25,7 +26,12 @@ struct Capture<'a> {
     options: &'a Options,
     server: &'a Server,
     outlet: &'a mut Outlet,
+    notices: &'a Notices,
     facts: Facts,
+    history: History,
+    /// Asks a standby for its history, which a promotion changes without an end of the stream.
+    standby: Option<Connection>,
+    watch: Watch,
     /// For queries while another connection streams.
     side: Connection,
     events: Events,
@@ -42,17 +48,30 @@ pub(crate) async fn run(
     pace: Pace,
     server: &Server,
     stored: Option<Position>,
+    notices: &Notices,
     outlet: &mut Outlet,
 ) -> Result<(), Fault> {
     let mut side = database::connect(server, Purpose::Queries).await?;
     let facts = Facts::ask(&mut side).await?;
     let run_id = io::Entropy::from_system().map_err(Fault::temporary)?.bytes16();
     let events = Events::new(options.clone(), pace, run_id);
-    let mut capture = Capture { options, server, outlet, facts, side, events, position: Position::default() };
+    let mut capture = Capture {
+        options,
+        server,
+        outlet,
+        notices,
+        facts,
+        history: History::default(),
+        standby: None,
+        watch: Watch::default(),
+        side,
+        events,
+        position: Position::default(),
+    };
     if options.snapshot_mode == SnapshotMode::InitialOnly {
         return capture.only_snapshot(stored).await;
     }
-    let view = capture.begin(stored).await?;
+    let view = Box::pin(capture.begin(stored)).await?;
     if capture.position.snapshot.is_some() {
         let view = match view {
             Some(view) => view,
@@ -86,17 +105,22 @@ impl Capture<'_> {
             ));
         }
         let slot = Slot::find(&mut self.side, &self.options.slot, None).await?;
-        publication::prepare(&mut self.side, self.options).await?;
+        publication::prepare(&mut self.side, self.options, self.facts.version, self.notices).await?;
+        self.watch().await?;
+        let mut connection = database::connect(self.server, Purpose::Replication).await?;
+        self.history = database::history(&mut connection).await?;
+        if self.facts.is_standby {
+            self.standby = Some(connection);
+        } else {
+            connection.close().await;
+        }
         let Some(mut stored) = stored else { return self.begin_anew(slot).await };
         match (self.check(slot, &stored), self.options.snapshot_mode) {
-            (Ok(()), SnapshotMode::Always) => drop(stored.snapshot.get_or_insert_default()),
-            (Ok(()), SnapshotMode::NoData) => stored.snapshot = None,
-            (Ok(()), _) => {}
+            (Ok(_), SnapshotMode::Always) => drop(stored.snapshot.get_or_insert_default()),
+            (Ok(_), SnapshotMode::NoData) => stored.snapshot = None,
+            (Ok(_), _) => {}
             (Err(fault), SnapshotMode::Always | SnapshotMode::WhenNeeded) if !fault.is_temporary() => {
-                tracing::warn!(
-                    cause = fault.cause,
-                    "a new snapshot begins, and deletes since the offset are not reported"
-                );
+                self.notices.warn("a new snapshot lacks the deletes since the offset", fault.cause);
                 return self.begin_anew(slot).await;
             }
             (Err(fault), _) => return Err(fault),
@@ -107,14 +131,28 @@ impl Capture<'_> {
         Ok(None)
     }
 
-    fn check(&self, slot: Slot, stored: &Position) -> Result<(), Fault> {
-        let (start, end) = (stored.start(), self.facts.log_end);
-        slot.check(start, self.options)?;
-        if start <= end {
-            return Ok(());
+    /// Fails unless the server has all changes after the position. Returns the slot's confirmed position.
+    fn check(&self, slot: Slot, position: &Position) -> Result<Lsn, Fault> {
+        let start = position.start();
+        let confirmed = slot.check(start, self.options)?;
+        if confirmed > start {
+            let text = format!("the changes from {start} to {confirmed} are skipped");
+            self.notices.warn("offset.mismatch.strategy", text);
+            return Ok(confirmed);
         }
-        let cause = format!("the offset {start} is beyond the end {end} of the server's log");
-        Err(if self.facts.is_standby { Fault::temporary(cause) } else { gap(cause) })
+        let difference = position.timeline.as_ref().and_then(|stored| self.history.difference(stored, start));
+        let end = self.history.end;
+        let beyond =
+            (start > end).then(|| format!("the offset {start} is beyond the end {end} of the server's log"));
+        match (difference, beyond) {
+            (_, Some(cause)) if self.facts.is_standby => Err(Fault::temporary(cause)),
+            (Some(cause), _) | (_, Some(cause)) => Err(gap(cause)),
+            (None, None) => Ok(confirmed),
+        }
+    }
+
+    async fn watch(&mut self) -> Result<(), Fault> {
+        Box::pin(self.watch.check(&mut self.side, self.options, self.facts.version, self.notices)).await
     }
 
     async fn begin_anew(&mut self, slot: Slot) -> Result<Option<View>, Fault> {
@@ -132,14 +170,22 @@ impl Capture<'_> {
         };
         self.position = Position { commit, snapshot, ..Position::default() };
         // No record may precede the first offset: after a crash, the delete of its row would be missed.
-        self.send(Commit::Now).await;
+        self.send(Commit::Now).await?;
         Ok(view)
     }
 
-    async fn send(&mut self, commit: Commit) {
+    async fn send(&mut self, commit: Commit) -> Result<(), Fault> {
+        let start = self.position.start();
+        if let Some(standby) = &mut self.standby
+            && start > self.history.end
+        {
+            self.history = Box::pin(database::history(standby)).await?;
+        }
+        self.position.timeline = self.history.at(start).cloned();
         let mut offset = self.position.offset();
         self.events.describe_transaction(&mut offset);
         let offsets = Offsets::of(partition(self.options), offset);
         self.outlet.send(Batch { records: self.events.take(), offsets, commit }).await;
+        Ok(())
     }
 }

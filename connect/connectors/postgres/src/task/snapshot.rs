@@ -10,11 +10,16 @@ use super::unread::Unread;
 use super::{Capture, stream};
 use crate::database::catalog::{self, Listed};
 use crate::database::order::Order;
+use crate::database::routes::Selection;
 use crate::database::slot::View;
 use crate::database::{OWN_PATH, USER_PATH, partitions};
 use crate::events::{Table, now_us};
 use crate::position::Progress;
 use crate::relation::Cell;
+use crate::settings::SnapshotMode;
+
+/// The rows come from the index of the key. The planner would rather sort a large table on the server's disk.
+const NO_SORT: &str = "SET enable_sort = off";
 
 struct Snapshot<'a, 'b> {
     capture: &'a mut Capture<'b>,
@@ -50,8 +55,7 @@ pub(super) async fn run(capture: &mut Capture<'_>, View { connection, lsn }: Vie
     snapshot.connection.close().await;
     capture.events.relabel("last");
     capture.position.snapshot = None;
-    capture.send(Commit::Now).await;
-    Ok(())
+    capture.send(Commit::Now).await
 }
 
 impl Snapshot<'_, '_> {
@@ -90,17 +94,26 @@ impl Snapshot<'_, '_> {
     async fn read(&mut self, listed: &Listed) -> Result<(), Fault> {
         self.lock(listed).await?;
         let options = self.capture.options;
-        let table = Table::new(catalog::describe(&mut self.connection, listed).await?, options)?;
+        let notices = self.capture.notices;
+        let selection = if options.snapshot_mode == SnapshotMode::InitialOnly {
+            Selection::default()
+        } else {
+            Selection::of(&mut self.connection, options, self.capture.facts.version, listed.oid).await?
+        };
+        let relation = catalog::describe(&mut self.connection, listed, &selection).await?;
+        let mut table = Table::new(relation, options, notices)?;
         let order = self.order(listed).await?;
-        let own =
-            options.snapshot_queries.get(&listed.name.to_string()).map(|sql| format!("{USER_PATH}; {sql}"));
-        let sql = own.unwrap_or_else(|| order.select(listed, &table.used_columns(), &self.progress.row));
+        let sql = match options.snapshot_queries.get(&listed.name.to_string()) {
+            Some(sql) => [USER_PATH, sql].join("; "),
+            None => [NO_SORT, &order.select(listed, &selection, &table.used_columns(), &self.progress.row)]
+                .join("; "),
+        };
         self.connection.start(&sql).await?;
         let places = self.places(&table).await?;
         let mut previous = None::<Bytes>;
         while let Some(row) = self.connection.next_of(b'D').await? {
             if self.capture.events.is_full() || self.capture.events.count() >= options.pace.snapshot_rows {
-                self.send(&order, previous.as_deref()).await;
+                self.send(&order, previous.as_deref()).await?;
             }
             let texts = Reader(&row).row().ok_or_else(malformed)?;
             let cells = Vec::from_iter(
@@ -111,10 +124,14 @@ impl Snapshot<'_, '_> {
                 None if self.progress.row.is_empty() => "first_in_data_collection",
                 _ => "true",
             };
-            self.capture.events.read(&table, &cells, label)?;
+            // A required column can be null under `NOT VALID`, and in a query of the user.
+            if !table.relation.admits(None, Some(&cells)) {
+                table = Table::new(table.relation.admitting(None, Some(&cells)), options, notices)?;
+            }
+            self.capture.events.read(&mut table, &cells, label)?;
             previous = Some(row);
         }
-        self.connection.execute(OWN_PATH).await?;
+        self.connection.execute(&format!("{OWN_PATH}; RESET enable_sort")).await?;
         self.capture.events.relabel("last_in_data_collection");
         self.progress.done.insert(listed.oid);
         self.progress.row.clear();
@@ -156,12 +173,12 @@ impl Snapshot<'_, '_> {
             .collect())
     }
 
-    async fn send(&mut self, order: &Order, last_row: Option<&[u8]>) {
+    async fn send(&mut self, order: &Order, last_row: Option<&[u8]>) -> Result<(), Fault> {
         if let Some(cells) = last_row.and_then(|row| Reader(row).row()) {
             self.progress.row = cells.into_iter().take(order.width()).flatten().map(Into::into).collect();
             self.progress.order.clone_from(&order.identity);
         }
         self.capture.position.snapshot = Some(self.progress.clone());
-        self.capture.send(Commit::Boundary).await;
+        self.capture.send(Commit::Boundary).await
     }
 }

@@ -34,6 +34,8 @@ pub(super) async fn run(capture: &mut Capture<'_>, unread: Option<Unread>) -> Re
     let (options, start) = (capture.options, capture.position.start());
     let mut connection = database::connect(capture.server, Purpose::Replication).await?;
     let [process] = connection.row("SELECT pg_backend_pid()").await?;
+    // The name of the host can lead to another server by now.
+    capture.history = database::history(&mut connection).await?;
     // Commands of replication know no escapes with backslashes.
     let publication = identifier(&options.publication).replace('\'', "''");
     let messages = if capture.facts.version >= 14 { ", messages 'true'" } else { "" };
@@ -43,8 +45,8 @@ pub(super) async fn run(capture: &mut Capture<'_>, unread: Option<Unread>) -> Re
         .await?;
     connection.next_of(b'W').await?.ok_or_else(malformed)?;
     // Only from now on can no other session move the slot.
-    let confirmed =
-        Slot::find(&mut capture.side, &options.slot, Some(&process)).await?.check(start, options)?;
+    let slot = Slot::find(&mut capture.side, &options.slot, Some(&process)).await?;
+    let confirmed = capture.check(slot, &capture.position)?;
     tracing::info!(options.slot, %start, %confirmed, "streaming changes");
 
     let patience = capture.facts.sender_timeout.unwrap_or(Duration::MAX).min(options.login.query_time);
@@ -75,6 +77,7 @@ impl Stream<'_, '_> {
                         return Err(Fault::temporary(format!("the stream has been silent for {silence:?}")));
                     }
                     self.confirm().await?;
+                    self.capture.watch().await?;
                     self.is_due |= self.capture.position != self.sent.0;
                 }
                 () = &mut heartbeat, if !self.is_due => {
@@ -144,7 +147,7 @@ impl Stream<'_, '_> {
         }
         self.capture
             .send(if self.decoder.is_in_transaction() { Commit::Later } else { Commit::Boundary })
-            .await;
+            .await?;
         self.is_due = false;
         self.sent = (self.capture.position.clone(), Instant::now());
         Ok(())

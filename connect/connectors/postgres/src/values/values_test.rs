@@ -1,6 +1,7 @@
 //! Values in the default modes, among them those that the suite `connect-postgres` cannot compare with Debezium's.
 
 use connect_model::converters::JsonFormat;
+use connect_model::{Decimal, Value};
 
 use crate::relation::DataType;
 use crate::settings::tests::options;
@@ -46,5 +47,41 @@ fn texts_become_values_of_their_schemas() {
         let pieces = CASES.iter().flat_map(|case| case.2.char_indices().map(|(at, _)| &case.2[..at]));
         let others = pieces.filter_map(|piece| kind.value(piece)).chain(kind.placeholder(&schema, b"x"));
         assert!(others.chain([kind.zero().expect(name)]).all(|value| json(value) != "null"), "{name}");
+    }
+}
+
+#[test]
+fn hard_values_are_unchanged_or_refused() {
+    let modes = options(&[("time.precision.mode", "isostring")]).unwrap().modes;
+    let value = |name: &str, text: &str| modes.mapping(&data_type(name, -1)).unwrap().0.value(text);
+    for text in hard_values::integers().into_iter().chain(hard_values::decimals()) {
+        assert_eq!(value("int8", &text), text.parse().ok().map(Value::Int64));
+        let Some(Value::Struct(parts)) = value("numeric", &text) else { panic!("{text}") };
+        let [Value::Int32(scale), Value::Bytes(bytes)] = &parts[..] else { panic!("{text}") };
+        let exact = Decimal::parse(&text).unwrap();
+        assert_eq!(Decimal::from_bytes(bytes, *scale).unwrap().with_scale(exact.scale()), Some(exact));
+    }
+    let seeded = hard_values::seeded(1).map(f64::from_bits).filter(|number| !number.is_nan());
+    for number in seeded.take(1000).chain(hard_values::doubles()) {
+        let Some(Value::Float64(found)) = value("float8", &format!("{number:e}")) else { panic!("{number}") };
+        assert_eq!(found.to_bits(), number.to_bits());
+    }
+    for bytes in hard_values::bytes() {
+        let digits = String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}")));
+        assert_eq!(value("bytea", &format!("\\x{digits}")), Some(Value::Bytes(bytes.into())));
+    }
+    for text in hard_values::texts() {
+        let array = format!("{{\"{}\",NULL}}", text.replace('\\', "\\\\").replace('"', "\\\""));
+        assert_eq!(value("_text", &array), Some(Value::Array(vec![text.into(), Value::Null])));
+    }
+    for date in hard_values::dates() {
+        assert_eq!(value("date", &date), Some(format!("{date}Z").into()));
+    }
+    for instant in hard_values::instants() {
+        let fits = instant.len() <= "1970-01-01T00:00:00.000000Z".len();
+        assert_eq!(
+            value("timestamp", &instant.replace('T', " ").replace('Z', "")),
+            fits.then(|| instant.into())
+        );
     }
 }

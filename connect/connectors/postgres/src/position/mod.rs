@@ -1,11 +1,16 @@
 //! What has been reported, and its form as an offset that Debezium can continue from.
 
+mod history;
+#[cfg(test)]
+mod position_test;
+
 use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
 use connect_model::{Map, Text, Value};
 use connector::Fault;
+pub(crate) use history::{History, Timeline};
 
 use crate::relation::Oid;
 
@@ -21,6 +26,8 @@ pub(crate) struct Lsn(pub(crate) i64);
 pub(crate) struct Position {
     /// All transactions that commit before this place are reported.
     pub(crate) commit: Lsn,
+    /// `None` in an offset that Debezium, an earlier release or a person has written.
+    pub(crate) timeline: Option<Timeline>,
     /// The next transaction, if a part of it is reported.
     pub(crate) partial: Option<Partial>,
     /// The time of the last transaction, since 1970.
@@ -42,8 +49,10 @@ pub(crate) struct Partial {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Mark {
     pub(crate) lsn: Lsn,
-    /// -1 for the begin, 0 for a custom message, and from 1 for changes. The rows of a `COPY` share an LSN.
+    /// -1 for the begin, and otherwise the changes at this LSN so far. The rows of a `COPY` share an LSN.
     pub(crate) number: i64,
+    /// A custom message shares its LSN with the next changes, and can follow them if it is from another subtransaction.
+    pub(crate) is_custom: bool,
 }
 
 /// The part of the database that a snapshot has read.
@@ -57,9 +66,27 @@ pub(crate) struct Progress {
 }
 
 impl Mark {
+    pub(crate) fn begin(lsn: Lsn) -> Self {
+        Self { lsn, number: -1, is_custom: false }
+    }
+
     /// The mark of the next change.
     pub(crate) fn followed_by(self, lsn: Lsn) -> Self {
-        Self { lsn, number: if lsn == self.lsn { self.number.max(0) + 1 } else { 1 } }
+        Self { lsn, number: self.changes_at(lsn) + 1, is_custom: false }
+    }
+
+    /// The mark of the next custom message.
+    pub(crate) fn followed_by_custom(self, lsn: Lsn) -> Self {
+        Self { lsn, number: self.changes_at(lsn), is_custom: true }
+    }
+
+    fn changes_at(self, lsn: Lsn) -> i64 {
+        if lsn == self.lsn { self.number.max(0) } else { 0 }
+    }
+
+    /// The begin comes first whatever its LSN is, because a subtransaction can write before its parent does.
+    fn precedes(self, other: Self) -> bool {
+        other.number >= 0 && (self.number < 0 || self < other)
     }
 }
 
@@ -71,7 +98,8 @@ impl Position {
 
     /// Moves behind a message of a transaction. Returns false if that message has been reported before.
     pub(crate) fn advance(&mut self, xid: u32, mark: Mark, kind: &'static str) -> bool {
-        let is_new = self.partial.as_ref().is_none_or(|partial| partial.xid != xid || partial.last < mark);
+        let is_new =
+            self.partial.as_ref().is_none_or(|partial| partial.xid != xid || partial.last.precedes(mark));
         if is_new {
             self.partial = Some(Partial { xid, last: mark, kind: Text::new_static(kind) });
         }
@@ -100,7 +128,7 @@ impl Position {
         let kind = text("messageType").unwrap_or("BEGIN");
         let last = match kind {
             "BEGIN" => -1,
-            "MESSAGE" => 0,
+            "MESSAGE" => number("milena_changes_before")?.unwrap_or(0),
             _ => number("lsn_events_processed")?.unwrap_or(1),
         };
         let xid = number("txId")?.filter(|_| processed.is_some() && kind != "COMMIT");
@@ -113,12 +141,21 @@ impl Position {
             order: text("milena_order").unwrap_or_default().into(),
             row: (0..).map_while(|at| text(&format!("milena_row_{at}")).map(Into::into)).collect(),
         };
+        let timeline = match text("milena_system") {
+            Some(system) => Some(Timeline {
+                system: system.into(),
+                number: number("milena_timeline")??.try_into().ok()?,
+                begin: Lsn(number("milena_timeline_begin")??),
+            }),
+            None => None,
+        };
         let is_known = |name: &str| KNOWN.iter().any(|start| name.starts_with(start));
         Some(Self {
             commit: Lsn(number("lsn_commit")?.or(processed).unwrap_or(lsn)),
+            timeline,
             partial: xid.map(|xid| Partial {
                 xid: xid as u32,
-                last: Mark { lsn: Lsn(lsn), number: last },
+                last: Mark { lsn: Lsn(lsn), number: last, is_custom: kind == "MESSAGE" },
                 kind: kind.into(),
             }),
             time_us: offset.get("ts_usec").and_then(Value::as_i64).unwrap_or(0),
@@ -147,6 +184,14 @@ impl Position {
         if let Some(Partial { xid, last, .. }) = self.partial {
             set("txId", i64::from(xid).into());
             set("lsn_events_processed", last.number.max(0).into());
+            if last.is_custom {
+                set("milena_changes_before", last.number.into());
+            }
+        }
+        if let Some(Timeline { system, number, begin }) = &self.timeline {
+            set("milena_system", system.clone().into());
+            set("milena_timeline", i64::from(*number).into());
+            set("milena_timeline_begin", begin.0.into());
         }
         if let Some(Progress { done, order, row }) = &self.snapshot {
             set("snapshot", "INITIAL".into());
@@ -174,52 +219,5 @@ impl FromStr for Lsn {
 impl fmt::Display for Lsn {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(out, "{:X}/{:X}", self.0 >> 32, self.0 as u32)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_transaction_continues_after_any_of_its_messages() {
-        let messages =
-            [(5, -1, "BEGIN"), (5, 0, "MESSAGE"), (5, 1, "INSERT"), (5, 2, "INSERT"), (9, 1, "DELETE")];
-        let play = |position: &mut Position, count| {
-            let is_new = |&(lsn, number, kind): &_| position.advance(7, Mark { lsn: Lsn(lsn), number }, kind);
-            messages.into_iter().take(count).filter(is_new).collect::<Vec<_>>()
-        };
-        for cut in 0..=messages.len() {
-            let mut position = Position { commit: Lsn(8), ..Position::default() };
-            play(&mut position, cut);
-            assert_eq!(play(&mut Position::read(&position.offset()).unwrap(), usize::MAX), messages[cut..]);
-        }
-    }
-
-    #[test]
-    fn each_row_of_a_copy_is_reported_although_they_share_an_lsn() {
-        let mut position = Position::default();
-        let mut mark = Mark { lsn: Lsn(5), number: -1 };
-        for (lsn, number) in [(5, 1), (5, 2), (5, 3), (9, 1), (9, 2)] {
-            mark = mark.followed_by(Lsn(lsn));
-            assert_eq!(mark.number, number);
-            assert!(position.advance(7, mark, "INSERT"), "{mark:?}");
-        }
-    }
-
-    #[test]
-    fn an_offset_keeps_a_snapshot_and_unknown_members() {
-        let progress =
-            Progress { done: [3, 40].into(), order: "7 id".into(), row: vec!["a,b".into(), String::new()] };
-        let position =
-            Position { snapshot: Some(progress), unknown: Map::from_iter([("x", 1)]), ..Position::default() };
-        assert_eq!(Position::read(&position.offset()), Ok(position));
-    }
-
-    #[test]
-    fn the_transaction_of_debeziums_snapshot_is_not_partial() {
-        let position = Position::read(&Map::from_iter([("lsn", 9), ("txId", 7)])).unwrap();
-        assert_eq!((position.start(), position.partial), (Lsn(9), None));
-        assert!(Position::read(&Map::from_iter([("lsn", "0/9")])).is_err());
     }
 }
