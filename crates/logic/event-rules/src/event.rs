@@ -8,6 +8,11 @@ use types::calendar::DateTime;
 
 use crate::json::{self, Reader, push_quoted};
 
+/// The header that keeps what the binary mode would lose of an event in JSON. It lists, with commas, the attributes that are numbers,
+/// booleans or null; `data` if that is JSON despite its content type; and `data_base64` if the value was given as bytes.
+pub const TYPED: &str = "milena-typed";
+const TYPED_NAMES_MAX: usize = 100;
+
 /// A record with its place.
 #[derive(Clone, Copy, Debug)]
 #[allow(missing_docs, reason = "the names are Kafka's")]
@@ -30,7 +35,7 @@ impl Record<'_> {
     /// | the record has | the event is |
     /// |---|---|
     /// | a `content-type` that begins with `application/cloudevents`, and a JSON object as its value | that value; JSON in `data_base64` becomes `data` |
-    /// | the header `ce_specversion` | its headers `ce_NAME` as `NAME`, and its value as `data` |
+    /// | the header `ce_specversion` | its headers `ce_NAME` as `NAME`, and its value as `data`, with the types of [`TYPED`] |
     /// | neither | its topic as `source` and `type`, its place as `id`, its `time`, and its value as `data` |
     ///
     /// In the last two, a key of UTF-8 is the `partitionkey` unless a header names one. `data` is a string if the value is not JSON,
@@ -43,7 +48,10 @@ impl Record<'_> {
         {
             return event;
         }
-        let mut attributes = self.header(b"ce_specversion").map_or_else(|| self.own(), |_| self.of_headers());
+        let is_binary = self.header(b"ce_specversion").is_some();
+        let listed = self.header(TYPED.as_bytes()).filter(|_| is_binary);
+        let typed = Vec::from_iter(listed.iter().flat_map(|it| it.split(',').take(TYPED_NAMES_MAX)));
+        let mut attributes = if is_binary { self.of_headers(&typed) } else { self.own() };
         attributes.extend(content_type.map(|it| ("datacontenttype", it)));
         if let Some(key) = self.key.and_then(|key| str::from_utf8(key).ok()) {
             attributes.entry("partitionkey").or_insert(key.into());
@@ -51,9 +59,13 @@ impl Record<'_> {
         let mut event = String::with_capacity(256 + self.value.map_or(0, <[u8]>::len));
         for (name, value) in attributes {
             event.extend([if event.is_empty() { "{\"" } else { ",\"" }, name, "\":"]);
-            push_quoted(&mut event, &value);
+            match typed.contains(&name) && !value.contains(['{', '[', '"']) && json::fits_into_object(&value)
+            {
+                true => event.push_str(&value),
+                false => push_quoted(&mut event, &value),
+            }
         }
-        self.push_data(&mut event, media_type.is_none_or(|it| names_json(&it)));
+        self.push_data(&mut event, media_type.as_deref(), &typed);
         event.push('}');
         event.into()
     }
@@ -72,12 +84,13 @@ impl Record<'_> {
     }
 
     /// The last header of each name counts. Names that CloudEvents forbids are left out.
-    fn of_headers(&self) -> Attributes<'_> {
+    fn of_headers<'a>(&'a self, typed: &[&'a str]) -> Attributes<'a> {
         let is_allowed = |name: &&str| {
             !matches!(*name, "" | "data")
                 && name.bytes().all(|it| it.is_ascii_lowercase() || it.is_ascii_digit())
         };
         let mut attributes = Attributes::new();
+        attributes.extend(typed.iter().copied().filter(is_allowed).map(|name| (name, "null".into())));
         for (name, value) in self.headers {
             let name =
                 name.strip_prefix(b"ce_").and_then(|name| str::from_utf8(name).ok()).filter(is_allowed);
@@ -86,17 +99,17 @@ impl Record<'_> {
         attributes
     }
 
-    fn push_data(&self, event: &mut String, may_be_json: bool) {
-        match (self.text(), self.value) {
-            (Some(text), _) if may_be_json && json::fits_into_object(text) => {
-                event.extend([",\"data\":", text])
-            }
-            (Some(text), _) => {
-                event.push_str(",\"data\":");
-                push_quoted(event, text);
-            }
-            (None, Some(bytes)) => event.extend([",\"data_base64\":\"", &base64::encode(bytes), "\""]),
-            (None, None) => {}
+    fn push_data(&self, event: &mut String, media_type: Option<&str>, typed: &[&str]) {
+        let Some(bytes) = self.value else { return };
+        let is_bytes = typed.contains(&"data_base64");
+        let may_be_json = media_type.map_or(!is_bytes, names_json) || typed.contains(&"data");
+        if may_be_json && let Some(text) = self.text().filter(|text| json::fits_into_object(text)) {
+            event.extend([",\"data\":", text]);
+        } else if !is_bytes && let Ok(text) = str::from_utf8(bytes) {
+            event.push_str(",\"data\":");
+            push_quoted(event, text);
+        } else {
+            event.extend([",\"data_base64\":\"", &base64::encode(bytes), "\""]);
         }
     }
 

@@ -24,7 +24,7 @@ mod pattern;
 mod transform;
 
 pub use condition::Condition;
-pub use event::{Record, media_type, names_json};
+pub use event::{Record, TYPED, media_type, names_json};
 pub use json::SyntaxError;
 pub use matching::{Found, Matcher, Mismatch, TooCostly, Verdict};
 pub use pattern::Pattern;

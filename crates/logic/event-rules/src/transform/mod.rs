@@ -103,6 +103,15 @@ impl Transform {
         about("the template", template).map(|template| Self(Kind::Template(template)))
     }
 
+    /// Lets a template write `""` in place of `null` for a variable without a value, as Amazon's service does.
+    #[must_use]
+    pub fn with_empty_if_missing(mut self) -> Self {
+        if let Kind::Template(template) = &mut self.0 {
+            template.missing = "\"\"";
+        }
+        self
+    }
+
     /// The body for an event, which is a JSON object.
     ///
     /// # Errors

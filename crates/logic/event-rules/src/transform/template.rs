@@ -19,6 +19,8 @@ pub(super) struct Template {
     slots: Vec<Slot>,
     end: String,
     is_json: bool,
+    /// The JSON for a variable without a value.
+    pub missing: &'static str,
 }
 
 #[derive(Debug)]
@@ -82,7 +84,7 @@ impl Template {
             Err(error) if looks_like_json(&sample) => return Err(error),
             checked => checked.is_ok() && text.trim_start().starts_with(['{', '[', '"']),
         };
-        Ok(Self { variables, slots, end: text[start..].into(), is_json })
+        Ok(Self { variables, slots, end: text[start..].into(), is_json, missing: "null" })
     }
 
     pub fn fill(&self, event: &str, trigger: Trigger<'_>) -> Result<String, TransformError> {
@@ -95,7 +97,7 @@ impl Template {
             };
             result.push_str(before);
             match (value.as_deref(), self.is_json, is_in_string) {
-                (value, true, false) => result.push_str(value.unwrap_or("null")),
+                (value, true, false) => result.push_str(value.unwrap_or(self.missing)),
                 (None, ..) => {}
                 (Some(json), true, true) => push_escaped(&mut result, &as_text(json, true)?),
                 (Some(json), false, _) => result.push_str(&as_text(json, false)?),
