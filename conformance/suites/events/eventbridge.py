@@ -6,7 +6,7 @@ Every operation of that model is either called with success or refused by name. 
 from typing import Any
 
 from harness.rules import buses
-from suites.events.aws import archives, clients, destinations, protocol, rules, secured
+from suites.events.aws import archives, clients, destinations, protocol, rules, secured, settings
 
 MILENA_ONLY = "Kafka has no event bus"
 
@@ -15,6 +15,7 @@ def run(world: Any) -> None:
     with clients.isolated():
         with world.Node() as node, buses.worker(node) as worker:
             aws = clients.connect(worker)
-            for part in (rules, destinations, archives, protocol):
+            for part in (rules, destinations, settings, archives, protocol):
                 part.play(node, worker, aws)
         secured.play(world)
+        settings.lenient(world)

@@ -6,10 +6,10 @@
 //! | `event` | a record as a CloudEvent, and in the envelope of EventBridge |
 //! | `plan`, `schedule`, `rule_set` | what rules make of an event; without IO |
 //! | `router` | the task of a bus: one loop, which writes results and positions in one transaction |
-//! | `webhook`, `connections` | the requests for the events in the queues of a bus, and how many a worker has open |
+//! | `webhook`, `connections`, `rates` | the requests for the events in the queues of a bus, and how many a worker makes |
 //! | `session`, `rights`, `rest` | what a user can do, who may do it, and the routes for it |
 //!
-//! *Invariant:* a position is committed only with the results of all earlier events: a record in a topic or a queue, or a dead letter.
+//! *Invariant:* a position is committed only with the results of all earlier events: a record in a topic or a queue, a held one, or a dead letter.
 //! *Invariant:* an event meets the version of a rule that was in force when the event was appended.
 
 mod connections;
@@ -22,6 +22,7 @@ mod metrics_page;
 mod model;
 mod names;
 mod plan;
+mod rates;
 mod reader;
 pub mod rest;
 mod rights;

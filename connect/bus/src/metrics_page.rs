@@ -37,8 +37,10 @@ impl Buses {
         routes.entry(Route::default()).or_default();
         for (route, tally) in routes {
             let labels = [&*bus.name, &route.rule, &route.target];
-            let is_stopped =
-                tally.trouble.as_ref().is_some_and(|trouble| trouble.kind != TroubleKind::Failing);
+            let is_stopped = tally
+                .outage()
+                .or(tally.trouble.as_ref())
+                .is_some_and(|trouble| trouble.kind != TroubleKind::Failing);
             page.add(stopped, &labels, is_stopped && bus.has_route(&route));
             page.add(retrying, &labels, tally.retrying);
             page.add(letters, &labels, tally.open_letters());

@@ -28,6 +28,10 @@ pub(crate) fn retries(bus: &str) -> String {
     format!("_bus.{bus}.retries")
 }
 
+pub(crate) fn held(bus: &str) -> String {
+    format!("_bus.{bus}.held")
+}
+
 pub(crate) fn dead_letters(bus: &str) -> String {
     format!("_bus.{bus}.dead-letters")
 }
@@ -83,6 +87,8 @@ mod tests {
         let queue = new_queue(&bus, &name, &name);
         assert_eq!(check("topic", &queue, TOPIC_BYTES_MAX), Ok(()));
         assert!(is_queue(&bus, &queue) && is_internal(&queue));
-        assert!(![retries(&bus), dead_letters(&bus), bus.clone()].iter().any(|it| is_queue(&bus, it)));
+        assert!(
+            ![retries(&bus), held(&bus), dead_letters(&bus), bus.clone()].iter().any(|it| is_queue(&bus, it))
+        );
     }
 }

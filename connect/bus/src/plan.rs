@@ -3,17 +3,20 @@
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
+use bytes::Bytes;
 use event_rules::{Condition, Pattern, Transform, Trigger};
 use serde_json::json;
 
 use crate::error::{Error, Outcome};
-use crate::event::{Account, BATCH, Event, HOPS, JSON, Members, Message, STRUCTURED, is_json};
+use crate::event::{Account, BATCH, Event, HOPS, JSON, Members, Message, STRUCTURED, TRACE, is_json};
 use crate::model::{Mode, Rule, Target, View};
 use crate::names::{self, NAME_BYTES_MAX, TOPIC_BYTES_MAX};
 use crate::schedule::Schedule;
 use crate::webhook::Form;
 
 const TARGETS_MAX: usize = 100;
+/// How long a result can wait for its topic.
+pub(crate) const WAIT_MS_MAX: i64 = 604_800_000;
 /// The attribute of a tick that names its bus and its rule.
 pub(crate) const TICK: &str = "schedule";
 
@@ -29,6 +32,7 @@ pub(crate) struct Plan {
 
 pub(crate) struct TargetPlan {
     body: Body,
+    key: Option<Bytes>,
     /// `None` for a topic.
     pub form: Option<Form>,
 }
@@ -137,7 +141,8 @@ impl Plan {
                 )
             }
         };
-        message.key = original.key.clone().or(message.key);
+        message.key = self.targets[target].key.as_ref().or(original.key.as_ref()).cloned().or(message.key);
+        message = message.with_trace(original.header_text(TRACE));
         if let Some(name) = &ticket.replay {
             let is_binary = message.header("ce_specversion").is_some();
             message = message.with(if is_binary { "ce_replayname" } else { "replay-name" }, name);
@@ -152,14 +157,21 @@ impl TargetPlan {
     }
 
     fn new(target: &Target, view: View) -> Result<Self, String> {
+        if target.topic.is_none() && (target.key.is_some() || target.max_wait_ms.is_some()) {
+            return Err("key and max_wait_ms are only for topics".into());
+        }
+        if target.max_wait_ms.is_some_and(|ms| !(0..=WAIT_MS_MAX).contains(&ms)) {
+            return Err(format!("max_wait_ms: from 0 to {WAIT_MS_MAX}, which is a week"));
+        }
+        for topic in target.topic.iter().chain(&target.dead_letter_topic) {
+            names::check("topic", topic, TOPIC_BYTES_MAX).map_err(|it| it.to_string())?;
+        }
         let form = match (&target.topic, &target.webhook, target.mode) {
             (Some(_), None, Some(Mode::Batch)) => return Err("the mode batch is only for webhooks".into()),
             (None, Some(_), Some(Mode::Original)) => {
                 return Err("the mode original is only for topics".into());
             }
-            (Some(topic), None, _) => {
-                names::check("topic", topic, TOPIC_BYTES_MAX).map(|()| None).map_err(|it| it.to_string())?
-            }
+            (Some(_), None, _) => None,
             (None, Some(webhook), _) => Some(Form::new(webhook, &target.variables)?),
             _ => return Err("it needs either a topic or a webhook".into()),
         };
@@ -170,14 +182,19 @@ impl TargetPlan {
             (Some(mode), None, None, None) => Ok(Body::Whole(mode)),
             (None, Some(json), None, None) => Transform::constant(json).map(Body::Made),
             (None, None, Some(path), None) => Transform::part(path).map(Body::Made),
-            (None, None, None, Some(text)) => Transform::template(text, &variables).map(Body::Made),
+            (None, None, None, Some(text)) => Transform::template(text, &variables)
+                .map(|it| Body::Made(if target.empty_if_missing { it.with_empty_if_missing() } else { it })),
             (None, None, None, None) if view == View::EventBridge => Ok(Body::Made(Transform::default())),
             (None, None, None, None) => {
                 Ok(Body::Whole(if form.is_some() { Mode::Structured } else { Mode::Original }))
             }
             _ => return Err("it can have only one of mode, input, input_path and template".into()),
         };
-        Ok(Self { body: body.map_err(|error| error.to_string())?, form })
+        Ok(Self {
+            body: body.map_err(|error| error.to_string())?,
+            key: target.key.clone().map(Into::into),
+            form,
+        })
     }
 }
 

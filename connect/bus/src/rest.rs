@@ -52,7 +52,7 @@ pub fn routes() -> Routes<Route> {
         POST "/buses" => it.create_bus().await;
         GET "/buses/{bus}" => ok(it.session.report_bus(it.bus()).await?);
         DELETE "/buses/{bus}" => it.session.delete_bus(it.bus(), it.parameter("force", false)?).await.map(no_content);
-        POST "/buses/{bus}/events" => it.publish(&messages_of(&it.headers, &it.body).map_err(Error::Invalid)?).await;
+        POST "/buses/{bus}/events" => it.publish(&it.events()?).await;
         POST "/buses/{bus}/preview" => ok(it.session.preview(it.bus(), "preview", Some(it.rule()?), it.limit(20, 100)?).await?);
         GET "/buses/{bus}/rules" => ok(it.session.report_rules(it.bus(), None).await?);
         GET "/buses/{bus}/rules/{name}" => ok(it.rule_report().await?);
@@ -171,6 +171,11 @@ impl Call {
 
     fn json<T: DeserializeOwned>(&self) -> Outcome<T> {
         self.read_body(|json| serde_json::from_slice(json).map_err(|error| error.to_string()))
+    }
+
+    fn events(&self) -> Outcome<Vec<Message>> {
+        let messages = messages_of(&self.headers, &self.body).map_err(Error::Invalid)?;
+        Ok(messages.into_iter().map(|message| self.session.as_published(message)).collect())
     }
 
     fn rule(&self) -> Outcome<Rule> {

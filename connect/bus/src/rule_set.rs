@@ -10,7 +10,7 @@ use crate::plan::Viewed;
 use crate::rights::{Acls, needs};
 use crate::store::{BusState, StoredRule};
 
-const HOPS_MAX: u32 = 8;
+pub(crate) const HOPS_MAX: u32 = 8;
 /// Each target gets a copy of the list of headers.
 const HEADERS_MAX: usize = 1000;
 /// The largest event in a queue or a dead letter.

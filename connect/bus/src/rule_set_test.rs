@@ -103,3 +103,19 @@ fn an_undecoded_event_of_a_replay_goes_back_only_to_its_rules() {
     let [Output::Letter(_, letter)] = &letters[..] else { panic!("{letters:?}") };
     assert_eq!(outputs(&rules, letter, Scope::Again), "b");
 }
+
+#[test]
+fn a_template_keeps_hard_values_and_can_tell_a_missing_one_from_null() {
+    for (is_empty, missing) in [(false, "null"), (true, r#""""#)] {
+        let variables = json!({ "a": "$.data", "b": "$.none" });
+        let target = json!({ "id": "1", "topic": "t", "template": "[<a>,<b>]", "variables": variables, "empty_if_missing": is_empty });
+        let rules = rule_set(&[("a", &[(0, json!({ "targets": [target] }))])]);
+        let texts = hard_values::texts().iter().map(|text| json!(text).to_string()).collect();
+        for json in [hard_values::integers(), hard_values::decimals(), texts, vec!["null".into()]].concat() {
+            let routed =
+                rules.route(&Viewed::new("shop", &account(), &event(0, "", &json), None), Scope::Live).pop();
+            let Some(Output::Topic(_, message, _)) = routed else { panic!("{routed:?}") };
+            assert_eq!(message.value.unwrap(), format!("[{json},{missing}]"));
+        }
+    }
+}

@@ -13,6 +13,7 @@ use web::client::Reach;
 
 use crate::connections::Connections;
 use crate::event::Account;
+use crate::rates::Rates;
 
 /// The pause before each further attempt of an event, in milliseconds. The topic for retries has a partition for each.
 pub(crate) type Delays = [i64; RETRY_STEPS];
@@ -25,9 +26,12 @@ const PREFIX: &str = "milena.bus.";
 pub struct BusSettings {
     pub(crate) reach: Reach,
     pub(crate) connections: Arc<Connections>,
+    pub(crate) rates: Rates,
     pub(crate) delays_ms: Delays,
     pub(crate) rights_interval: Duration,
     pub(crate) account: Account,
+    pub(crate) is_aws_strict: bool,
+    pub(crate) has_typed_attributes: bool,
     pub(crate) registry: Option<RegistryClient>,
     tls_settings: TlsSettings,
     /// Reading the system's certificates would slow down the start of every worker.
@@ -50,9 +54,13 @@ impl BusSettings {
             .ok_or_else(|| Problems::of(DELAYS, "needs five ascending numbers from 1 to 86400000"))?;
         check_tls_keys(&settings.family(""), PREFIX)?;
         let of_tls = |reason: String| Problems::of("milena.bus.ssl.*", reason);
+        let is_on = |key: &str| own.get(key).is_none_or(|value| value != "false");
         let read = Self {
             reach: Reach::Public(ranges.leak()),
             connections: Connections::of_process(),
+            rates: Rates::default(),
+            is_aws_strict: is_on("aws.strict"),
+            has_typed_attributes: is_on("typed.attributes"),
             delays_ms,
             rights_interval: Duration::from_millis(settings.get("milena.bus.rights.interval.ms")?),
             account: Account {

@@ -144,21 +144,49 @@ pub(crate) async fn await_deletion(admin: &Admin, names: &[String]) -> Fault {
     }
 }
 
-/// Names a partition of these topics that is likely to take no records.
-pub(crate) async fn unavailable(admin: &Admin, names: &[String]) -> Option<String> {
-    let mut thin = None;
-    for (name, described) in admin.describe_topics(names).await.ok()? {
-        for it in described.into_iter().flat_map(|topic| topic.partitions) {
-            let (index, synced, all) = (it.index.0, it.in_sync_replicas.len(), it.replicas.len());
-            if it.leader.is_none() {
-                return Some(format!("{name}-{index} has no leader"));
-            }
-            if synced < all && thin.as_ref().is_none_or(|(fewest, _)| synced < *fewest) {
-                thin = Some((synced, format!("{name}-{index} has {synced} of {all} replicas in sync")));
-            }
+/// Those of the topics that are known to take no records, each with the cause.
+pub(crate) async fn outages(admin: &Admin, names: &[String]) -> Result<BTreeMap<String, String>, Fault> {
+    let mut causes = BTreeMap::new();
+    if names.is_empty() {
+        return Ok(causes);
+    }
+    let mut thin = weakest_partitions(admin, names).await?;
+    causes.extend(thin.extract_if(.., |_, (synced, _)| *synced == 0).map(|(name, (_, cause))| (name, cause)));
+    if !thin.is_empty() {
+        for (name, least) in
+            setting(admin, &Vec::from_iter(thin.keys().cloned()), "min.insync.replicas").await?
+        {
+            let too_thin = thin.remove(&name).filter(|(synced, _)| *synced < least.parse().unwrap_or(0));
+            causes.extend(too_thin.map(|(_, cause)| (name, cause)));
         }
     }
-    thin.map(|(_, text)| text)
+    Ok(causes)
+}
+
+/// Names a partition of these topics that is likely to take no records.
+pub(crate) async fn unavailable(admin: &Admin, names: &[String]) -> Option<String> {
+    weakest_partitions(admin, names).await.ok()?.into_values().min().map(|(_, cause)| cause)
+}
+
+/// For each topic that lacks a replica: the fewest that a partition has in sync, which is 0 without a leader, and that in words.
+async fn weakest_partitions(
+    admin: &Admin,
+    names: &[String],
+) -> Result<BTreeMap<String, (usize, String)>, Fault> {
+    let mut weakest = BTreeMap::new();
+    for (name, described) in admin.describe_topics(names).await? {
+        let lacking = described.into_iter().flat_map(|topic| topic.partitions).filter_map(|it| {
+            let synced = if it.leader.is_some() { it.in_sync_replicas.len() } else { 0 };
+            (synced < it.replicas.len()).then_some((synced, it.index.0, it.replicas.len()))
+        });
+        let Some((synced, index, all)) = lacking.min() else { continue };
+        let cause = match synced {
+            0 => format!("{name}-{index} has no leader"),
+            _ => format!("{name}-{index} has {synced} of {all} replicas in sync"),
+        };
+        weakest.insert(name, (synced, cause));
+    }
+    Ok(weakest)
 }
 
 /// It never creates a topic, which would get the defaults of the cluster, and undo a deletion.

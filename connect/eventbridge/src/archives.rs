@@ -1,4 +1,4 @@
-//! The operations on archives. The topic of the bus has the events; an archive only selects from them for replays.
+//! The operations on archives. The topic of the bus has the events; an archive lengthens its retention, and selects from it for replays.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::call::Call;
 use crate::events::pattern;
-use crate::failure::{Answer, Failure};
+use crate::failure::Answer;
 use crate::json::{Json, object};
 use crate::objects::{ARCHIVE, Objects};
 use crate::shape::Shape::{Integer, Name};
@@ -23,12 +23,13 @@ pub(crate) const UPDATE: &[Member] = &[NAME, DESCRIPTION, DAYS, ("EventPattern",
 
 pub(crate) async fn create(call: &Call) -> Answer {
     let archives = Objects::read(call, ARCHIVE).await?;
-    save(call, &archives, &archives.created().await?).await
+    let days = call.input[DAYS.0].as_i64().or(call.session.is_aws_strict().then_some(0));
+    save(call, &archives, &archives.created().await?, days).await
 }
 
 pub(crate) async fn update(call: &Call) -> Answer {
     let archives = Objects::read(call, ARCHIVE).await?;
-    save(call, &archives, &archives.updated()?).await
+    save(call, &archives, &archives.updated()?, call.input[DAYS.0].as_i64()).await
 }
 
 pub(crate) async fn describe(call: &Call) -> Answer {
@@ -59,12 +60,14 @@ pub(crate) async fn delete(call: &Call) -> Answer {
     Ok(object())
 }
 
-async fn save(call: &Call, archives: &Objects<'_>, archive: &Value) -> Answer {
+/// `days` are those that this request asks for.
+async fn save(call: &Call, archives: &Objects<'_>, archive: &Value, days: Option<i64>) -> Answer {
     archive.filled("EventPattern").map(pattern).transpose()?;
-    let shown = listed(archive, &Ok(kept_days(call, archive).await?))?;
-    if call.input.get(DAYS.0).is_some_and(|days| *days != shown[DAYS.0]) {
-        return Err(Failure::invalid(format!("RetentionDays: {}", shown.text("StateReason"))));
+    if let Some(days) = days {
+        let bus = call.resource("event-bus", archive.text("EventSourceArn"))?;
+        call.session.lengthen_retention(bus, if days == 0 { -1 } else { days * DAY_MS }).await?;
     }
+    let shown = listed(archive, &Ok(kept_days(call, archive).await?))?;
     archives.store(Some(archive)).await?;
     Ok(shown.only("State StateReason CreationTime").with("ArchiveArn", archive.text("ArchiveArn")))
 }

@@ -15,17 +15,18 @@ const WORD: Shape = Text(1, 512);
 /// Without `IsValueSecret`, because the own routes show the URL and the headers of a webhook.
 const PARAMETERS: Shape = List(&Object(&[("Key!", WORD), ("Value", Text(0, 512))]), 0, 100);
 const QUERY: Member = ("QueryStringParameters", PARAMETERS);
+const HEADERS: Member = ("HeaderParameters", PARAMETERS);
 const OAUTH: Shape = Object(&[
     ("ClientParameters", Object(&[("ClientID", WORD), ("ClientSecret", WORD)])),
     ("AuthorizationEndpoint", URL),
     ("HttpMethod", Choice("POST")),
-    ("OAuthHttpParameters", Object(&[QUERY, ("BodyParameters", PARAMETERS)])),
+    ("OAuthHttpParameters", Object(&[QUERY, HEADERS, ("BodyParameters", PARAMETERS)])),
 ]);
 const LOGIN: Shape = Object(&[
     ("BasicAuthParameters", Object(&[("Username", WORD), ("Password", WORD)])),
     ("ApiKeyAuthParameters", Object(&[("ApiKeyName", WORD), ("ApiKeyValue", WORD)])),
     ("OAuthParameters", OAUTH),
-    ("InvocationHttpParameters", Object(&[QUERY, ("HeaderParameters", PARAMETERS)])),
+    ("InvocationHttpParameters", Object(&[QUERY, HEADERS])),
 ]);
 /// An update can leave out any part, so only the whole connection is checked for missing ones.
 pub(crate) const MEMBERS: &[Member] = &[

@@ -20,6 +20,7 @@ pub(crate) const ENTRY: Shape = Object(&[
     ("Detail", ANY_TEXT),
     ("Resources", List(&Text(0, 2048), 0, 1000)),
     ("Time", Time),
+    ("TraceHeader", Text(0, 500)),
     BUS,
 ]);
 
@@ -93,7 +94,8 @@ fn event<'a>(call: &Call, entry: &'a Value, id: &str) -> Answer<(&'a str, Messag
     read.map_err(|error| Failure::new("MalformedDetail", format!("Detail: {error}")))?;
     let time_ms = entry.time_ms("Time").unwrap_or_else(|| Clock::System.now_ms());
     let resources = Vec::from_iter(resources(entry).map(String::from));
-    let message = Message::of_envelope(id, source, kind, time_ms, &resources, detail.into());
+    let message = Message::of_envelope(id, source, kind, time_ms, &resources, detail.into())
+        .with_trace(entry.filled("TraceHeader"));
     Ok((call.bus_of(entry.text("EventBusName"))?, message.with_hops_of(&call.headers)))
 }
 

@@ -30,6 +30,11 @@ pub(crate) async fn put(call: &Call) -> Answer {
     pattern
         .or(schedule)
         .ok_or_else(|| Failure::invalid("a rule needs EventPattern or ScheduleExpression"))?;
+    if call.session.is_aws_strict() && schedule.is_some_and(|text| text.contains("rate") && !is_rate(text)) {
+        return Err(Failure::invalid(
+            "ScheduleExpression is not valid: a rate is 1 minute, hour or day, or several minutes, hours or days",
+        ));
+    }
     let change = |present: Option<Rule>| {
         let mut rule = present.unwrap_or(Rule { view: View::EventBridge, ..Rule::default() });
         protect(call, &rule)?;
@@ -101,6 +106,15 @@ pub(crate) fn protect(call: &Call, rule: &Rule) -> Outcome {
     if is_managed(rule) && call.input["Force"] != true { Err(Error::Managed(MANAGED.into())) } else { Ok(()) }
 }
 
+/// The own routes also take seconds, further blanks, and a unit that does not agree with its number.
+fn is_rate(text: &str) -> bool {
+    let parts = text.strip_prefix("rate(").and_then(|rest| rest.strip_suffix(')')?.split_once(' '));
+    matches!(
+        parts.filter(|(count, _)| !count.starts_with('+')).map(|(count, unit)| (count.parse::<u32>(), unit)),
+        Some((Ok(1), "minute" | "hour" | "day") | (Ok(2..), "minutes" | "hours" | "days"))
+    )
+}
+
 fn is_managed(rule: &Rule) -> bool {
     rule.view != View::EventBridge || rule.condition.is_some()
 }
@@ -116,4 +130,19 @@ fn shown(call: &Call, bus: &str, name: &str, rule: &Rule) -> Value {
         .with("Description", filled(&rule.description))
         .with("RoleArn", note(&rule.notes).filled("RoleArn"))
         .with("ManagedBy", is_managed(rule).then_some("milena"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rate_has_whole_minutes_and_a_unit_that_agrees() {
+        let takes = |inner| is_rate(&format!("rate({inner})"));
+        assert_eq!(["1 minute", "5 minutes", "1 hour", "30 days"].map(takes), [true; 4]);
+        assert_eq!(
+            ["1 days", "2 hour", "30 seconds", "0 days", "+2 days", " 2 days", "2  days"].map(takes),
+            [false; 7]
+        );
+    }
 }

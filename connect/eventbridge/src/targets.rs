@@ -8,7 +8,7 @@ use crate::failure::{Answer, Failure};
 use crate::json::{Json, note, object, set_note};
 use crate::shape::ARN;
 use crate::shape::Shape::{self, Integer, List, Map, Name, Object, Text};
-use crate::uses::{Services, noted_arn};
+use crate::uses::Services;
 use crate::{rules, uses, webhook};
 
 const PARAMETER: &Shape = &Text(0, 512);
@@ -28,9 +28,11 @@ pub(crate) const TARGET: Shape = Object(&[
     ("InputTransformer", Object(&[("InputPathsMap", Map(&Text(0, 256))), ("InputTemplate!", Text(1, 8192))])),
     ("HttpParameters", HTTP),
     ("RetryPolicy", RETRIES),
+    ("DeadLetterConfig", Object(&[("Arn", Text(0, 1600))])),
+    ("SqsParameters", Object(&[("MessageGroupId", Text(0, 128))])),
 ]);
 /// The members that the target of a rule does not have in this form.
-const NOTED: &str = "Arn RoleArn HttpParameters RetryPolicy";
+const NOTED: &str = "Arn RoleArn HttpParameters RetryPolicy DeadLetterConfig SqsParameters";
 
 pub(crate) async fn put(call: &Call) -> Answer {
     let (bus, all) = (call.bus()?, call.input.items("Targets"));
@@ -94,7 +96,18 @@ fn assign(call: &Call, services: &Services<'_>, given: &Value, target: &mut Targ
     if transforms > 1 {
         return Err(Error::invalid("it can have only one of Input, InputPath and InputTransformer"));
     }
-    (target.topic, target.mode, target.variables) = Default::default();
+    (target.topic, target.mode, target.variables, target.max_wait_ms) = Default::default();
+    target.empty_if_missing = target.template.is_some() && call.session.is_aws_strict();
+    target.dead_letter_topic = match given["DeadLetterConfig"].filled("Arn").map(queue) {
+        Some(None) => return Err(Error::invalid("DeadLetterConfig.Arn is no SQS queue")),
+        name => name.flatten().map(Into::into),
+    };
+    // Records of one key keep their order, as the messages of one group do.
+    target.key = given["SqsParameters"].filled("MessageGroupId").map(Into::into);
+    if target.key.is_some() && queue(arn).is_none() {
+        return Err(Error::invalid("SqsParameters is only for a queue"));
+    }
+    let policy = &given["RetryPolicy"];
     for (name, path) in transformer.pairs("InputPathsMap") {
         if name.starts_with(webhook::VARIABLE) {
             return Err(Error::Invalid(format!("InputPathsMap: the name {name:.64} is reserved")));
@@ -104,10 +117,12 @@ fn assign(call: &Call, services: &Services<'_>, given: &Value, target: &mut Targ
     NOTED.split(' ').for_each(|name| set_note(&mut target.notes, name, given[name].clone()));
     let topic = match Vec::from_iter(arn.splitn(6, ':'))[..] {
         ["arn", _, "events", _, _, resource] if resource.starts_with("api-destination/") => {
-            let (webhook, policy) = (target.webhook.get_or_insert_default(), &given["RetryPolicy"]);
+            let webhook = target.webhook.get_or_insert_default();
+            if call.session.is_aws_strict() && !given["HttpParameters"].pairs("HeaderParameters").is_empty() {
+                webhook.encode_headers.get_or_insert(false);
+            }
             webhook.max_attempts = policy["MaximumRetryAttempts"].as_u64().map(|retries| retries as u32 + 1);
-            webhook.max_age_ms =
-                policy.time_ms("MaximumEventAgeInSeconds").unwrap_or(Webhook::default().max_age_ms);
+            webhook.max_age_ms = max_age_ms(policy);
             return services.aim(target);
         }
         ["arn", _, "events", _, _, resource] if resource.starts_with("event-bus/") => {
@@ -117,23 +132,40 @@ fn assign(call: &Call, services: &Services<'_>, given: &Value, target: &mut Targ
             target.mode = Some(Mode::Original);
             call.resource("event-bus", arn)?
         }
-        ["arn", _, "sqs", _, _, queue] => queue,
-        _ => return Err(Error::Invalid(format!("{arn} is no bus, SQS queue or API destination"))),
+        _ => queue(arn)
+            .ok_or_else(|| Error::Invalid(format!("{arn} is no bus, SQS queue or API destination")))?,
     };
     if topic == call.bus()? {
         return Err(Error::invalid("it is the rule's own bus"));
     }
     (target.topic, target.webhook) = (Some(topic.into()), None);
-    match ["HttpParameters", "RetryPolicy"].iter().find(|it| given.get(it).is_some_and(|it| *it != object()))
-    {
-        Some(name) => Err(Error::Invalid(format!("{name} is supported only for an API destination"))),
-        None => Ok(()),
+    target.max_wait_ms =
+        (!policy.is_null() || target.dead_letter_topic.is_some()).then(|| max_wait_ms(policy));
+    match given.get("HttpParameters").is_some_and(|it| *it != object()) {
+        true => Err(Error::invalid("HttpParameters is supported only for an API destination")),
+        false => Ok(()),
     }
+}
+
+/// The name in the ARN of a queue.
+fn queue(arn: &str) -> Option<&str> {
+    let ["arn", _, "sqs", _, _, name] = Vec::from_iter(arn.splitn(6, ':'))[..] else { return None };
+    Some(name)
+}
+
+fn max_age_ms(policy: &Value) -> i64 {
+    policy.time_ms("MaximumEventAgeInSeconds").unwrap_or(Webhook::default().max_age_ms)
+}
+
+/// The router watches a topic all the time, so retries count as the pauses before them. AWS's 185 fill its day.
+fn max_wait_ms(policy: &Value) -> i64 {
+    let retries = policy["MaximumRetryAttempts"].as_u64().unwrap_or(185);
+    (0..retries).map(|retry| 1000_i64 << retry.min(9)).sum::<i64>().min(max_age_ms(policy))
 }
 
 fn arn(call: &Call, buses: &[BusInfo], target: &Target) -> String {
     let account = call.session.account();
-    match (noted_arn(target), &target.topic) {
+    match (target.arn(), &target.topic) {
         (Some(arn), _) => arn.into(),
         (None, Some(topic)) if buses.iter().any(|bus| bus.name == *topic) => call.arn("event-bus", topic),
         (None, Some(topic)) => format!("arn:aws:sqs:{}:{}:{topic}", account.region, account.id),
@@ -146,7 +178,7 @@ fn arn(call: &Call, buses: &[BusInfo], target: &Target) -> String {
 
 fn shown(call: &Call, buses: &[BusInfo], target: &Target) -> Value {
     let mut noted = note(&target.notes).only(NOTED).with("Id", &*target.id);
-    if noted_arn(target).is_none() || TARGET.check(&mut noted, "").is_err() {
+    if target.arn().is_none() || TARGET.check(&mut noted, "").is_err() {
         noted = noted.only("Id");
     }
     let variables = target.variables.iter().filter(|(name, _)| !name.starts_with(webhook::VARIABLE));

@@ -130,14 +130,5 @@ fn renew(rule: &mut Rule, arns: &[&str], aim: &dyn Fn(&mut Target) -> Outcome) -
 }
 
 fn is_for(target: &Target, arns: &[&str]) -> bool {
-    target.webhook.is_some() && noted_arn(target).is_some_and(|arn| arns.contains(&arn))
-}
-
-/// The ARN from `PutTargets`, unless the own routes have since aimed the target at something else.
-pub(crate) fn noted_arn(target: &Target) -> Option<&str> {
-    let note = note(&target.notes);
-    note.filled("Arn").filter(|arn| match &target.webhook {
-        Some(webhook) => note[webhook::URL] == webhook.url,
-        None => arn.rsplit([':', '/']).next() == target.topic.as_deref(),
-    })
+    target.webhook.is_some() && target.arn().is_some_and(|arn| arns.contains(&arn))
 }

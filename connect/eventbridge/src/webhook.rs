@@ -11,8 +11,8 @@ use crate::json::{Json, note, set_note};
 
 /// The beginning of the variables for parameters that are JSON paths.
 pub(crate) const VARIABLE: &str = "http-parameter-";
-/// The note with the URL that was made. A webhook with another URL no longer follows its destination.
-pub(crate) const URL: &str = "Url";
+/// The note with the URL that was made. A webhook with another URL has no [`Target::arn`], and no longer follows its destination.
+const URL: &str = "Url";
 
 type Texts = BTreeMap<String, String>;
 
@@ -86,6 +86,9 @@ fn login(connection: &Value) -> Outcome<Login> {
                 client_id: required("OAuthParameters.ClientParameters.ClientID")?,
                 client_secret: required("OAuthParameters.ClientParameters.ClientSecret")?,
                 parameters: form,
+                headers: parameters(http, "HeaderParameters")
+                    .map(|(name, value)| (name.into(), value.into()))
+                    .collect(),
             }
         }
     })

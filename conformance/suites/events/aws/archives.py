@@ -7,6 +7,7 @@ from harness.checks import case, equal
 from harness.connect.workers import Worker
 from harness.nodes.brokers import Node
 from harness.rules.buses import Bus, await_members
+from harness.rules.topics import Topics
 from suites.connect.parts import plain
 from suites.events.aws.clients import ARN, QUEUE, entry, has, publish, received, refused, route
 
@@ -15,12 +16,15 @@ BUS, ARCHIVE, DAY_MS = ARN + "event-bus/past", ARN + "archive/kept", 86_400_000
 
 def play(node: Node, worker: Worker, aws: Any) -> None:
     bus, archive = Bus(worker.rest, "past").create(retention_ms=3 * DAY_MS), {"ArchiveName": "kept"}
-    with case("an archive has at most the days of its topic"):
-        for days in (0, 4):
-            refused("Validation", "keeps 3 days", aws.create_archive, **archive, EventSourceArn=BUS, RetentionDays=days)
+    with case("an archive lengthens the retention of its topic, by default for ever, and never shortens it"):
         refused("ResourceNotFound", "past2", aws.create_archive, **archive, EventSourceArn=BUS + "2")
-        has(aws.create_archive(**archive, EventSourceArn=BUS), ArchiveArn=ARCHIVE, State="ENABLED")
-        has(aws.describe_archive(**archive), RetentionDays=3)
+        for name, days, retention_ms in (("a", 1, 3 * DAY_MS), ("b", 30, 30 * DAY_MS), ("kept", None, -1), ("c", 40, -1)):
+            created = aws.create_archive(ArchiveName=name, EventSourceArn=BUS, **({"RetentionDays": days} if days else {}))
+            has(created, ArchiveArn=f"{ARN}archive/{name}", State="ENABLED")
+            has(aws.describe_archive(ArchiveName=name), RetentionDays=days or 0, StateReason=None)
+            equal(int(Topics(node.bootstrap).setting("past", "retention.ms")), retention_ms, "the retention")
+        for name in "abc":
+            aws.delete_archive(ArchiveName=name)
         refused("InvalidEventPattern", "", aws.update_archive, **archive, EventPattern="{")
         members = {"RetentionDays": 2, "EventPattern": '{"detail":{"n":[1,3]}}', "Description": "odd"}
         aws.update_archive(**archive, **members)

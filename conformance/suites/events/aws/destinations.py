@@ -100,6 +100,7 @@ def one_destination(bus: Bus, aws: Any, hook: Listener) -> None:
     with case("a connection with OAuth fetches a token"), Listener(lambda _: Reply(body=b'{"access_token":"t"}')) as issuer:
         issuer.secret = None
         http = {"BodyParameters": [{"Key": "scope", "Value": "s"}], "QueryStringParameters": [{"Key": "q", "Value": "1"}]}
+        http["HeaderParameters"] = [{"Key": "Tenant", "Value": "north"}]
         public = {"AuthorizationEndpoint": issuer.url + "/token", "HttpMethod": "POST", "OAuthHttpParameters": http}
         oauth = {"OAuthParameters": public | {"ClientParameters": {"ClientID": "c", "ClientSecret": SECRET}}}
         aws.update_connection(Name="crm", AuthorizationType="OAUTH_CLIENT_CREDENTIALS", AuthParameters=oauth)
@@ -108,7 +109,7 @@ def one_destination(bus: Bus, aws: Any, hook: Listener) -> None:
         )
         has(delivery(aws, hook, "crm").headers, authorization="Bearer t")
         has(vars(issuer.deliveries[0]), path="/token?q=1", body=b"grant_type=client_credentials&scope=s")
-        has(issuer.deliveries[0].headers, authorization=basic("c", SECRET))
+        has(issuer.deliveries[0].headers, authorization=basic("c", SECRET), tenant="north")
     with case("what a rule uses is neither broken nor deleted, and an ARN never means a later object"):
         refused("Validation", "rule crm", aws.update_api_destination, Name="crm", InvocationEndpoint=hook.url)
         has(aws.describe_api_destination(Name="crm"), InvocationEndpoint=hook.url + "/*/*?v=1")

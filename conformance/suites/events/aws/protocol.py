@@ -33,7 +33,7 @@ def play(node: brokers.Node, worker: Worker, aws: Any) -> None:
             ({"Entries": [{}]}, "Validation", "Source"),
             ({"Entries": [entry("a")] * 11}, "Validation", "1 to 10"),
             ({"Entries": [entry("a") | {"Time": 1e300}]}, "Validation", "Time"),
-            ({"Entries": [entry("a") | {"TraceHeader": "1"}]}, "Validation", "TraceHeader is not supported"),
+            ({"Entries": [entry("a") | {"TraceHeader": 1}]}, "Validation", "TraceHeader must be"),
             ({"Entries": [entry("a")], "EndpointId": "a.b"}, "Validation", "EndpointId is not supported"),
             ({"Entries": [entry("a", text="x" * 600_000)] * 2}, "Validation", "1048576 bytes"),
         ]:

@@ -110,9 +110,10 @@ def deliveries(node: Node, default: Bus, aws: Any) -> None:
             ("Validation", "Input", {"Arn": SHOP, "Input": "1"}),
             ("Validation", "only one", {"Input": "1", "InputPath": "$"}),
             ("Validation", "two targets", {"Id": "good"}),
-            ("Validation", "RetryPolicy", {"RetryPolicy": {"MaximumRetryAttempts": 0}}),
-            ("Validation", "Targets[1].DeadLetterConfig", {"DeadLetterConfig": {"Arn": QUEUE + "dead"}}),
-            ("Validation", "SqsParameters", {"SqsParameters": {"MessageGroupId": "a"}}),
+            ("Validation", "DeadLetterConfig", {"DeadLetterConfig": {"Arn": SHOP}}),
+            ("Validation", "own bus", {"DeadLetterConfig": {"Arn": QUEUE + "default"}}),
+            ("Validation", "_bus_rules", {"DeadLetterConfig": {"Arn": QUEUE + "_bus_rules"}}),
+            ("Validation", "SqsParameters", {"Arn": SHOP, "SqsParameters": {"MessageGroupId": "a"}}),
         ]:
             good = {"Id": "good", "Arn": QUEUE + "orders"}
             refused(error, words, aws.put_targets, Rule="web", Targets=[good, good | {"Id": "bad"} | members])
@@ -140,8 +141,10 @@ def deliveries(node: Node, default: Bus, aws: Any) -> None:
         )
         equal([it["id"] for it in received(node, "mixed", 2)], [answer["Entries"][at]["EventId"] for at in (0, -1)], "the ids")
     with case("a schedule sends EventBridge's event"):
-        arn = aws.put_rule(Name="tick", ScheduleExpression="rate(2 seconds)")["RuleArn"]
+        refused("Validation", "ScheduleExpression", aws.put_rule, Name="tick", ScheduleExpression="rate(2 seconds)")
+        arn = aws.put_rule(Name="tick", ScheduleExpression="rate(1 minute)")["RuleArn"]
         aws.put_targets(Rule="tick", Targets=[{"Id": "1", "Arn": QUEUE + "ticks"}])
+        default.call("PUT", "/rules/tick", default.rule("tick")["rule"] | {"schedule": "rate(2 seconds)"})
         has(received(node, "ticks", 1)[0], source="aws.events", resources=[arn], detail={}, **{"detail-type": "Scheduled Event"})
         aws.disable_rule(Name="tick")
 

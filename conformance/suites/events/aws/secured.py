@@ -71,9 +71,15 @@ def owners(operator: Any, ann: Any, bob: Any, bobs_bus: Bus, hook: Listener) -> 
             refused("AccessDenied", "another user", operation, Name="ann")
         equal([len(it.list_connections()["Connections"]) for it in (bob, operator)], [1, 3], "the connections")
         has(bob.list_targets_by_rule(Rule="ann"), Targets=[{"Id": "1", "Arn": f"{ARN}webhook/127.0.0.1:{hook.port}"}])
-        ann.create_archive(ArchiveName="ann", EventSourceArn=ARN + "event-bus/default")
+        source = {"EventSourceArn": ARN + "event-bus/default"}
+        ann.create_archive(ArchiveName="ann", RetentionDays=1, **source)
         refused("AccessDenied", "another user", bob.delete_archive, ArchiveName="ann")
         operator.delete_archive(ArchiveName="ann")
+    with case("only a user with AlterConfigs lengthens a retention"):
+        refused("AccessDenied", "AlterConfigs", ann.create_archive, ArchiveName="long", **source)
+        operator.create_archive(ArchiveName="long", RetentionDays=30, **source)
+        ann.create_archive(ArchiveName="ann", RetentionDays=30, **source)
+        refused("AccessDenied", "AlterConfigs", ann.update_archive, ArchiveName="ann", RetentionDays=31)
     with case("a rule that an operator has switched and tagged still follows the updates of its author"):
         operator.disable_rule(Name="ann")
         operator.enable_rule(Name="ann")
@@ -98,5 +104,7 @@ def rights(ann: Any, bob: Any, stranger: Any) -> None:
         refused("AccessDenied", "right on a bus", stranger.create_connection, Name="new", **api_key())
         refused("AccessDenied", "Alter", ann.create_event_bus, Name="new")
         refused("AccessDenied", "salaries", ann.put_targets, Rule="ann", Targets=[{"Id": "2", "Arn": QUEUE + "salaries"}])
+        letters = ann.list_targets_by_rule(Rule="ann")["Targets"][0] | {"DeadLetterConfig": {"Arn": QUEUE + "salaries"}}
+        refused("AccessDenied", "salaries", ann.put_targets, Rule="ann", Targets=[letters])
         refused("AccessDenied", "another user", bob.remove_targets, Rule="ann", Ids=["1"])
         has(bob.put_events(Entries=[entry("ann")])["Entries"][0], ErrorCode="AccessDeniedException")

@@ -67,7 +67,7 @@ def own_gone(bus: Scene) -> None:
         bus.topics.delete(topic)
     bus.send(2)
     bus.await_idle()
-    equal([bus.topics.setting(topic, "message.timestamp.type") for topic in own], ["LogAppendTime"] * 3, "the timestamps")
+    equal([bus.topics.setting(topic, "message.timestamp.type") for topic in own], ["LogAppendTime"] * 4, "the timestamps")
     equal(set(ids(bus.topics.await_records("_bus.own-gone.dead-letters", 1))), {2}, "the letters")
 
 

@@ -39,15 +39,47 @@ def reassigned(bus: Scene) -> None:
     equal(by_key(dict.fromkeys(ids(hook.accepted()))), by_key(accepted), "the first deliveries")
 
 
-@scene("a target without a leader holds up its bus, whose status names it", is_alone=True, partitions=1)
+@scene("a target without a leader delays only its own events, which arrive once and in order", is_alone=True, partitions=1)
 def leaderless(bus: Scene) -> None:
     bus.node.create_topic(bus.out, [[3]], min_insync_replicas=1)
+    outage(bus, "has no leader")
+
+
+@scene("the same holds for a target with too few replicas in sync", is_alone=True, partitions=1)
+def thin(bus: Scene) -> None:
+    bus.node.create_topic(bus.out, [[2, 3]], min_insync_replicas=2)
+    outage(bus, "has 1 of 2 replicas in sync")
+
+
+@scene("a target that loses its leader and gets it back under load has each event once", is_alone=True, partitions=1)
+def interrupted(bus: Scene) -> None:
+    bus.node.create_topic(bus.out, [[3]], min_insync_replicas=1)
     bus.put_rule("all", bus.to())
+    with sending(bus) as accepted:
+        bus.topics.await_records(bus.out, 20)
+        with bus.node.broker(3).away():
+            eventually(lambda: "has no leader" in str([bus.call("GET"), bus.target("all")]), True, "whether the status says why")
+            count = len(accepted)
+        bus.topics.await_records(bus.out, count + 20)
+    bus.await_report(lag=0, waiting=0, lost=0, dead_letters=0)
+    equal(by_key(ids(bus.routed())), by_key(accepted), "the events")
+
+
+def outage(bus: Scene, cause: str) -> None:
+    hook = bus.listener()
+    bus.put_rule("all", bus.to(), bus.to("other"), hook.target(), pattern={"type": ["order"]})
+    bus.put_rule("hasty", bus.to(max_wait_ms=1), pattern={"type": ["hasty"]})
     bus.send(1)
-    bus.await_idle()
-    trace = lambda: (bus.call("GET")["router"]["trace"] or "").split("\n")[0]
+    bus.topics.await_records(bus.out, 1)
     with bus.node.broker(3).away():
         bus.send(2)
-        eventually(trace, f"all rules of the bus wait for a commit: {bus.out}-0 has no leader", "the trace")
-    equal(ids(bus.routed()), [1, 2], "the events")
-    eventually(trace, "", "the trace afterwards")
+        bus.send("late", type="hasty")
+        equal(bus.await_letters(1)[0]["error"], f"{bus.out}-0 {cause}", "the letter")
+        with bus.paused():
+            bus.send(3)
+        bus.await_target("all", state="down", error=f"{bus.out}-0 {cause}", lag=2)
+        equal(sorted(ids(bus.topics.await_records(f"{bus.name}-other", 3))), [1, 2, 3], "the other topic")
+        hook.wait_until(lambda: 3 in ids(hook.accepted()), "the last event")
+    bus.send(4)
+    bus.await_report(lag=0, waiting=0, troubles=0, lost=0)
+    equal(ids(bus.routed()), [1, 2, 3, 4], "the events")

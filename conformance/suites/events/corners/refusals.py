@@ -53,3 +53,14 @@ def huge(bus: Scene) -> None:
     bus.topics.write(bus.name, [Record(b"a" * size, headers={"content-type": "text/plain"}) for size in (14 << 20, 16 << 20, 1)])
     equal(sorted(len(it.body) for it in hook.await_accepted(2)), [1, 14 << 20], "the sizes")
     equal([(it["partition"], it["offset"], it["event"]) for it in bus.await_letters(1)], [(0, 1, None)], "the letter")
+
+
+@scene("a topic for dead letters gets a copy of each; one that it refuses makes no second letter")
+def copied(bus: Scene) -> None:
+    bus.topics.create(bus.out, {"cleanup.policy": "compact"})
+    bus.put_rule("a", bus.to(dead_letter_topic="copied-letters"))
+    bus.put_rule("b", bus.to(dead_letter_topic=bus.out))
+    bus.send(1)
+    equal(sorted(it["rule"] for it in bus.await_letters(2)), ["a", "b"], "the letters")
+    equal(ids(bus.topics.await_records("copied-letters", 1)), [1], "the copies")
+    true("copied-out has no copy" in bus.target("b")["dead_letter_error"], "the status is silent about the copy")

@@ -41,3 +41,20 @@ def decoded(bus: Scene) -> None:
         equal(
             [it["offset"] for it in bus.call("GET", "/rules/large/preview")["events"] if it["matches"]], [5, 3, 1], "the preview"
         )
+
+
+@scene("while one partition and a replay wait for the registry, all else is delivered once", is_alone=True, partitions=2)
+def stalled(bus: Scene) -> None:
+    hook = bus.listener()
+    bus.put_rule("all", hook.target())
+    bus.topics.write(bus.name, [Record(value, partition=0) for value in (b"1", struct.pack(">bib", 0, 9998, 1), b"3")])
+    bus.call("POST", "/replays", {"name": "again"})
+    eventually(lambda: "schema registry" in str(bus.call("GET")["router"]), True, "whether the router names its fault")
+    bus.topics.write(bus.name, [Record(b"2", partition=1)])
+    equal(sorted(it.json()["data"] for it in hook.await_accepted(3)), [1, 1, 2], "the events and the replayed ones")
+    bus.await_report(lag=2, waiting=0)
+    with REGISTRY.alone({}, "-b", bus.node.bootstrap):
+        equal(bus.await_replay("again")["events"], 3, "the events of the replay")
+        bus.await_report(lag=0, waiting=0, dead_letters=2)
+    equal(sorted(it.json()["data"] for it in hook.deliveries), [1, 1, 2, 3, 3], "all requests")
+    eventually(lambda: bus.call("GET")["router"]["trace"], None, "the trace afterwards")

@@ -13,7 +13,7 @@ def gaps(deliveries: list[Delivery]) -> list[float]:
     return [later.at - earlier.at for earlier, later in itertools.pairwise(deliveries)]
 
 
-@scene("2xx delivers, four answers make a dead letter, and all others another attempt; no redirect is followed")
+@scene("2xx delivers, a refusal of the content makes a dead letter, and all others another attempt; no redirect is followed")
 def statuses(bus: Scene) -> None:
     done, final, again = [200, 201, 202, 204, 299], [400, 413, 415, 422], [0, 301, 307, 401, 403, 404, 408, 429, 500, 503]
     elsewhere = bus.listener()

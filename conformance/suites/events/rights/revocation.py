@@ -15,7 +15,7 @@ def await_state(bus: Secured, rule: str, state: str) -> None:
 @scene("while its author lacks Read or Write, the matches of a rule are dead letters")
 def revoked(bus: Secured) -> None:
     hook, ann = bus.listener(), bus.allow("ann", "read")
-    bus.allow("ann", "write", bus.out).put_rule("a", bus.to(), hook.target())
+    bus.allow("ann", "write", bus.out).put_rule("a", bus.to(), hook.target() | {"dead_letter_topic": bus.out})
     for number, right in enumerate((("read", bus.name), ("write", bus.out))):
         bus.revoke("ann", *right)
         await_state(bus, "a", "revoked")

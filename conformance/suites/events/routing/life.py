@@ -16,10 +16,10 @@ def parts(bus: Scene) -> None:
     bus.await_idle()
     (report,) = [it for it in bus.rest.call("GET", "/buses") if it["name"] == "parts"]
     equal((report["description"], report["router"]["state"], report["troubles"]), ("Läden", "RUNNING", 0), "the report")
-    queue, letters, retries = bus.topics.names("_bus.parts.")
+    queue, letters, held, retries = bus.topics.names("_bus.parts.")
     equal((queue[:-8], letters, retries), ("_bus.parts.all.crm.", "_bus.parts.dead-letters", "_bus.parts.retries"), "the topics")
-    days = [int(bus.topics.setting(topic, "retention.ms")) / DAY_MS for topic in ("parts", queue, letters, retries)]
-    equal(days, [1, 7, 14, 7], "the days of retention")
+    days = [int(bus.topics.setting(topic, "retention.ms")) / DAY_MS for topic in ("parts", queue, letters, held, retries)]
+    equal(days, [1, 7, 14, 14, 7], "the days of retention")
     equal(bus.topics.setting("parts", "message.timestamp.type"), "LogAppendTime", "the timestamps")
     equal([bus.topics.setting(topic, "cleanup.policy") for topic in ("_bus_rules", "_bus_status")], ["compact"] * 2, "policies")
     equal(wire.committed_offsets(bus.node.port, "connect-bus-parts", "parts", 3), bus.topics.ends("parts"), "the positions")

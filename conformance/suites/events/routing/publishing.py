@@ -8,7 +8,7 @@ from harness.rules.scenes import Scene, ids, refused, scene
 from harness.rules.topics import Record
 
 
-@scene("each form of a CloudEvent becomes the same record in binary mode")
+@scene("each form of a CloudEvent becomes a record in binary mode, which keeps the types of JSON")
 def forms(bus: Scene) -> None:
     whole = event(1, subject="Grüße 100%", partitionkey="ada", priority=5, urgent=True, data={"total": 1})
     texts = event(1, subject="Grüße 100%", partitionkey="ada", priority="5", urgent="true")
@@ -18,7 +18,9 @@ def forms(bus: Scene) -> None:
         answer = bus.ask("POST", "/events", body, headers)
         equal((answer.status, answer.json()), (202, {"events": [{"partition": 0, "offset": offset}]}), "the answer")
     headers = {f"ce_{name}": value for name, value in texts.items()} | {"content-type": "application/json"}
-    equal([it[:3] for it in bus.topics.read(bus.name)], [(b'{"total": 1}', b"ada", headers)] * 4, "the records")
+    typed = headers | {"milena-typed": "priority,urgent"}
+    expected = [(b'{"total": 1}', b"ada", it) for it in (typed, typed, typed, headers)]
+    equal([it[:3] for it in bus.topics.read(bus.name)], expected, "the records")
 
 
 @scene("other bodies and records are events with the name of the bus as source and type")

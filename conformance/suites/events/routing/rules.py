@@ -115,12 +115,13 @@ def trying(bus: Scene) -> None:
     equal((bus.routed(), bus.call("GET")["rules"]), ([], 1), "records and rules")
 
 
-@scene("a test has the router's verdict for an attribute that is a number")
+@scene("an attribute that is a number stays one, for the router and in a test")
 def agreeing(bus: Scene) -> None:
     for name, value in (("number", 5), ("text", "5")):
         bus.put_rule(name, bus.to(name), pattern={"priority": [value]})
         bus.send(1, priority=5)
-        equal(bus.call("POST", f"/rules/{name}/test", event(1, priority=5))["matches"], bool(bus.routed(name)), name)
+        tested = bus.call("POST", f"/rules/{name}/test", event(1, priority=5))["matches"]
+        equal([tested, bool(bus.routed(name))], [name == "number"] * 2, name)
 
 
 @scene("an event that a condition cannot judge is a dead letter, which the mended rule gets back")

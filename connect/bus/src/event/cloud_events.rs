@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use event_rules::{media_type, names_json};
+use event_rules::{TYPED, media_type, names_json};
 use serde_json::json;
 use types::{base64, rfc3339};
 
@@ -16,6 +16,9 @@ pub(crate) const JSON: &str = "application/json";
 pub(crate) const STRUCTURED: &str = "application/cloudevents+json";
 pub(crate) const BATCH: &str = "application/cloudevents-batch+json";
 const ATTRIBUTES_MAX: usize = 100;
+/// CloudEvents allows only strings for these attributes.
+const STRINGS: [&str; 8] =
+    ["specversion", "id", "source", "type", "subject", "time", "dataschema", "datacontenttype"];
 
 /// The members of a JSON object, each with its exact text.
 pub(crate) struct Members<'a>(BTreeMap<Cow<'a, str>, &'a str>);
@@ -46,13 +49,19 @@ impl<'a> Members<'a> {
         format!("{{{}}}", written.join(","))
     }
 
-    /// The event in binary mode. An attribute that is a number or a boolean becomes its text.
+    /// The event in binary mode. That mode has only texts, so the header [`TYPED`] keeps the types.
     pub fn binary(&self) -> Result<Message, String> {
         if self.0.len() > ATTRIBUTES_MAX {
             return Err(format!("the event has more than {ATTRIBUTES_MAX} attributes"));
         }
         let mut message = Message::default();
+        let mut typed = Vec::<&str>::new();
         for (name, value) in self.0.iter().filter(|(name, _)| !matches!(&name[..], "data" | "data_base64")) {
+            if is_attribute(name)
+                && (*value == "null" || !value.starts_with('"') && !STRINGS.contains(&&name[..]))
+            {
+                typed.push(name);
+            }
             let text = match (self.text(name), *value) {
                 (Some(text), _) => text,
                 (None, "null") => continue,
@@ -65,23 +74,27 @@ impl<'a> Members<'a> {
         message.value = match (self.json("data"), self.json("data_base64").filter(|json| *json != "null")) {
             (None | Some("null"), Some(_)) => {
                 let bytes = self.text("data_base64").and_then(|text| base64::decode(&text));
-                Some(bytes.ok_or("data_base64 is not Base64")?.into())
+                let bytes = bytes.ok_or("data_base64 is not Base64")?;
+                typed.extend(str::from_utf8(&bytes).is_ok().then_some("data_base64"));
+                Some(bytes.into())
             }
             (Some(_), Some(_)) => return Err("the event has both data and data_base64".into()),
             (Some(json), None) => {
                 let is_text = content_type.as_deref().is_some_and(|it| !names_json(&media_type(it)));
                 message = message.with(CONTENT_TYPE, content_type.as_deref().unwrap_or(JSON));
-                Some(is_text.then(|| self.text("data")).flatten().unwrap_or_else(|| json.into()).into())
+                let text = is_text.then(|| self.text("data")).flatten();
+                typed.extend((is_text && text.is_none()).then_some("data"));
+                Some(text.unwrap_or_else(|| json.into()).into())
             }
             (None, None) => None,
         };
-        Ok(message)
+        Ok(if typed.is_empty() { message } else { message.with(TYPED, typed.join(",")) })
     }
 }
 
 impl Message {
     pub(crate) fn with_attribute(mut self, name: &str, text: &str) -> Result<Self, String> {
-        if matches!(name, "" | "data") || !name.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9')) {
+        if !is_attribute(name) {
             return Err(format!("{name:.64} is no name of an attribute, which has only a to z and 0 to 9"));
         }
         match name {
@@ -118,6 +131,10 @@ impl Message {
         }
         Ok(self)
     }
+}
+
+fn is_attribute(name: &str) -> bool {
+    !matches!(name, "" | "data") && name.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9'))
 }
 
 pub(crate) fn is_json(bytes: &[u8]) -> bool {

@@ -39,12 +39,12 @@ impl BusSettings {
         match Box::pin(registry.decode(encoded, JsonStyle::Plain)).await {
             Ok(decoded) => {
                 let mut message = message.clone().with(CONTENT_TYPE, JSON);
-                message.headers.retain(|(key, _)| key != part.header());
+                message.remove(part.header());
                 message.value = Some(decoded.json.into());
                 Ok(Ok(Some(Event { message, ticket: event.ticket.clone() })))
             }
             Err(error) if !error.is_about_record() => {
-                Err(Fault::temporary(error).about("the schema registry"))
+                Err(Fault::temporary(&error).about("the schema registry").after(error.retry_after()))
             }
             // Other formats can begin like the id of a schema.
             Err(_) if message.header(CONTENT_TYPE).is_some() => Ok(Ok(None)),

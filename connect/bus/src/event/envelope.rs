@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use types::calendar::DateTime;
 use types::rfc3339;
 
-use super::{JSON, Members, Message};
+use super::{JSON, Members, Message, TRACE};
 use crate::names::DEFAULT_BUS;
 
 /// The attribute with the envelope's `resources`, as JSON.
@@ -50,6 +50,12 @@ impl Account {
 }
 
 impl Message {
+    /// Adds a trace of AWS X-Ray, which targets get beside the event.
+    #[must_use]
+    pub fn with_trace(self, trace: Option<&str>) -> Self {
+        trace.into_iter().fold(self, |message, trace| message.with(TRACE, trace))
+    }
+
     /// The CloudEvent whose envelope has these members. `detail` is JSON.
     pub fn of_envelope(
         id: &str,

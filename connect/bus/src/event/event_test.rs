@@ -37,6 +37,48 @@ fn a_structured_event_comes_back_from_the_binary_mode() {
     assert!(seen(&[], &format!(r#"{{{HEAD},"data":{long}}}"#)).unwrap().contains(long));
 }
 
+/// Both doors give rules the members as they were written.
+fn check_doors(rest: &str) {
+    let event = format!("{{{HEAD},{rest}}}");
+    let produced = Event { message: Message::of(STRUCTURED, event.clone()), ticket: Ticket::default() };
+    assert_eq!(produced.json("shop"), event);
+    let posted = seen(&[(CONTENT_TYPE, STRUCTURED)], &event).unwrap();
+    assert_eq!(value(&posted), value(&event));
+    for name in ["extra", "data"] {
+        let digits = |json| Members::parse(json).unwrap().json(name).filter(|it| !it.starts_with('"'));
+        assert_eq!(digits(&posted), digits(&event));
+    }
+}
+
+#[test]
+fn hard_values_are_the_same_through_http_and_from_a_producer() {
+    let doubles =
+        hard_values::doubles().into_iter().chain(hard_values::seeded(1).take(200).map(f64::from_bits));
+    let texts = [hard_values::texts(), hard_values::dates(), hard_values::instants()].concat();
+    let others =
+        doubles.map(Value::from).chain(texts.into_iter().map(Value::from)).chain([json!(false), json!(null)]);
+    for json in others.map(|it| it.to_string()).chain(hard_values::integers()).chain(hard_values::decimals())
+    {
+        for kind in [JSON, "text/plain"] {
+            check_doors(&format!(r#""extra":{json},"datacontenttype":"{kind}","data":{json}"#));
+        }
+    }
+    for bytes in hard_values::bytes() {
+        for kind in ["", r#","datacontenttype":"application/octet-stream""#] {
+            check_doors(&format!(r#""data_base64":"{}"{kind}"#, types::base64::encode(&bytes)));
+        }
+    }
+}
+
+#[test]
+fn a_header_that_is_declared_as_typed_cannot_become_structure() {
+    for text in [r#"1,"type":"x""#, "[1]", "007", ""] {
+        let message =
+            Message::default().named("1", "s", "t").with("ce_a", text).with(event_rules::TYPED, "a,\"");
+        assert_eq!(value(&Event { message, ticket: Ticket::default() }.json("shop"))["a"], text);
+    }
+}
+
 #[test]
 fn an_invalid_event_is_refused_with_its_attribute() {
     for (rest, word) in [

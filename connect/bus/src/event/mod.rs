@@ -20,6 +20,8 @@ pub(crate) use http::{header_text, messages_of};
 
 /// The header that counts the rules which an event has passed, in records and in requests.
 pub(crate) const HOPS: &str = "milena-hops";
+/// The header of records with the trace of AWS X-Ray, under the name that SQS gives it.
+pub(crate) const TRACE: &str = "AWSTraceHeader";
 /// The header with the [`Ticket`].
 const TICKET: &str = "milena-bus";
 
@@ -96,9 +98,13 @@ impl Message {
 
     /// Replaces the headers of this name.
     pub(crate) fn with(mut self, name: &str, value: impl AsRef<[u8]>) -> Self {
-        self.headers.retain(|(key, _)| key != name);
+        self.remove(name);
         self.headers.push((name.to_owned().into(), Some(Bytes::copy_from_slice(value.as_ref()))));
         self
+    }
+
+    pub(crate) fn remove(&mut self, name: &str) {
+        self.headers.retain(|(key, _)| key != name);
     }
 
     pub(crate) fn header(&self, name: &str) -> Option<&[u8]> {
@@ -139,7 +145,7 @@ impl Event {
     /// A record that the router has not written gets an empty ticket.
     pub fn unpacked(mut message: Message) -> Self {
         let ticket = message.header(TICKET).and_then(|json| serde_json::from_slice(json).ok());
-        message.headers.retain(|(key, _)| key != TICKET);
+        message.remove(TICKET);
         Self { message, ticket: ticket.unwrap_or_default() }
     }
 

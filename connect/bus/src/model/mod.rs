@@ -9,9 +9,9 @@ pub(crate) use entries::{BusEntry, Key, Mark, Queue, ReplayEntry, RuleEntry, Sou
 pub(crate) use requests::{LetterChoice, NewSource, SourceKind};
 pub use requests::{NewBus, NewReplay};
 pub use rule::{Login, Mode, Order, Rule, Target, View, Webhook};
-pub(crate) use status::{Progress, Route, StatusKey, Tally, Trouble, TroubleKind};
+pub(crate) use status::{Held, Progress, Route, StatusKey, Tally, Trouble, TroubleKind};
 
-/// Any JSON that a program keeps with a bus, a rule, a target or a replay. It has no effect.
+/// Any JSON that a program keeps with a bus, a rule, a target or a replay. Only [`Target::arn`] reads any of it.
 pub type Notes = serde_json::Map<String, serde_json::Value>;
 
 pub(crate) fn to_json(value: &impl serde::Serialize) -> Vec<u8> {

@@ -1,4 +1,6 @@
 //! A rule, as its author writes it.
+//!
+//! Workers refuse members that they do not know. So a newer member is stored only if it is set, and earlier workers can read the other rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -59,6 +61,18 @@ pub struct Target {
     pub template: Option<String>,
     /// Names and paths, for the template, and for the URL and the headers of the webhook.
     pub variables: BTreeMap<String, String>,
+    /// Whether the template writes `""` in place of `null` for a variable without a value.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub empty_if_missing: bool,
+    /// The key of all records, in place of that of each event. Only for topics.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    /// A result that has waited this long for its topic becomes a dead letter; `None`: a week. Only for topics.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_wait_ms: Option<i64>,
+    /// A topic that gets a copy of each dead letter.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dead_letter_topic: Option<String>,
     /// Kept for programs.
     pub notes: Notes,
 }
@@ -87,6 +101,9 @@ pub struct Webhook {
     pub method: String,
     /// Their values can have variables.
     pub headers: BTreeMap<String, String>,
+    /// Whether variables in headers are percent-encoded; `None`: only the texts that a header cannot carry.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub encode_headers: Option<bool>,
     /// What the service demands besides the signature.
     pub login: Option<Login>,
     /// `whsec_…`, for signatures. Without it, the target keeps its secret, or gets a random one. It is never returned.
@@ -129,13 +146,15 @@ pub enum Login {
         name: String,
         value: String,
     },
-    /// The grant `client_credentials` of RFC 6749. `parameters`, such as `scope`, go into its form.
+    /// The grant `client_credentials` of RFC 6749. `parameters`, such as `scope`, go into its form, or into JSON if `headers` declare that.
     OAuth {
         url: String,
         client_id: String,
         client_secret: String,
         #[serde(default)]
         parameters: BTreeMap<String, String>,
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        headers: BTreeMap<String, String>,
     },
 }
 
@@ -146,6 +165,17 @@ impl Login {
             | Self::Header { value: secret, .. }
             | Self::OAuth { client_secret: secret, .. } => secret,
         }
+    }
+}
+
+impl Target {
+    /// The ARN that EventBridge's API has noted, unless the own routes have since aimed the target at something else.
+    pub fn arn(&self) -> Option<&str> {
+        let note = self.notes.get("eventbridge")?;
+        note["Arn"].as_str().filter(|arn| match &self.webhook {
+            Some(webhook) => !arn.is_empty() && note["Url"] == webhook.url,
+            None => arn.rsplit([':', '/']).next() == self.topic.as_deref(),
+        })
     }
 }
 
@@ -191,8 +221,9 @@ impl Rule {
         self.targets.iter_mut().filter_map(|target| Some((&target.id, target.webhook.as_mut()?)))
     }
 
+    /// All that the rule writes to.
     pub(crate) fn topics(&self) -> impl Iterator<Item = &str> {
-        self.targets.iter().filter_map(|target| target.topic.as_deref())
+        self.targets.iter().flat_map(|it| [&it.topic, &it.dead_letter_topic]).filter_map(Option::as_deref)
     }
 }
 
@@ -209,6 +240,7 @@ impl Default for Webhook {
             url: String::new(),
             method: "POST".into(),
             headers: BTreeMap::new(),
+            encode_headers: None,
             login: None,
             secret: None,
             order: Order::None,

@@ -1,5 +1,7 @@
 //! The records of `_bus_status`, which each router writes in its transactions.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 /// With the id of the bus.
@@ -41,9 +43,39 @@ pub(crate) struct Tally {
     /// The time of the last tick.
     pub tick_ms: i64,
     pub trouble: Option<Trouble>,
+    /// By the topic for which they wait.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub held: BTreeMap<String, Held>,
+}
+
+/// The results of one route for one topic that wait in `_bus.BUS.held`.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Held {
+    pub count: u64,
+    /// None lies before this offset, in the topic with this id.
+    pub offset: i64,
+    pub topic_id: String,
+    /// None was routed before this time.
+    pub routed_ms: i64,
+    /// `None` while the topic catches up.
+    pub trouble: Option<Trouble>,
 }
 
 impl Tally {
+    pub fn held_count(&self) -> u64 {
+        self.held.values().map(|held| held.count).sum()
+    }
+
+    /// The events that wait outside a queue.
+    pub fn waiting(&self) -> u64 {
+        self.retrying + self.held_count()
+    }
+
+    /// Why a topic takes no results.
+    pub fn outage(&self) -> Option<&Trouble> {
+        self.held.values().find_map(|held| held.trouble.as_ref())
+    }
+
     pub fn open_letters(&self) -> u64 {
         self.letters.saturating_sub(self.settled)
     }
@@ -64,7 +96,7 @@ pub(crate) struct Trouble {
 pub(crate) enum TroubleKind {
     /// Single events fail.
     Failing,
-    /// The queue waits, and one request at a time probes the target.
+    /// The queue waits, and one request at a time probes the target; or a topic takes no records.
     Down,
     /// The target has answered 410.
     Paused,

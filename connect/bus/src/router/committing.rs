@@ -5,24 +5,23 @@ use std::ops::Range;
 use std::time::Duration;
 
 use client::admin::Admin;
-use client::admin::acls::AclOperation;
 use client::consumer::{ConsumerGroupMetadata, Offsets};
 use client::producer::{
     Delivery, Producer, ProducerConfig, ProducerRecord, Transaction, TransactionError, TransactionalProducer,
 };
 use client::{ClientConfig, ClientError};
 use connector::Fault;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 use super::ledger::{Ledger, Outgoing};
-use crate::event::{Event, Failure};
-use crate::rule_set::Output;
-use crate::topics::{await_deletion, producer, unavailable};
+use super::target_topics::TargetTopics;
+use crate::event::Event;
+use crate::topics::{await_deletion, outages, producer, unavailable};
 
 /// The largest record in the topics of a router.
 pub(super) const RECORD_BYTES_MAX: usize = 16 << 20;
-/// How long the router trusts what it has learnt about a target topic.
-const VERDICT_TIME: Duration = Duration::from_secs(2);
+/// How often the router looks for the cause of a commit that does not end.
+const INQUIRY_INTERVAL: Duration = Duration::from_secs(2);
 /// For the search of the refused results of one topic in one commit.
 const PROBES_MAX: usize = 64;
 
@@ -34,8 +33,7 @@ pub(super) struct Committer {
     unacknowledged: Vec<Delivery>,
     /// The topics of those records.
     queues: BTreeSet<String>,
-    /// Why a topic takes no results, if so, and until when that counts.
-    verdicts: BTreeMap<String, (Option<String>, Instant)>,
+    targets: TargetTopics,
 }
 
 impl Committer {
@@ -48,7 +46,7 @@ impl Committer {
             group: ConsumerGroupMetadata::of_group(group),
             unacknowledged: Vec::new(),
             queues: BTreeSet::new(),
-            verdicts: BTreeMap::new(),
+            targets: TargetTopics::default(),
         })
     }
 
@@ -62,7 +60,7 @@ impl Committer {
         Ok(())
     }
 
-    /// While a partition holds the commit up, `waits` gets the cause. To end the router instead would stop its webhooks, too.
+    /// While one of the own topics holds the commit up, `waits` gets the cause. To end the router instead would stop its webhooks, too.
     pub async fn commit(
         &mut self,
         admin: &Admin,
@@ -70,32 +68,52 @@ impl Committer {
         waits: &(dyn Fn(Fault) + Sync),
     ) -> Result<(), Fault> {
         self.enqueue(ledger).await?;
-        self.check_topics(admin, ledger).await?;
-        let (queues, results) = (std::mem::take(&mut self.queues), ledger.results.iter().map(|(it, _)| it));
-        let written = BTreeSet::from_iter(results.chain(&ledger.own).map(|it| &it.topic).chain(&queues));
+        loop {
+            self.targets.sift(admin, ledger).await?;
+            self.attempt(admin, ledger, waits).await?;
+            if ledger.is_empty() {
+                return Ok(());
+            }
+        }
+    }
+
+    async fn attempt(
+        &mut self,
+        admin: &Admin,
+        ledger: &mut Ledger,
+        waits: &(dyn Fn(Fault) + Sync),
+    ) -> Result<(), Fault> {
+        let queues = std::mem::take(&mut self.queues);
+        let mut written = BTreeSet::from_iter(ledger.results.iter().map(|(it, _)| &it.topic));
+        let targets = Vec::from_iter(written.iter().copied().cloned());
+        written.extend(ledger.own.iter().map(|it| &it.topic).chain(&queues));
         let written = Vec::from_iter(written.into_iter().cloned());
         let explain = async {
             loop {
-                sleep(VERDICT_TIME).await;
+                sleep(INQUIRY_INTERVAL).await;
+                if let Some((_, cause)) = outages(admin, &targets).await.unwrap_or_default().pop_first() {
+                    break Fault::temporary(cause);
+                }
                 if let Some(cause) = unavailable(admin, &written).await {
                     waits(Fault::temporary(format!("all rules of the bus wait for a commit: {cause}")));
                 }
             }
         };
-        // A producer would wait for minutes. The next router creates its own topics, and makes letters for the others.
+        // A producer would wait for minutes. The next router creates its own topics, and holds or gives up the results for the others.
         tokio::select! {
             biased;
             ended = self.write(ledger) => ended,
             fault = await_deletion(admin, &written) => Err(fault),
-            never = explain => never,
+            fault = explain => Err(fault),
         }
     }
 
+    /// Commits the ledger, or else makes dead letters of the results that are refused.
     async fn write(&mut self, ledger: &mut Ledger) -> Result<(), Fault> {
         for delivery in self.unacknowledged.drain(..) {
             delivery.wait().await?;
         }
-        while !ledger.is_empty() {
+        if !ledger.is_empty() {
             let (statuses, offsets) = ledger.changes();
             let results = ledger.results.iter().map(|(outgoing, _)| outgoing);
             let records = Vec::from_iter(results.chain(&ledger.own).chain(&statuses));
@@ -107,7 +125,7 @@ impl Committer {
                     if refused.is_empty() {
                         return Err(error.into());
                     }
-                    divert(ledger, &mut |at, _| refused.remove(&at));
+                    ledger.divert(&mut |at, _| refused.remove(&at));
                 }
             }
         }
@@ -121,32 +139,6 @@ impl Committer {
             transaction.send_offsets(offsets, &self.group).await?;
         }
         transaction.commit().await
-    }
-
-    /// A producer would wait for a missing topic.
-    async fn check_topics(&mut self, admin: &Admin, ledger: &mut Ledger) -> Result<(), Fault> {
-        let now = Instant::now();
-        self.verdicts.retain(|_, (_, until)| *until > now);
-        let topics = ledger.results.iter().map(|(outgoing, _)| &outgoing.topic);
-        let unknown = BTreeSet::from_iter(topics.filter(|topic| !self.verdicts.contains_key(*topic)));
-        if !unknown.is_empty() {
-            let unknown = Vec::from_iter(unknown.into_iter().cloned());
-            let rights = admin.authorized_topic_operations(&unknown).await?;
-            for topic in unknown {
-                let is_writable =
-                    rights.get(&topic).is_some_and(|bits| bits >> AclOperation::Write.code() & 1 == 1);
-                let reason = format!("the topic {topic} does not exist, or the worker may not write to it");
-                // The next commit asks again for a missing topic, which may just be new.
-                self.verdicts.insert(
-                    topic,
-                    if is_writable { (None, now + VERDICT_TIME) } else { (Some(reason), now) },
-                );
-            }
-        }
-        if self.verdicts.values().any(|(reason, _)| reason.is_some()) {
-            divert(ledger, &mut |_, outgoing| self.verdicts[&outgoing.topic].0.clone());
-        }
-        Ok(())
     }
 
     /// Finds the refused ones among results that are sorted by topic. A broker refuses a whole batch for one record, so halves are tried
@@ -237,15 +229,5 @@ fn refusal(ended: Result<(), TransactionError>) -> Result<Option<ClientError>, F
     match ended {
         Err(TransactionError::Abortable(error)) if is_lasting(&error) => Ok(Some(error)),
         ended => Ok(ended.map(|()| None)?),
-    }
-}
-
-/// Makes dead letters of the results for which `reason` gives one.
-fn divert(ledger: &mut Ledger, reason: &mut dyn FnMut(usize, &Outgoing) -> Option<String>) {
-    for (at, (outgoing, event)) in std::mem::take(&mut ledger.results).into_iter().enumerate() {
-        match reason(at, &outgoing) {
-            Some(reason) => ledger.add(Output::Letter(Failure::new(reason), event)),
-            None => ledger.results.push((outgoing, event)),
-        }
     }
 }

@@ -6,10 +6,11 @@ use client::consumer::{OffsetAndMetadata, Offsets};
 use client::{LeaderEpoch, Offset, TopicPartition};
 use connector::Positions;
 
-use crate::event::{Event, Failure, Letter, Message};
+use super::letter_topics::LetterTopics;
+use crate::event::{Event, Failure, Message};
 use crate::model::{Progress, Route, StatusKey, Tally, Trouble, TroubleKind, to_json};
 use crate::names::{self, STATUS_TOPIC};
-use crate::rule_set::{EVENT_BYTES_MAX, NO_TARGET, Output};
+use crate::rule_set::{NO_TARGET, Output};
 use crate::store::{BusState, BusStatus};
 use crate::topics::Extent;
 use crate::webhook::{Exit, Outbox};
@@ -27,18 +28,28 @@ pub struct Round {
     pub letters: usize,
     /// Transactions.
     pub commits: usize,
+    /// Whether events still wait for the cause that the router has last named.
+    pub is_waiting: bool,
 }
 
 pub(super) struct Outgoing {
     pub topic: String,
     pub partition: Option<i32>,
     pub message: Message,
+    /// Whether it was held, and so precedes all that still are.
+    pub is_released: bool,
+}
+
+impl Outgoing {
+    pub fn new(topic: String, partition: Option<i32>, message: Message) -> Self {
+        Self { topic, partition, message, is_released: false }
+    }
 }
 
 #[derive(Default)]
 pub(super) struct Ledger {
-    bus: String,
-    bus_id: String,
+    pub bus: String,
+    pub bus_id: String,
     pub status: BusStatus,
     changed: BTreeSet<StatusKey>,
     /// Of all partitions that are read, with the ids of their topics.
@@ -46,11 +57,16 @@ pub(super) struct Ledger {
     moved: BTreeSet<TopicPartition>,
     /// For the users' topics, each with its event.
     pub results: Vec<(Outgoing, Event)>,
-    /// For the retries and the dead letters.
+    /// Of dead letters, until they join the results. Their events have only the tickets of those letters.
+    pub copies: Vec<(Outgoing, Event)>,
+    pub letter_topics: Option<LetterTopics>,
+    /// [`BusStatus::held_topics`], which each result is compared with.
+    pub held_topics: BTreeSet<String>,
+    /// For the retries, the held results and the dead letters.
     pub own: Vec<Outgoing>,
     /// For the queues, which take no part in transactions.
     pub queued: Vec<Outgoing>,
-    bytes: usize,
+    pub bytes: usize,
     pub round: Round,
 }
 
@@ -60,6 +76,7 @@ impl Ledger {
             bus: bus.name.clone(),
             bus_id: bus.entry.id.clone(),
             status: status.clone(),
+            held_topics: status.held_topics(),
             ..Self::default()
         }
     }
@@ -182,7 +199,7 @@ impl Ledger {
         let routes = self
             .status
             .routes
-            .extract_if(.., |route, it| it.letters + it.retrying == 0 && !bus.has_route(route));
+            .extract_if(.., |route, it| it.letters + it.waiting() == 0 && !bus.has_route(route));
         self.changed.extend(routes.map(|(route, _)| StatusKey::Route(self.bus_id.clone(), route)));
         let replays = self.status.replays.extract_if(.., |id, _| bus.replays.values().all(|it| it.id != *id));
         self.changed.extend(replays.map(|(id, _)| StatusKey::Replay(self.bus_id.clone(), id)));
@@ -192,14 +209,14 @@ impl Ledger {
         match output {
             Output::Topic(topic, message, event) => {
                 self.bytes += message.size_bytes() + event.message.size_bytes();
-                self.results.push((Outgoing { topic, partition: None, message }, event));
+                self.results.push((Outgoing::new(topic, None, message), event));
             }
             Output::Queue(topic, event) => {
                 let record = self.pack(topic, 0, event);
                 self.queued.push(record);
                 self.round.results += 1;
             }
-            Output::Letter(failure, event) => self.add_letter(failure, event),
+            Output::Letter(failure, event) => self.add_letter(failure, event, None),
         }
     }
 
@@ -207,7 +224,7 @@ impl Ledger {
         for (exit, event) in outbox.exits {
             let route = &event.ticket.route;
             match exit {
-                Exit::Letter(failure) => self.add_letter(failure, event),
+                Exit::Letter(failure) => self.add_letter(failure, event, None),
                 Exit::Retry(step) => {
                     self.tally(route).retrying += 1;
                     let record = self.pack(names::retries(&self.bus), step as i32, event);
@@ -240,7 +257,7 @@ impl Ledger {
             };
             let message =
                 Message { key: Some(to_json(key).into()), value: value.map(Into::into), headers: Vec::new() };
-            Outgoing { topic: STATUS_TOPIC.into(), partition: Some(0), message }
+            Outgoing::new(STATUS_TOPIC.into(), Some(0), message)
         });
         (records.collect(), self.moved.iter().map(|it| (it.clone(), self.positions[it].clone())).collect())
     }
@@ -251,35 +268,9 @@ impl Ledger {
         (self.results, self.own, self.changed, self.moved, self.bytes) = Default::default();
     }
 
-    fn add_letter(&mut self, failure: Failure, mut event: Event) {
-        let (bus_id, route) = (self.bus_id.clone(), &event.ticket.route);
-        let tally = self.tally(route);
-        (tally.letters, tally.letter_error) = (tally.letters + 1, failure.error.clone());
-        let (number, count) = (tally.letters, tally.open_letters());
-        if count.is_power_of_two() {
-            tracing::warn!(
-                bus = self.bus,
-                rule = route.rule,
-                target = route.target,
-                error = failure.error,
-                count,
-                "a dead letter"
-            );
-        }
-        let is_empty =
-            event.message.size_bytes() > EVENT_BYTES_MAX || event.ticket.letter.is_some_and(|it| it.is_empty);
-        if is_empty {
-            event.message = Message::default();
-        }
-        event.ticket.letter = Some(Letter { bus_id, number, failure, is_empty });
-        let record = self.pack(names::dead_letters(&self.bus), 0, event);
-        self.own.push(record);
-        self.round.letters += 1;
-    }
-
-    fn pack(&mut self, topic: String, partition: i32, event: Event) -> Outgoing {
+    pub fn pack(&mut self, topic: String, partition: i32, event: Event) -> Outgoing {
         let message = event.packed();
         self.bytes += message.size_bytes();
-        Outgoing { topic, partition: Some(partition), message }
+        Outgoing::new(topic, Some(partition), message)
     }
 }

@@ -4,16 +4,23 @@
 
 mod class;
 mod committing;
+mod held;
 mod ledger;
+mod letter_topics;
+mod letters;
 mod replays;
+mod stall;
+mod target_topics;
 mod ticks;
 mod upkeep;
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::slice;
 use std::sync::Arc;
 use std::time::Duration;
 
 use client::admin::Admin;
-use client::{Clock, NetworkClient};
+use client::{Clock, LeaderEpoch, NetworkClient, Offset, TopicPartition};
 use connector::Fault;
 use io::{BoxFuture, TaskSet};
 use tokio::sync::watch;
@@ -27,13 +34,14 @@ use crate::reader::{Polled, Reader};
 use crate::rule_set::{RuleSet, Scope, undecoded};
 use crate::session::Buses;
 use crate::settings::BusSettings;
-use crate::store::Store;
-use crate::topics::Extent;
+use crate::store::{BusState, Store};
+use crate::topics::{self, Extent};
 use crate::webhook::{Courier, Outbox, Roster};
 pub use class::ROUTER;
 use committing::Committer;
 use ledger::Ledger;
 pub use ledger::Round;
+use stall::Stall;
 
 /// How long the router waits for events before it looks at replays, ticks and the courier.
 const PACE: Duration = Duration::from_millis(100);
@@ -51,6 +59,8 @@ struct Router<'a> {
     topic: Extent,
     rules: RuleSet,
     input: Reader,
+    /// These partitions of the input are paused.
+    stalls: BTreeMap<TopicPartition, Box<Stall>>,
     ledger: Ledger,
     committer: Committer,
     replays: replays::Replays,
@@ -61,7 +71,7 @@ struct Router<'a> {
 }
 
 /// Routes the bus of a connector until `stop` is ready. `report` is called after the start and after each commit, and `waits`
-/// with the cause while a commit cannot end.
+/// with the cause while a commit cannot end, or events wait for the schema registry.
 ///
 /// # Errors
 /// The bus does not exist, or the cluster refuses the worker or does not answer.
@@ -85,7 +95,11 @@ pub async fn route(
     let ended = loop {
         if router.ledger.is_urgent() || router.due.commit <= Instant::now() {
             router.commit().await?;
-            report(std::mem::take(&mut router.ledger.round));
+            let stall = router.stalls.values().next().map(Box::as_ref).or(router.replays.stall());
+            if let Some(stall) = stall {
+                waits(stall.cause.clone());
+            }
+            report(Round { is_waiting: stall.is_some(), ..std::mem::take(&mut router.ledger.round) });
         }
         let polled = tokio::select! {
             biased;
@@ -115,7 +129,12 @@ impl<'a> Router<'a> {
                 .await,
         );
         let bus = upkeep::routable(buses, &store, name)?;
-        let committer = Committer::open(&buses.client, names::group(name)).await?;
+        let committer = match Committer::open(&buses.client, names::group(name)).await {
+            Err(fault) if fault.is_temporary() => {
+                return Err(open_transaction(&admin, &bus).await.unwrap_or(fault));
+            }
+            opened => opened?,
+        };
         store.statuses.sync().await?;
         let mut ledger = Ledger::new(&bus, &store.status(&bus));
         let (topic, input, starts) = upkeep::resume(&admin, &bus, &mut ledger).await?;
@@ -124,6 +143,7 @@ impl<'a> Router<'a> {
             roster: watch::Sender::new(Roster { bus: bus.clone(), starts }),
             rules: RuleSet::new(Arc::default(), None),
             due: upkeep::Due::now(),
+            stalls: BTreeMap::new(),
             buses,
             waits,
             store,
@@ -152,15 +172,13 @@ impl<'a> Router<'a> {
             self.store.refresh().await?;
         }
         Box::pin(self.keep_up()).await?;
-        for mut polled in inputs {
-            while let Some(mut event) = polled.records.pop_front() {
-                event.ticket.run.clone_from(&self.topic.end.topic_id);
-                pass(&self.buses.settings, &self.rules, &mut self.ledger, event, Scope::Live).await?;
-                if self.ledger.is_full() {
-                    self.ledger.advance(&polled.partition, polled.position());
-                    self.commit().await?;
-                }
+        for polled in inputs {
+            if !self.stalls.contains_key(&polled.partition) {
+                self.take(polled).await?;
             }
+        }
+        for (partition, _) in self.stalls.extract_if(.., |_, stall| stall.has_ended()) {
+            self.input.0.resume(&[partition])?;
         }
         for (partition, position) in self.input.0.positions() {
             self.ledger.advance_in_epoch(&partition, position.offset, position.leader_epoch);
@@ -176,6 +194,31 @@ impl<'a> Router<'a> {
         self.committer.enqueue(&mut self.ledger).await
     }
 
+    /// Routes events up to one that has to wait for the registry. Later ones of its partition must not pass it.
+    async fn take(&mut self, mut polled: Polled) -> Result<(), Fault> {
+        while let Some(mut event) = polled.records.pop_front() {
+            let offset = Offset(event.ticket.offset);
+            let epoch = event.ticket.leader_epoch.map_or(LeaderEpoch::NONE, LeaderEpoch);
+            event.ticket.run.clone_from(&self.topic.end.topic_id);
+            if let Err(stall) =
+                pass(&self.buses.settings, &self.rules, &mut self.ledger, event, Scope::Live).await
+            {
+                self.input.0.pause(slice::from_ref(&polled.partition))?;
+                self.input.0.seek_in_epoch(&polled.partition, offset, epoch)?;
+                self.ledger.advance_in_epoch(&polled.partition, offset, epoch);
+                self.stalls.insert(polled.partition, stall);
+                return Ok(());
+            }
+            if self.ledger.is_full() {
+                self.ledger.advance_in_epoch(&polled.partition, Offset(offset.0 + 1), epoch);
+                self.commit().await?;
+            }
+        }
+        // The next partition of this round can fill the ledger, whose commit then has the results of this one.
+        self.ledger.advance(&polled.partition, polled.next);
+        Ok(())
+    }
+
     fn settle(&mut self) {
         let outbox = std::mem::take(&mut *self.outbox.lock());
         self.ledger.settle(&self.rules.bus, outbox);
@@ -183,27 +226,37 @@ impl<'a> Router<'a> {
 
     async fn commit(&mut self) -> Result<(), Fault> {
         self.due.commit = Instant::now() + COMMIT_INTERVAL;
+        Box::pin(target_topics::release(&self.admin, &self.rules.bus, &mut self.ledger)).await?;
         Box::pin(self.committer.commit(&self.admin, &mut self.ledger, self.waits)).await
     }
 }
 
-/// Takes one event through the rules.
+/// Brokers end a transaction only when each of its partitions has taken a marker, and begin no other for its producer.
+async fn open_transaction(admin: &Admin, bus: &BusState) -> Option<Fault> {
+    let targets = BTreeSet::from_iter(bus.present_rules().flat_map(|it| it.current().rule.topics()));
+    let targets = Vec::from_iter(targets.into_iter().map(String::from));
+    let (_, cause) = topics::outages(admin, &targets).await.ok()?.pop_first()?;
+    Some(Fault::temporary(format!("all rules of the bus wait for the end of a transaction: {cause}")))
+}
+
+/// Takes one event through the rules, or leaves the ledger as it is.
 async fn pass(
-    settings: &BusSettings,
+    settings: &Arc<BusSettings>,
     rules: &RuleSet,
     ledger: &mut Ledger,
     mut event: Event,
     scope: Scope<'_>,
-) -> Result<(), Fault> {
+) -> Result<(), Box<Stall>> {
     tokio::task::coop::consume_budget().await;
     event.ticket.routed_ms = Clock::System.now_ms();
-    ledger.round.events += 1;
-    let outputs = match settings.decode(&rules.bus.name, &event).await? {
+    let decoded = settings.decode(&rules.bus.name, &event).await;
+    let outputs = match decoded.map_err(|cause| Stall::new(settings, &rules.bus.name, &event, cause))? {
         Ok(decoded) => {
             rules.route(&Viewed::new(&rules.bus.name, &settings.account, &event, decoded.as_ref()), scope)
         }
         Err(reason) => undecoded(event, &reason, scope),
     };
+    ledger.round.events += 1;
     outputs.into_iter().for_each(|output| ledger.add(output));
     Ok(())
 }

@@ -9,9 +9,10 @@ use event_rules::Matcher;
 use tokio::time::Instant;
 
 use super::ledger::Ledger;
+use super::stall::Stall;
 use super::{PACE, pass};
-use crate::event::Event;
-use crate::model::{NewReplay, ReplayEntry};
+use crate::event::{Event, Letter};
+use crate::model::{NewReplay, ReplayEntry, Route};
 use crate::names;
 use crate::plan::{Viewed, pattern};
 use crate::reader::{Polled, Reader};
@@ -32,6 +33,7 @@ struct Replay {
     filter: Option<Matcher>,
     reader: Reader,
     polled: Option<Polled>,
+    stall: Option<Box<Stall>>,
     /// For each partition.
     ends: Vec<i64>,
     /// The events that the rate allows, and when that was counted.
@@ -51,9 +53,13 @@ impl Replays {
         Ok(())
     }
 
+    pub fn stall(&self) -> Option<&Stall> {
+        self.0.iter().find_map(|replay| replay.stall.as_deref())
+    }
+
     pub async fn advance(
         &mut self,
-        settings: &BusSettings,
+        settings: &Arc<BusSettings>,
         rules: &RuleSet,
         ledger: &mut Ledger,
     ) -> Result<(), Fault> {
@@ -92,12 +98,12 @@ impl Replay {
         let filter =
             filter.map_err(|error| Fault::lasting(error, "cancel the replay").about(&entry.request.name))?;
         let (reader, filter) = (Reader::at(admin.client(), positions)?, filter.map(|it| Matcher::new([&it])));
-        Ok(Self { entry, filter, reader, polled: None, ends, allowance: (1.0, Instant::now()) })
+        Ok(Self { entry, filter, reader, polled: None, stall: None, ends, allowance: (1.0, Instant::now()) })
     }
 
     async fn advance(
         &mut self,
-        settings: &BusSettings,
+        settings: &Arc<BusSettings>,
         rules: &RuleSet,
         ledger: &mut Ledger,
     ) -> Result<(), Fault> {
@@ -106,6 +112,7 @@ impl Replay {
         let burst = 1.0 + rate * 2.0 * PACE.as_secs_f64();
         self.allowance = (burst.min(left + rate * (now - then).as_secs_f64()), now);
         let mut progress = ledger.status.replays[&entry.id].clone();
+        self.stall.take_if(|stall| stall.has_ended());
         for _ in 0..RECORDS_MAX {
             if progress.positions.iter().zip(&self.ends).all(|(position, end)| position >= end) {
                 progress.completed_ms = Some(Clock::System.now_ms());
@@ -115,31 +122,31 @@ impl Replay {
                 }
                 break;
             }
-            if self.allowance.0 < 1.0 || ledger.is_full() {
+            if self.allowance.0 < 1.0 || ledger.is_full() || self.stall.is_some() {
                 break;
             }
             if self.polled.as_ref().is_none_or(|polled| polled.records.is_empty()) {
                 self.polled = self.reader.try_poll()?;
             }
-            let Some(polled) = &mut self.polled else { break };
+            let Some(mut polled) = self.polled.take() else { break };
             let at = polled.partition.partition.0 as usize;
-            let record = polled.records.pop_front().filter(|record| record.ticket.offset < self.ends[at]);
-            progress.positions[at] = polled.position().0.min(self.ends[at]);
-            if progress.positions[at] == self.ends[at] {
-                polled.records.clear();
-                self.reader.0.pause(std::slice::from_ref(&polled.partition))?;
+            if let Some(record) = polled.records.front().filter(|record| record.ticket.offset < self.ends[at])
+            {
+                match self.replay(settings, rules, ledger, record.clone()).await {
+                    Ok(None) => {}
+                    Ok(last_ms) => {
+                        progress.events += 1;
+                        progress.last_ms = last_ms;
+                        self.allowance.0 -= 1.0;
+                    }
+                    Err(stall) => self.stall = Some(stall),
+                }
             }
-            let (chosen, scope) = match record {
-                Some(record) if entry.letters.is_empty() => (
-                    self.chosen_event(settings, &rules.bus.name, record).await?,
-                    Scope::Replay(&entry.request.rules),
-                ),
-                record => (record.and_then(|it| self.chosen_letter(&rules.bus, it, ledger)), Scope::Again),
-            };
-            if let Some(event) = chosen {
-                (progress.events, progress.last_ms) = (progress.events + 1, Some(event.ticket.timestamp_ms));
-                self.allowance.0 -= 1.0;
-                pass(settings, rules, ledger, event, scope).await?;
+            polled.records.pop_front_if(|_| self.stall.is_none());
+            progress.positions[at] = polled.position().0.min(self.ends[at]);
+            match progress.positions[at] == self.ends[at] {
+                true => self.reader.0.pause(&[polled.partition])?,
+                false => self.polled = Some(polled),
             }
         }
         if progress != ledger.status.replays[&entry.id] {
@@ -148,20 +155,55 @@ impl Replay {
         Ok(())
     }
 
+    /// The timestamp of the event, if the record is chosen and has met the rules.
+    async fn replay(
+        &self,
+        settings: &Arc<BusSettings>,
+        rules: &RuleSet,
+        ledger: &mut Ledger,
+        record: Event,
+    ) -> Result<Option<i64>, Box<Stall>> {
+        if self.entry.letters.is_empty() {
+            let Some(event) = self.chosen_event(settings, &rules.bus.name, record).await? else {
+                return Ok(None);
+            };
+            let timestamp_ms = event.ticket.timestamp_ms;
+            pass(settings, rules, ledger, event, Scope::Replay(&self.entry.request.rules)).await?;
+            return Ok(Some(timestamp_ms));
+        }
+        let mut event = Event::unpacked(record.message);
+        let Some((route, letter)) = self.chosen_letter(&rules.bus, &event, ledger) else { return Ok(None) };
+        let timestamp_ms = (!letter.is_empty).then_some(event.ticket.timestamp_ms);
+        if letter.is_empty {
+            ledger.add(Output::Letter(letter.failure, event));
+        } else {
+            event.ticket.letter = None;
+            event.ticket.attempts = 0;
+            pass(settings, rules, ledger, event, Scope::Again).await?;
+        }
+        ledger.tally(route).settled = letter.number;
+        Ok(timestamp_ms)
+    }
+
     async fn chosen_event(
         &self,
-        settings: &BusSettings,
+        settings: &Arc<BusSettings>,
         bus: &str,
         mut event: Event,
-    ) -> Result<Option<Event>, Fault> {
+    ) -> Result<Option<Event>, Box<Stall>> {
         let NewReplay { name, from_ms, to_ms, view, .. } = &self.entry.request;
         if !(*from_ms..to_ms.unwrap_or(i64::MAX)).contains(&event.ticket.timestamp_ms) {
             return Ok(None);
         }
         if let Some(filter) = &self.filter {
-            let decoded = settings.decode(bus, &event).await?.unwrap_or_default();
-            let viewed = Viewed::new(bus, &settings.account, &event, decoded.as_ref());
-            if viewed.json(*view).is_ok_and(|json| filter.find(json) == Ok(Default::default())) {
+            let decoded = settings.decode(bus, &event).await;
+            let decoded = decoded.map_err(|cause| Stall::new(settings, bus, &event, cause))?;
+            // The filter cannot judge what is not decoded, so that goes on to become a dead letter.
+            let is_left_out = decoded.is_ok_and(|decoded| {
+                let viewed = Viewed::new(bus, &settings.account, &event, decoded.as_ref());
+                viewed.json(*view).is_ok_and(|json| filter.find(json) == Ok(Default::default()))
+            });
+            if is_left_out {
                 return Ok(None);
             }
         }
@@ -170,19 +212,9 @@ impl Replay {
     }
 
     /// The letters of a route are in the order of their numbers, so two replays never take the same one.
-    fn chosen_letter(&self, bus: &BusState, record: Event, ledger: &mut Ledger) -> Option<Event> {
-        let mut event = Event::unpacked(record.message);
+    fn chosen_letter(&self, bus: &BusState, event: &Event, ledger: &Ledger) -> Option<(&Route, Letter)> {
         let letter = event.ticket.letter.clone().filter(|letter| letter.bus_id == bus.entry.id)?;
         let (route, last) = self.entry.letters.iter().find(|(route, _)| *route == event.ticket.route)?;
-        if !(ledger.status.tally(route).settled + 1..=*last).contains(&letter.number) {
-            return None;
-        }
-        ledger.tally(route).settled = letter.number;
-        if letter.is_empty {
-            ledger.add(Output::Letter(letter.failure, event));
-            return None;
-        }
-        (event.ticket.letter, event.ticket.attempts) = (None, 0);
-        Some(event)
+        (ledger.status.tally(route).settled + 1..=*last).contains(&letter.number).then_some((route, letter))
     }
 }

@@ -41,7 +41,8 @@ impl Ticks {
                 key: Some(name.clone().into()),
                 ..message.with(&format!("ce_{TICK}"), format!("{bus}/{name}"))
             };
-            let ticket = Ticket { timestamp_ms: due_ms, offset: -1, route, ..Ticket::default() };
+            let ticket =
+                Ticket { timestamp_ms: due_ms, offset: -1, route, routed_ms: now_ms, ..Ticket::default() };
             ledger.add(Output::Topic(bus.clone(), message.clone(), Event { message, ticket }));
         }
     }

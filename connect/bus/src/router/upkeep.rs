@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use super::Router;
 use super::committing::RECORD_BYTES_MAX;
 use super::ledger::Ledger;
+use super::letter_topics::LetterTopics;
 use crate::model::{Mark, Route, Trouble, TroubleKind};
 use crate::names;
 use crate::reader::Reader;
@@ -77,7 +78,7 @@ pub(super) async fn resume(
             input.0.seek_in_epoch(partition, offset, epoch)?;
         }
     }
-    create(admin, bus, &[names::dead_letters(&bus.name)], 1, 14).await?;
+    create(admin, bus, &[names::dead_letters(&bus.name), names::held(&bus.name)], 1, 14).await?;
     let retries = names::retries(&bus.name);
     create(admin, bus, std::slice::from_ref(&retries), RETRY_STEPS, 7).await?;
     // Those of removed targets are known only by their offsets.
@@ -182,6 +183,7 @@ impl Router<'_> {
             roster.starts.extend(starts);
         });
         self.rules = RuleSet::new(bus.clone(), acls.as_ref());
+        self.ledger.letter_topics = Some(LetterTopics::new(&self.buses.settings.account, &self.rules));
         self.note_revoked();
         self.ledger.prune(&bus);
         self.ticks.adopt(&bus, &self.ledger.status);

@@ -50,23 +50,6 @@ impl Session {
         Ok(BusInfo::of(&*self.state(name, AclOperation::Describe).await?))
     }
 
-    /// `retention.ms` of the topic of a bus, where −1 is for ever; `None` if the worker cannot see it, or if size or
-    /// compaction can delete events earlier. It creates the default bus if its topic is missing, whose retention is not known before.
-    #[io::boxed]
-    pub async fn retention_ms(&self, name: &str) -> Outcome<Option<i64>> {
-        let bus = self.state(name, AclOperation::Read).await?;
-        let (names, mut values) = ([name.to_owned()], Vec::new());
-        if !bus.exists() && topics::identities(&self.buses.admin, &names).await?.is_empty() {
-            self.established(bus).await?;
-        }
-        for key in ["cleanup.policy", "retention.bytes", "retention.ms"] {
-            values.push(
-                topics::setting(&self.buses.admin, &names, key).await?.remove(name).unwrap_or_default(),
-            );
-        }
-        Ok(values[2].parse().ok().filter(|_| values[..2] == ["delete", "-1"]))
-    }
-
     /// Creates a bus, its router, and its topic if that is missing. If only the router of a bus is missing, it creates that.
     #[io::boxed]
     pub async fn create_bus(&self, new: NewBus) -> Outcome {
@@ -124,7 +107,9 @@ impl Session {
             admin.list_group_offsets(&group).await?.keys().map(|it| it.topic.to_string()),
         );
         own.retain(|topic| names::is_queue(name, topic));
-        own.extend(bus.queues().map(|(topic, _)| topic.into()).chain([names::retries(name)]));
+        own.extend(
+            bus.queues().map(|(topic, _)| topic.into()).chain([names::retries(name), names::held(name)]),
+        );
         for error in admin.delete_topics(&Vec::from_iter(own)).await?.into_values().filter_map(Result::err) {
             if error.code() != Some(ErrorCode::UnknownTopicOrPartition) {
                 tracing::warn!(%error, "a topic of a deleted bus stays");

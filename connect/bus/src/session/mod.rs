@@ -8,6 +8,7 @@ mod objects;
 mod publishing;
 mod replays;
 mod reports;
+mod retention;
 mod rules;
 mod secrets;
 mod sources;
@@ -48,7 +49,7 @@ pub struct Buses {
     producer: OnceLock<Producer>,
     /// For sources, with the time at which they were read.
     acls: Mutex<Option<(Acls, Instant)>>,
-    /// Changes of rules at one worker take turns, so that they need not be repeated.
+    /// Changes of rules and retentions at one worker take turns, so that none overtakes another.
     turn: Mutex<()>,
 }
 
@@ -135,6 +136,11 @@ impl Session {
     /// For ARNs.
     pub fn account(&self) -> &Account {
         &self.buses.settings.account
+    }
+
+    /// `milena.bus.aws.strict`.
+    pub fn is_aws_strict(&self) -> bool {
+        self.buses.settings.is_aws_strict
     }
 
     /// `None` without logins, and for a token.

@@ -88,7 +88,7 @@ impl Session {
             let (backlogs, status) = (self.backlogs(bus, None).await?, self.status(bus).await?);
             if bus.rules.values().all(|rule| rule.current().since.is_reached_by(&routed))
                 && backlogs.iter().all(|(topic, backlog)| backlog.lag == 0 || *topic == bus.name)
-                && status.routes.values().all(|tally| tally.retrying == 0)
+                && status.routes.values().all(|tally| tally.waiting() == 0)
             {
                 return Ok(());
             }
@@ -108,8 +108,8 @@ impl Session {
             "workers": bus.exists().then_some(&bus.entry.workers), "connector": router_name(&name),
             "group": names::group(&name), "router": self.routers.state(&router_name(&name)),
             "rules": bus.present_rules().count(), "sources": bus.sources.len(), "lag": lag,
-            "waiting": sum(|tally| tally.retrying) + backlogs.values().map(|backlog| backlog.lag).sum::<u64>(),
-            "troubles": status.routes.iter().filter(|(route, it)| it.trouble.is_some() && bus.has_route(route)).count(),
+            "waiting": sum(Tally::waiting) + backlogs.values().map(|backlog| backlog.lag).sum::<u64>(),
+            "troubles": status.routes.iter().filter(|(route, it)| (it.trouble.is_some() || it.outage().is_some()) && bus.has_route(route)).count(),
             "dead_letters": sum(Tally::open_letters), "lost": lost,
         }))
     }
@@ -151,11 +151,12 @@ fn target_report(
     let (tally, queue) =
         (status.tally(&Route::new(&rule.name, id)), rule.entry.queues.get(id).map(|it| &it.topic));
     let backlog = queue.and_then(|topic| backlogs.get(topic)).copied().unwrap_or_default();
-    let trouble = tally.trouble.as_ref().filter(|trouble| trouble.revision == rule.entry.revision);
+    let trouble =
+        tally.trouble.as_ref().filter(|trouble| trouble.revision == rule.entry.revision).or(tally.outage());
     json!({
         "id": id, "queue": queue, "state": trouble.map_or(json!("ok"), |trouble| json!(trouble.kind)),
         "error": trouble.map(|trouble| &trouble.error), "since_ms": trouble.map(|trouble| trouble.since_ms),
-        "lag": backlog.lag, "retrying": tally.retrying, "lost": tally.lost + backlog.lost,
+        "lag": backlog.lag + tally.held_count(), "retrying": tally.retrying, "lost": tally.lost + backlog.lost,
         "dead_letters": tally.open_letters(), "dead_letter_error": letter_error(&tally),
     })
 }

@@ -108,6 +108,9 @@ impl Session {
                 "a rule that sends whole events to its own bus would match them again",
             ));
         }
+        if rule.targets.iter().any(|target| target.dead_letter_topic.as_deref() == Some(bus)) {
+            return Err(Error::invalid("a rule cannot send dead letters to its own bus"));
+        }
         let forms = plan.targets.iter().filter_map(|target| target.form.as_ref());
         for host in
             forms.flat_map(|form| form.issuer.iter().chain([&form.address])).map(|address| &address.host)

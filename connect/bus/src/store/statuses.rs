@@ -1,6 +1,6 @@
 //! The table of `_bus_status`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use client::consumer::RecordView;
@@ -29,6 +29,11 @@ impl BusStatus {
     /// The rule's own route, and those of its targets.
     pub fn of_rule<'a>(&'a self, rule: &'a str) -> impl Iterator<Item = (&'a Route, &'a Tally)> {
         self.routes.range(Route::new(rule, "")..).take_while(move |(route, _)| route.rule == rule)
+    }
+
+    /// The topics for which results wait.
+    pub fn held_topics(&self) -> BTreeSet<String> {
+        self.routes.values().flat_map(|tally| tally.held.keys().cloned()).collect()
     }
 
     pub fn is_completed(&self, replay_id: &str) -> bool {

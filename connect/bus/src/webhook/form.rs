@@ -7,11 +7,12 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use event_rules::{Transform, Trigger};
 use http_service::escaped;
+use percent_encoding::{AsciiSet, utf8_percent_encode};
 use web::access::Credentials;
-use web::client::header::{AUTHORIZATION, HeaderName, HeaderValue};
+use web::client::header::{AUTHORIZATION, CONTENT_LENGTH, HeaderName, HeaderValue};
 use web::client::{HttpAddress, Method, Request};
 
-use crate::event::{CONTENT_TYPE, HOPS, Message, header_text};
+use crate::event::{CONTENT_TYPE, HOPS, Message, TRACE, header_text};
 use crate::model::{Login, Webhook};
 
 const TEXT_BYTES_MAX: usize = 8192;
@@ -20,6 +21,9 @@ const METHODS: [&str; 7] = ["POST", "PUT", "PATCH", "DELETE", "GET", "HEAD", "OP
 /// The client sets these, or they would change how a request is framed.
 const OWN_HEADERS: &str = "host connection content-length transfer-encoding te trailer upgrade expect user-agent \
                            webhook-id webhook-timestamp webhook-signature milena-hops";
+/// With all outside ASCII, what the client would send in a URL although RFC 3986 forbids it.
+const UNSAFE: &AsciiSet =
+    &AsciiSet::EMPTY.add(b'"').add(b'{').add(b'}').add(b'|').add(b'\\').add(b'^').add(b'`');
 
 pub(crate) struct Form {
     /// Without a path.
@@ -29,6 +33,7 @@ pub(crate) struct Form {
     method: Method,
     path: String,
     headers: Vec<(HeaderName, String)>,
+    encode_headers: Option<bool>,
     login: Option<(HeaderName, HeaderValue)>,
     variables: BTreeMap<String, Transform>,
 }
@@ -45,6 +50,7 @@ impl Form {
             method: method.ok_or_else(|| format!("method: expected one of {}", METHODS.join(", ")))?,
             path: format!("/{}", path.strip_prefix('/').unwrap_or(path)),
             headers: Vec::new(),
+            encode_headers: webhook.encode_headers,
             login: None,
             variables: BTreeMap::new(),
         };
@@ -63,7 +69,13 @@ impl Form {
             Some(Login::Header { name, value }) => {
                 form.login = Some((header_name(name)?, header_value(name, value)?))
             }
-            Some(Login::OAuth { url, .. }) => {
+            Some(Login::OAuth { url, headers, .. }) => {
+                if headers.len() > HEADERS_MAX {
+                    return Err(format!("the headers of oauth: at most {HEADERS_MAX}"));
+                }
+                for (name, value) in headers {
+                    header_name(name).and(header_value(name, value))?;
+                }
                 form.issuer = Some(address(url).map_err(|it| format!("the url of oauth: {it}"))?)
             }
             None => {}
@@ -75,6 +87,11 @@ impl Form {
     /// The scheme, the host and the port of a URL. The rest can contain a token.
     pub fn origin(url: &str) -> &str {
         split(url).0
+    }
+
+    /// Whether the URL depends on the event.
+    pub fn has_variable_url(&self) -> bool {
+        self.path.contains('<')
     }
 
     /// `event` gives the JSON in which variables are looked up. Most requests need none.
@@ -92,7 +109,7 @@ impl Form {
     }
 
     fn filled(&self, message: &Message, select: &Select<'_>) -> Result<Request<Bytes>, String> {
-        let path = self.fill(&self.path, select, escaped)?;
+        let path = self.fill(&self.path, select, &|text| Ok(escaped(text)))?;
         let special = |path: &str| {
             path.split('?')
                 .take(1)
@@ -105,7 +122,12 @@ impl Form {
         }
         let has_body = ![Method::GET, Method::HEAD].contains(&self.method);
         let body = message.value.clone().filter(|_| has_body).unwrap_or_default();
-        let request = Request::builder().method(&self.method).uri(path).body(body);
+        let mut request = Request::builder().method(&self.method).uri(encoded(&path));
+        // The client leaves the length of an empty body out, and servers then answer 411.
+        if body.is_empty() && [Method::POST, Method::PUT, Method::PATCH].contains(&self.method) {
+            request = request.header(CONTENT_LENGTH, "0");
+        }
+        let request = request.body(body);
         let mut request =
             request.map_err(|_| "url: it has a character that needs escaping, or an unknown variable")?;
         let headers = request.headers_mut();
@@ -119,6 +141,7 @@ impl Form {
                 None if [CONTENT_TYPE, HOPS, "replay-name"].contains(&&*name) => {
                     (name.into(), String::from_utf8_lossy(value).into())
                 }
+                None if name == TRACE => ("x-amzn-trace-id".into(), header_text(value)),
                 None => continue,
             };
             let parsed = HeaderName::try_from(&name).ok().filter(|_| headers.len() < 2 * HEADERS_MAX);
@@ -128,15 +151,31 @@ impl Form {
             );
         }
         for (name, text) in &self.headers {
-            let text = self.fill(text, select, |value| header_text(value.as_bytes()))?;
+            let text = self.fill(text, select, &|value| self.in_header(name, value))?;
             headers.insert(name, header_value(name.as_str(), &text)?);
         }
         self.login.iter().for_each(|(name, value)| drop(headers.insert(name, value.clone())));
         Ok(request)
     }
 
+    /// Receivers decode the headers of CloudEvents, and strip blanks from the ends of all.
+    fn in_header(&self, name: &HeaderName, text: &str) -> Result<String, String> {
+        let fits = HeaderValue::from_bytes(text.as_bytes()).is_ok() && text.trim_ascii() == text;
+        if name.as_str().starts_with("ce-") || self.encode_headers.unwrap_or(!fits) {
+            return Ok(header_text(text.as_bytes()));
+        }
+        fits.then(|| text.into()).ok_or_else(|| {
+            format!("the text for the header {name} has a control character, or a blank at one end")
+        })
+    }
+
     /// Replaces each `<NAME>` of a known variable.
-    fn fill(&self, text: &str, select: &Select<'_>, escape: fn(&str) -> String) -> Result<String, String> {
+    fn fill(
+        &self,
+        text: &str,
+        select: &Select<'_>,
+        escape: &dyn Fn(&str) -> Result<String, String>,
+    ) -> Result<String, String> {
         let mut parts = text.split('<');
         let mut filled = parts.next().unwrap_or_default().to_owned();
         let mut values = BTreeMap::new();
@@ -144,7 +183,8 @@ impl Form {
             match part.split_once('>').and_then(|(name, rest)| Some((name, self.variables.get(name)?, rest)))
             {
                 Some((name, selector, rest)) => {
-                    let value = values.entry(name).or_insert_with(|| select(selector).map(|it| escape(&it)));
+                    let value =
+                        values.entry(name).or_insert_with(|| select(selector).and_then(|it| escape(&it)));
                     filled.extend([value.as_deref().map_err(String::clone)?, rest]);
                 }
                 None => filled.extend(["<", part]),
@@ -172,6 +212,10 @@ fn check_limits(webhook: &Webhook) -> Result<(), &'static str> {
     checks.into_iter().try_for_each(|(holds, rule)| holds.then_some(()).ok_or(rule))
 }
 
+pub(super) fn encoded(path: &str) -> String {
+    utf8_percent_encode(path, UNSAFE).to_string()
+}
+
 fn split(url: &str) -> (&str, &str) {
     let host = url.find("://").map_or(0, |at| at + 3);
     url.split_at(url[host..].find(['/', '?', '#']).map_or(url.len(), |at| host + at))
@@ -186,14 +230,14 @@ fn address(url: &str) -> Result<HttpAddress, String> {
     }
 }
 
-fn header_name(name: &str) -> Result<HeaderName, String> {
+pub(super) fn header_name(name: &str) -> Result<HeaderName, String> {
     let parsed = HeaderName::try_from(name).ok();
     let free = parsed.filter(|name| OWN_HEADERS.split(' ').all(|own| own != name));
     free.ok_or_else(|| format!("a rule cannot set the header {name:.64}"))
 }
 
-fn header_value(name: &str, text: &str) -> Result<HeaderValue, String> {
-    let value = HeaderValue::try_from(text).ok().filter(|value| value.len() <= TEXT_BYTES_MAX);
+pub(super) fn header_value(name: &str, text: &str) -> Result<HeaderValue, String> {
+    let value = HeaderValue::from_bytes(text.as_bytes()).ok().filter(|value| value.len() <= TEXT_BYTES_MAX);
     value.ok_or_else(|| {
         format!("the header {name:.64} has a control character, or more than {TEXT_BYTES_MAX} bytes")
     })

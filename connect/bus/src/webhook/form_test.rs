@@ -58,3 +58,37 @@ fn a_request_without_variables_does_not_ask_for_the_json_of_its_event() {
     let form = Form::new(&Webhook { url: "https://example.org".into(), ..Webhook::default() }, &[].into());
     assert!(form.unwrap().request(&Message::default(), &|| Err("asked".into())).is_ok());
 }
+
+#[test]
+fn a_header_has_the_text_of_its_event_if_http_allows_that() {
+    let sent = |name: &str, encode_headers, text: &str| {
+        let headers = [(name.into(), "<a>".into())].into();
+        let webhook =
+            Webhook { url: "https://example.org?<a>".into(), headers, encode_headers, ..Webhook::default() };
+        let form = Form::new(&webhook, &[("a".into(), "$.a".into())].into()).unwrap();
+        let event = json!({ "a": text }).to_string();
+        let request = form.request(&Message::default(), &|| Ok(&event)).ok()?;
+        assert_eq!(
+            percent_encoding::percent_decode_str(request.uri().query().unwrap()).decode_utf8_lossy(),
+            text
+        );
+        String::from_utf8(request.headers()[name].as_bytes().into()).ok()
+    };
+    for text in hard_values::texts() {
+        let fits = !text.starts_with(' ') && !text.contains(|sign: char| sign.is_ascii_control());
+        assert_eq!(sent("x", Some(false), &text), fits.then_some(text));
+    }
+    let all = [("if-match", None), ("if-match", Some(true)), ("ce-subject", Some(false))];
+    assert_eq!(
+        all.map(|(name, encodes)| sent(name, encodes, "\"v 7\"").unwrap()),
+        ["\"v 7\"", "%22v%207%22", "%22v%207%22"]
+    );
+}
+
+#[test]
+fn a_strict_server_gets_a_length_and_a_url_of_ascii() {
+    let form = form("https://example.org/ü%20?town=Zürich|{x}", "x").unwrap();
+    let request = form.request(&Message::default(), &|| Ok("{}")).unwrap();
+    assert_eq!(request.uri(), "/%C3%BC%20?town=Z%C3%BCrich%7C%7Bx%7D");
+    assert_eq!(request.headers()[CONTENT_LENGTH], "0");
+}
