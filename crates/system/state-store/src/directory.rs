@@ -49,9 +49,20 @@ impl Directory {
             Ok(found) if found == format().as_bytes() => Ok(Content::Trusted),
             Ok(found) if found.is_empty() => Ok(Content::Unusable("the last run left it damaged".into())),
             Ok(_) => Ok(Content::Unusable("it has the format of another version".into())),
-            Err(error) if error.kind() == ErrorKind::NotFound => Err(Fault::Foreign),
-            Err(error) => Err(error.into()),
+            Err(error) if error.kind() != ErrorKind::NotFound => Err(error.into()),
+            // Cleaners of the temporary directory delete the oldest files, and `format` is written only once.
+            Err(_) if self.has_only_own_entries()? => {
+                Ok(Content::Unusable("some of its files are missing".into()))
+            }
+            Err(_) => Err(Fault::Foreign),
         }
+    }
+
+    /// Whether all names in `database` are those that fjall gives.
+    fn has_only_own_entries(&self) -> io::Result<bool> {
+        let is_own = |name: &str| matches!(name, "keyspaces" | "lock" | "version") || name.ends_with(".jnl");
+        fs::read_dir(self.database())?
+            .try_fold(true, |all, entry| Ok(all && entry?.file_name().to_str().is_some_and(is_own)))
     }
 
     /// Deletes the database. What a crash leaves of it is not trusted.

@@ -23,7 +23,7 @@ impl From<DirectoryError> for StateError {
 pub(crate) enum Fault {
     #[error("is in use by another instance; give each instance its own state.dir")]
     Locked,
-    #[error("has a folder `database` but no file `format`; remove that folder, or choose another state.dir")]
+    #[error("has the folder `database` of another program; remove that folder, or choose another state.dir")]
     Foreign,
     #[error("is on a full disk; free some space and start again, and the changelogs supply what is missing")]
     Full,

@@ -88,6 +88,15 @@ fn another_format_is_emptied_and_other_files_stay() {
 }
 
 #[test]
+fn a_cleaner_of_old_files_leaves_an_empty_state() {
+    for lost in [&["format"][..], &["format", "database/version", "database/keyspaces/0/current"]] {
+        let folder = written(&[batch(9, 1)]);
+        lost.iter().for_each(|file| fs::remove_file(folder.path().join(file)).unwrap());
+        assert_eq!(content(&folder).unwrap(), []);
+    }
+}
+
+#[test]
 fn the_database_of_another_program_is_not_deleted() {
     let folder = tempfile::tempdir().unwrap();
     fs::create_dir_all(folder.path().join("database/customers")).unwrap();
