@@ -62,6 +62,10 @@ impl<'a> Encoded<'a> {
     pub fn id(&self) -> Option<SchemaId> {
         Payload::read(self.header, self.bytes).ok().map(|payload| payload.id)
     }
+
+    fn wanted(&self) -> Outcome<Wanted> {
+        Ok((Payload::read(self.header, self.bytes)?.id, self.part.subject(self.topic)))
+    }
 }
 
 impl RegistryClient {
@@ -70,13 +74,26 @@ impl RegistryClient {
     /// # Errors
     /// [`RegistryError::is_about_record`] tells whether the record or the registry is at fault.
     pub async fn decode(&self, encoded: Encoded<'_>, style: JsonStyle) -> Outcome<Decoded> {
-        let payload = Payload::read(encoded.header, encoded.bytes)?;
-        let wanted = (payload.id, encoded.part.subject(encoded.topic));
-        let codec = match self.codecs.known(&wanted)? {
-            Some(codec) => codec,
-            None => self.fetch(wanted).await?,
-        };
-        decoded(&codec, &payload, style)
+        decoded(&self.codec_of(encoded).await?, encoded, style)
+    }
+
+    /// The prepared schema that has written a key or a value.
+    ///
+    /// # Errors
+    /// As [`Self::decode`].
+    pub async fn codec_of(&self, encoded: Encoded<'_>) -> Outcome<Codec> {
+        match self.cached_codec_of(encoded)? {
+            Some(codec) => Ok(codec),
+            None => self.fetch(encoded.wanted()?).await,
+        }
+    }
+
+    /// [`Self::codec_of`] without a request; `None` if the registry would have to be asked.
+    ///
+    /// # Errors
+    /// Those of [`Self::decode`] that are about the record.
+    pub fn cached_codec_of(&self, encoded: Encoded<'_>) -> Outcome<Option<Codec>> {
+        self.codecs.known(&encoded.wanted()?)
     }
 
     /// [`Self::decode`] without a request; `None` if the registry would have to be asked.
@@ -84,9 +101,7 @@ impl RegistryClient {
     /// # Errors
     /// Those of [`Self::decode`] that are about the record.
     pub fn decode_cached(&self, encoded: Encoded<'_>, style: JsonStyle) -> Outcome<Option<Decoded>> {
-        let payload = Payload::read(encoded.header, encoded.bytes)?;
-        let codec = self.codecs.known(&(payload.id, encoded.part.subject(encoded.topic)))?;
-        codec.map(|codec| decoded(&codec, &payload, style)).transpose()
+        self.cached_codec_of(encoded)?.map(|codec| decoded(&codec, encoded, style)).transpose()
     }
 
     /// [`Self::decode`] for a thread that may block. Other threads must drive `runtime`, which sends the requests.
@@ -99,10 +114,9 @@ impl RegistryClient {
         encoded: Encoded<'_>,
         style: JsonStyle,
     ) -> Outcome<Decoded> {
-        let payload = Payload::read(encoded.header, encoded.bytes)?;
-        let wanted = (payload.id, encoded.part.subject(encoded.topic));
+        let wanted = encoded.wanted()?;
         if let Some(codec) = self.codecs.known(&wanted)? {
-            return decoded(&codec, &payload, style);
+            return decoded(&codec, encoded, style);
         }
         let ((sender, fetched), client, _entered) = (mpsc::channel(), self.clone(), runtime.enter());
         let _task = io::spawn(async move { drop(sender.send(client.fetch(wanted).await)) });
@@ -112,7 +126,7 @@ impl RegistryClient {
                 self.transport.settings.addresses[0]
             ))
         };
-        decoded(&fetched.recv().map_err(cancelled)??, &payload, style)
+        decoded(&fetched.recv().map_err(cancelled)??, encoded, style)
     }
 
     #[io::boxed]
@@ -159,8 +173,9 @@ impl Codecs {
     }
 }
 
-fn decoded(codec: &Codec, payload: &Payload<'_>, style: JsonStyle) -> Outcome<Decoded> {
+fn decoded(codec: &Codec, encoded: Encoded<'_>, style: JsonStyle) -> Outcome<Decoded> {
+    let payload = Payload::read(encoded.header, encoded.bytes)?;
     let mut json = String::new();
-    codec.decode(payload, style, &mut json)?;
+    codec.decode(&payload, style, &mut json)?;
     Ok(Decoded { json, id: payload.id })
 }

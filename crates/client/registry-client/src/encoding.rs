@@ -2,7 +2,7 @@
 
 use schemas::avro::JsonStyle;
 use schemas::payload::SchemaId;
-use schemas::{Codec, DataError, SchemaType};
+use schemas::{Codec, DataError, InputRules, SchemaType};
 use tokio::time::Instant;
 
 use crate::RegistryClient;
@@ -84,6 +84,18 @@ impl Encoder {
     pub fn append(&self, json: &str, style: JsonStyle, out: &mut Vec<u8>) -> Result<(), DataError> {
         self.codec.write_id(SchemaId::Number(self.id), out);
         self.codec.encode(json, style, out)
+    }
+
+    /// An encoder that treats its input by these rules.
+    #[must_use]
+    pub fn with_rules(self, rules: InputRules) -> Self {
+        Self { codec: self.codec.with_rules(rules), ..self }
+    }
+
+    /// The prepared schema.
+    #[doc(hidden)]
+    pub fn codec(&self) -> &Codec {
+        &self.codec
     }
 
     /// For a registry in memory. Fails if the schema lacks the chosen message.

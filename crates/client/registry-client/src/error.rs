@@ -1,9 +1,16 @@
 //! Why a call fails, and whether the registry or one record is at fault.
 
+use std::time::Duration;
+
 use schemas::payload::{PayloadError, SchemaId};
 use schemas::{DataError, SchemaError};
+use web::client::header::{HeaderMap, RETRY_AFTER};
+use web::client::{StatusCode, Verdict, retry_after};
 
 use crate::naming::id_text;
+
+/// What stands before and after a pause at the end of a message. A field would break the patterns in released programs.
+const AROUND_PAUSE: [&str; 2] = ["; it asks for a pause of ", " ms"];
 
 /// Why a call fails. No message contains a password or a token.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -30,7 +37,7 @@ pub enum RegistryError {
         status: u16,
         /// The `error_code`, such as 40401; without one, the status.
         code: i32,
-        /// The words of the registry.
+        /// The words of the registry, and the pause that it asks for.
         message: String,
     },
     /// The key or value has no schema id.
@@ -59,9 +66,44 @@ impl RegistryError {
         )
     }
 
+    /// Whether the same call can succeed later, without a change of settings or schemas.
+    pub fn is_passing(&self) -> bool {
+        let is_temporary = |status| Verdict::of(status, &HeaderMap::new()) == Verdict::Again;
+        match self {
+            Self::Refused { status, .. } => {
+                self.pause().is_some() || StatusCode::from_u16(*status).is_ok_and(is_temporary)
+            }
+            _ => matches!(self, Self::Unreachable(_) | Self::Unanswered(_) | Self::NotAsked(_)),
+        }
+    }
+
+    /// The pause that the registry asks for with `Retry-After`; at most an hour.
+    pub fn retry_after(&self) -> Option<Duration> {
+        self.pause().filter(|pause| !pause.is_zero())
+    }
+
     /// Whether the registry lacks the subject, version, schema or setting. A plain 404 means a wrong URL instead.
     pub fn is_not_found(&self) -> bool {
         matches!(self, Self::Refused { code: 40401..=40499, .. })
+    }
+
+    pub(crate) fn refused(status: StatusCode, headers: &HeaderMap, code: i32, words: &str) -> Self {
+        // The message goes to terminals and logs.
+        let mut message = words.trim_end_matches('.').replace(char::is_control, " ");
+        if headers.contains_key(RETRY_AFTER) && Verdict::of(status, headers) == Verdict::Again {
+            let pause = retry_after(headers, io::Clock::System.now_ms()).unwrap_or_default();
+            message += &AROUND_PAUSE.join(&pause.as_millis().to_string());
+        } else {
+            // A registry can quote a schema, whose words must not pass for a pause.
+            message = message.replace(AROUND_PAUSE[0], &AROUND_PAUSE[0].replace(';', ","));
+        }
+        Self::Refused { status: status.as_u16(), code, message }
+    }
+
+    fn pause(&self) -> Option<Duration> {
+        let Self::Refused { message, .. } = self else { return None };
+        let (_, digits) = message.strip_suffix(AROUND_PAUSE[1])?.rsplit_once(AROUND_PAUSE[0])?;
+        digits.parse().ok().map(Duration::from_millis)
     }
 
     pub(crate) fn setting(key: &str, reason: &dyn std::fmt::Display) -> Self {

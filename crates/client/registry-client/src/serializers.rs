@@ -6,28 +6,26 @@ use std::ops::ControlFlow;
 use client::consumer::PartitionRecords;
 use client::serialization::{Deserializer, Serializer};
 use schemas::avro::JsonStyle;
-use schemas::json::{Comments, Json};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use types::Mutex;
 
 use crate::RegistryClient;
-use crate::decoding::{Decoded, Encoded};
+use crate::decoding::Encoded;
 use crate::encoding::Encoder;
 use crate::error::Outcome;
-use crate::lenient::Lenient;
 use crate::naming::Part;
+use crate::typed::{Typed, json_of};
 
 /// The decoded keys or values of one poll, for one call of `Consumer::deserialize`.
 ///
 /// A `Deserializer` can neither wait for a registry nor see headers, so the records are decoded beforehand.
 #[derive(Debug)]
-pub struct PollDeserializer(Mutex<VecDeque<(Vec<u8>, Outcome<Decoded>)>>);
+pub struct PollDeserializer(Mutex<VecDeque<(Vec<u8>, Outcome<Typed>)>>);
 
 impl<T: Serialize + ?Sized> Serializer<T> for Encoder {
     fn serialize(&self, _topic: &str, value: &T) -> Result<Vec<u8>, String> {
-        let json = serde_json::to_string(value).map_err(|error| error.to_string())?;
-        self.encode(&json, JsonStyle::Plain).map_err(|error| error.to_string())
+        self.encode(&json_of(value)?, JsonStyle::Plain).map_err(|error| error.to_string())
     }
 }
 
@@ -38,21 +36,10 @@ impl<T: DeserializeOwned> Deserializer<T> for PollDeserializer {
 }
 
 impl PollDeserializer {
-    fn next(&self, bytes: &[u8]) -> Result<Decoded, String> {
+    fn next(&self, bytes: &[u8]) -> Result<Typed, String> {
         let next = self.0.lock().pop_front().filter(|(expected, _)| expected == bytes);
         let (_, decoded) = next.ok_or("the deserializer is for another poll or part, or was used before")?;
         decoded.map_err(|error| error.to_string())
-    }
-}
-
-impl Decoded {
-    /// The JSON as a type of serde.
-    ///
-    /// # Errors
-    /// If the JSON does not fit the type.
-    pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, String> {
-        let json = Json::parse(&self.json, Comments::Refused).map_err(|error| error.to_string())?;
-        T::deserialize(Lenient(json)).map_err(|error| error.to_string())
     }
 }
 
@@ -72,9 +59,8 @@ impl RegistryClient {
         });
         let mut all = VecDeque::new();
         for (header, bytes) in parts {
-            let decoded = self
-                .decode(Encoded { topic, part, header: header.as_deref(), bytes: &bytes }, JsonStyle::Plain)
-                .await;
+            let encoded = Encoded { topic, part, header: header.as_deref(), bytes: &bytes };
+            let decoded = self.codec_of(encoded).await.and_then(|codec| Typed::decode(&codec, encoded));
             all.push_back((bytes, decoded));
             if let Some((_, Err(_))) = all.back() {
                 break;

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use net::tls::ClientTls;
 use schemas::json::{Comments, Json};
 use tokio::time::{Instant, sleep};
-use web::client::header::{self, HeaderValue};
+use web::client::header::{self, HeaderMap, HeaderValue};
 use web::client::{
     Client, Full, HttpAddress, Method, Pool, ProxySettings, Reach, Request, RequestError, StatusCode,
 };
@@ -72,24 +72,28 @@ impl Transport {
             (self.settings.retries, self.settings.retry_wait, None);
         loop {
             let mut unreachable = Vec::new();
+            let mut pause = wait;
             for node in (first..self.pools.len()).chain(0..first) {
                 match self.send_to(node, call).await {
                     Err(RegistryError::Unreachable(reason)) => unreachable.push(reason),
-                    Err(error) if call.is_repeated_after(&error) => of_reached_node = Some(error),
+                    Err(error) if call.is_repeated_after(&error) => {
+                        pause = pause.max(error.retry_after().unwrap_or_default());
+                        of_reached_node = Some(error);
+                    }
                     answer => {
                         self.preferred.store(node, Ordering::Relaxed);
                         return answer;
                     }
                 }
             }
-            if retries == 0 || began.elapsed().saturating_add(wait) >= self.settings.answer_timeout {
+            if retries == 0 || began.elapsed().saturating_add(pause) >= self.settings.answer_timeout {
                 // `Unreachable` promises that nothing was done, so any other error comes first.
                 return Err(
                     of_reached_node.unwrap_or_else(|| RegistryError::Unreachable(unreachable.join("; ")))
                 );
             }
             tracing::debug!(path = call.path, "a request to the schema registry is repeated");
-            sleep(wait).await;
+            sleep(pause).await;
             (retries, wait) = (retries - 1, wait.saturating_mul(2));
         }
     }
@@ -118,7 +122,7 @@ impl Transport {
         let response =
             if call.may_arrive_twice() { pool.send(request).await } else { pool.send_once(request).await };
         let (head, body) = response.map_err(failed)?.into_parts();
-        answer(address, head.status, &body.whole().await.map_err(failed)?)
+        answer(address, head.status, &head.headers, &body.whole().await.map_err(failed)?)
     }
 }
 
@@ -133,25 +137,18 @@ impl Call {
             RegistryError::Refused { status: 429, .. } | RegistryError::Refused { code: NO_LEADER, .. } => {
                 true
             }
-            RegistryError::Refused { status: 408 | 500.., .. } | RegistryError::Unanswered(_) => {
-                self.may_arrive_twice()
-            }
-            _ => false,
+            _ => error.is_passing() && self.may_arrive_twice(),
         }
     }
 }
 
-fn answer(address: &HttpAddress, status: StatusCode, body: &[u8]) -> Outcome<Json> {
+fn answer(address: &HttpAddress, status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Outcome<Json> {
     let json = str::from_utf8(body).ok().and_then(|body| Json::parse(body, Comments::Refused).ok());
     if status.is_success() {
         return json.ok_or_else(|| RegistryError::Malformed(format!("{address} does not answer with JSON")));
     }
     let json = json.unwrap_or(Json::Null);
     let message = text(&json, "message").unwrap_or_else(|_| format!("{address} answers with {status}"));
-    Err(RegistryError::Refused {
-        status: status.as_u16(),
-        code: number(&json, "error_code").unwrap_or(status.as_u16().into()),
-        // The message goes to terminals and logs.
-        message: message.trim_end_matches('.').replace(char::is_control, " "),
-    })
+    let code = number(&json, "error_code").unwrap_or(status.as_u16().into());
+    Err(RegistryError::refused(status, headers, code, &message))
 }

@@ -1,12 +1,13 @@
 //! What a codec needs from a registry, and what the errors of a registry mean for a task.
 
-use registry_client::{Decoded, Encoded, Encoder, Part, RegistryError, SchemaChoice};
+use registry_client::{Encoded, Encoder, Part, RegistryError, SchemaChoice};
+use schemas::Codec;
 use topology::CodecError;
 
 pub(crate) trait Backend: Send + Sync {
     fn encoder(&self, topic: &str, part: Part, choice: &SchemaChoice) -> Result<Encoder, Failure>;
 
-    fn decode(&self, encoded: Encoded<'_>) -> Result<Decoded, Failure>;
+    fn codec_of(&self, encoded: Encoded<'_>) -> Result<Codec, Failure>;
 }
 
 pub(crate) enum Failure {
@@ -21,15 +22,9 @@ impl From<RegistryError> for Failure {
         use RegistryError::*;
         match error {
             Refused { .. } if error.is_not_found() => Self::Lasting(error),
-            Refused { status: 404 | 408 | 429 | 500.., .. }
-            | Unreachable(_)
-            | Unanswered(_)
-            | Malformed(_)
-            | Login(_)
-            | NotAsked(_) => Self::Passing(error.to_string()),
-            Refused { .. } | Setting(_) | NoId(_) | UnknownId(_) | Schema(_) | Data(_) => {
-                Self::Lasting(error)
-            }
+            Refused { status: 404, .. } | Malformed(_) | Login(_) => Self::Passing(error.to_string()),
+            _ if error.is_passing() => Self::Passing(error.to_string()),
+            _ => Self::Lasting(error),
         }
     }
 }

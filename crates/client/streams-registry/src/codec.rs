@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use registry_client::{Decoded, Encoded, Encoder, JsonStyle, Part, SchemaChoice, SchemaSource};
+use registry_client::{Encoded, Encoder, JsonStyle, Part, SchemaChoice, SchemaSource, Typed, json_of};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use topology::{Codec, CodecError, Place};
@@ -17,8 +17,8 @@ use crate::backend::{Backend, Failure};
 /// It reads a record with the schema that wrote it, in any of the three languages, whether the id is before the data or in a header.
 /// It writes the id before the data. It chooses its schema for a topic once, and keeps it for as long as the program runs.
 ///
-/// Values pass through plain JSON. A field that old records lack needs `#[serde(default)]`, and a Protobuf message needs
-/// `#[serde(default, rename_all = "camelCase")]`. The id is a part of the bytes, so the schema of a key must never change.
+/// Values pass through plain JSON. A field that old records lack needs `#[serde(default)]`. A time can be an integer or a text, and
+/// bytes a `Vec<u8>` or a text. The id is a part of the bytes, so the schema of a key must never change.
 #[derive(Clone)]
 pub struct SchemaCodec(Arc<Shared>);
 
@@ -37,7 +37,7 @@ impl SchemaCodec {
 
 impl<T: Serialize + DeserializeOwned> Codec<T> for SchemaCodec {
     fn encode(&self, value: &T, out: &mut Vec<u8>, place: &mut Place<'_>) -> Result<(), CodecError> {
-        self.0.write(&serde_json::to_string(value).map_err(CodecError::invalid)?, out, place)
+        self.0.write(&json_of(value).map_err(CodecError::invalid)?, out, place)
     }
 
     fn decode(&self, bytes: &[u8], place: &Place<'_>) -> Result<T, CodecError> {
@@ -46,13 +46,14 @@ impl<T: Serialize + DeserializeOwned> Codec<T> for SchemaCodec {
 }
 
 impl Shared {
-    fn read(&self, bytes: &[u8], place: &Place<'_>) -> Result<Decoded, CodecError> {
+    fn read(&self, bytes: &[u8], place: &Place<'_>) -> Result<Typed, CodecError> {
         let (topic, part) = (place.topic, part_of(place));
         let encoded = Encoded { topic, part, header: place.headers.get(part.header()), bytes };
-        self.backend.decode(encoded).map_err(|failure| match failure {
+        let codec = self.backend.codec_of(encoded).map_err(|failure| match failure {
             Failure::Lasting(error) if error.is_about_record() => CodecError::invalid(error),
             other => other.of_registry(topic, part),
-        })
+        })?;
+        Typed::decode(&codec, encoded).map_err(CodecError::invalid)
     }
 
     fn write(&self, json: &str, out: &mut Vec<u8>, place: &mut Place<'_>) -> Result<(), CodecError> {

@@ -1,8 +1,7 @@
 //! The registry of tests: a list of schemas, whose ids begin at 1.
 
 use registry_client::{
-    Decoded, Encoded, Encoder, JsonStyle, Part, RegistryError, SchemaChoice, SchemaId, SchemaSource,
-    SchemaText,
+    Encoded, Encoder, Part, RegistryError, SchemaChoice, SchemaId, SchemaSource, SchemaText,
 };
 use schemas::Codec;
 use schemas::payload::Payload;
@@ -32,14 +31,12 @@ impl Backend for Memory {
         Ok(Encoder::with_id(index as i32 + 1, codec, choice)?)
     }
 
-    fn decode(&self, encoded: Encoded<'_>) -> Result<Decoded, Failure> {
+    fn codec_of(&self, encoded: Encoded<'_>) -> Result<Codec, Failure> {
         let payload = Payload::read(encoded.header, encoded.bytes).map_err(RegistryError::from)?;
         let codec = match payload.id {
             SchemaId::Number(id @ 1..) => self.0.lock().get(id as usize - 1).map(|(_, codec)| codec.clone()),
             _ => None,
         };
-        let (codec, mut json) = (codec.ok_or(RegistryError::UnknownId(payload.id))?, String::new());
-        codec.decode(&payload, JsonStyle::Plain, &mut json).map_err(RegistryError::from)?;
-        Ok(Decoded { json, id: payload.id })
+        Ok(codec.ok_or(RegistryError::UnknownId(payload.id))?)
     }
 }

@@ -1,6 +1,7 @@
 //! A real registry. Its client has a thread of its own, so that codecs work on any thread, with or without a tokio runtime.
 
-use registry_client::{Decoded, Encoded, Encoder, JsonStyle, Part, RegistryClient, SchemaChoice};
+use registry_client::{Encoded, Encoder, Part, RegistryClient, SchemaChoice};
+use schemas::Codec;
 use tokio::sync::oneshot;
 
 use crate::backend::{Backend, Failure};
@@ -9,8 +10,7 @@ use crate::requests::Requests;
 pub(crate) struct Remote {
     client: RegistryClient,
     encoders: Requests<Encoder>,
-    /// Their results are in the cache of the client.
-    schemas: Requests<()>,
+    schemas: Requests<Codec>,
     /// Dropping it ends the thread.
     _stop: oneshot::Sender<()>,
 }
@@ -27,18 +27,14 @@ impl Remote {
     }
 
     #[cold]
-    fn fetch_schema(&self, encoded: Encoded<'_>) -> Result<(), Failure> {
+    fn fetch_schema(&self, encoded: Encoded<'_>) -> Result<Codec, Failure> {
         let Encoded { topic, part, header, bytes } = encoded;
         self.schemas.answer(format!("{:?}", (topic, part, encoded.id())), &|| {
             let (client, topic) = (self.client.clone(), topic.to_owned());
             let (header, bytes) = (header.map(Vec::from), bytes.to_vec());
             Box::pin(async move {
                 let encoded = Encoded { topic: &topic, part, header: header.as_deref(), bytes: &bytes };
-                match client.decode(encoded, JsonStyle::Plain).await {
-                    Err(error) if !error.is_about_record() => Err(error),
-                    // Other records wait for the same answer, and must not get the fault of this one.
-                    _ => Ok(()),
-                }
+                client.codec_of(encoded).await
             })
         })
     }
@@ -52,12 +48,7 @@ impl Backend for Remote {
         })
     }
 
-    fn decode(&self, encoded: Encoded<'_>) -> Result<Decoded, Failure> {
-        if let Some(decoded) = self.client.decode_cached(encoded, JsonStyle::Plain)? {
-            return Ok(decoded);
-        }
-        self.fetch_schema(encoded)?;
-        let decoded = self.client.decode_cached(encoded, JsonStyle::Plain)?;
-        decoded.ok_or_else(|| Failure::Passing("the answer of the schema registry has left the cache".into()))
+    fn codec_of(&self, encoded: Encoded<'_>) -> Result<Codec, Failure> {
+        self.client.cached_codec_of(encoded)?.map_or_else(|| self.fetch_schema(encoded), Ok)
     }
 }

@@ -32,6 +32,8 @@ pub(crate) struct Requests<T> {
 struct Question<T> {
     attempt: Option<Receiver<Result<T, RegistryError>>>,
     problem: Option<String>,
+    /// The wait before the next attempt.
+    pause: Duration,
 }
 
 impl<T: Send + 'static> Requests<T> {
@@ -53,7 +55,7 @@ impl<T: Send + 'static> Requests<T> {
         if open.len() >= QUESTIONS_MAX && !open.contains_key(name) {
             open.pop_first();
         }
-        let new = || Arc::new(Mutex::new(Question { attempt: None, problem: None }));
+        let new = || Arc::new(Mutex::new(Question { attempt: None, problem: None, pause: Duration::ZERO }));
         open.entry(name.to_owned()).or_insert_with(new).clone()
     }
 }
@@ -61,8 +63,8 @@ impl<T: Send + 'static> Requests<T> {
 impl<T: Send + 'static> Question<T> {
     fn answer(&mut self, runtime: &Handle, ask: Ask<'_, T>) -> Result<T, Failure> {
         let known = self.problem.take();
-        let (pause, patience) =
-            if known.is_some() { (RETRY_PAUSE, Duration::ZERO) } else { (Duration::ZERO, BLOCKING_MAX) };
+        let patience = if known.is_some() { Duration::ZERO } else { BLOCKING_MAX };
+        let pause = self.pause;
         let attempt = self.attempt.take().unwrap_or_else(|| {
             let ((sender, receiver), request) = (mpsc::channel(), ask());
             let _task = io::spawn_on(runtime, async move {
@@ -71,7 +73,10 @@ impl<T: Send + 'static> Question<T> {
             });
             receiver
         });
-        let problem = match attempt.recv_timeout(patience).map(|answer| answer.map_err(Failure::from)) {
+        let answer = attempt.recv_timeout(patience);
+        let asked_for = answer.as_ref().ok().and_then(|answer| answer.as_ref().err()?.retry_after());
+        self.pause = asked_for.unwrap_or_default().max(RETRY_PAUSE);
+        let problem = match answer.map(|answer| answer.map_err(Failure::from)) {
             Ok(Err(Failure::Passing(problem))) => problem,
             Ok(answer) => return answer,
             Err(RecvTimeoutError::Disconnected) => "the request to the schema registry has panicked".into(),

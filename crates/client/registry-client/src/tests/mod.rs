@@ -14,7 +14,7 @@ use web_api::{Refusal, Request, Response, Service, StatusCode};
 
 use crate::{RegistryClient, Settings};
 
-/// From `METHOD /path?query` to the status and the body.
+/// From `METHOD /path?query` to the status, and the body or a line with `Retry-After`.
 type Script = fn(&str) -> (u16, String);
 
 struct Scripted {
@@ -51,7 +51,11 @@ impl Service for Scripted {
             let line = format!("{} {}", request.method, request.uri);
             let (status, body) = (self.script)(&line);
             self.requests.lock().push((line, request.header("authorization").map(str::to_owned)));
-            Response::new(StatusCode::from_u16(status).unwrap(), "application/json", body)
+            let status = StatusCode::from_u16(status).unwrap();
+            match body.strip_prefix("Retry-After: ") {
+                Some(pause) => Response::empty(status).with_header("retry-after", pause),
+                None => Response::new(status, "application/json", body),
+            }
         })
     }
 

@@ -2,14 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use schemas::json::{Comments, Json};
 use serde::Deserialize;
 use tokio::time::Instant;
 
 use super::{Scripted, client_of, found, unknown};
 use crate::cache::{Cache, MISS_LIFETIME, MISSES_MAX, Misses};
-use crate::lenient::Lenient;
-use crate::{Encoded, JsonStyle, Part, RegistryClient, RegistryError, SchemaId};
+use crate::{Decoded, Encoded, JsonStyle, Part, RegistryClient, RegistryError, SchemaId};
 
 async fn decode(
     client: &RegistryClient,
@@ -86,13 +84,9 @@ fn serde_reads_quoted_integers_and_exact_decimals() {
         Bare,
         Wrapped(Option<u8>),
     }
-    let json =
-        Json::parse(r#"["9007199254740993",1.10,{"1":"Bare","2":{"Wrapped":null}}]"#, Comments::Refused)
-            .unwrap();
+    let decoded = |json: &str| Decoded { json: json.into(), id: SchemaId::Number(1) };
+    let json = decoded(r#"["9007199254740993",1.10,{"1":"Bare","2":{"Wrapped":null}}]"#);
     let choices = BTreeMap::from([(1, Choice::Bare), (2, Choice::Wrapped(None))]);
-    assert_eq!(
-        Deserialize::deserialize(Lenient(json)).ok(),
-        Some((9_007_199_254_740_993_i64, "1.10".to_owned(), choices))
-    );
-    assert!(u8::deserialize(Lenient(300.into())).is_err());
+    assert_eq!(json.deserialize().ok(), Some((9_007_199_254_740_993_i64, "1.10".to_owned(), choices)));
+    assert!(decoded("300").deserialize::<u8>().is_err());
 }

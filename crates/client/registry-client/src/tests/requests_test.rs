@@ -1,6 +1,6 @@
 //! Several nodes, logins, settings, and the forms of answers.
 
-use super::{Scripted, client_of};
+use super::{Script, Scripted, client_of};
 use crate::{Credentials, Deleted, Deletion, RegistryError, SchemaText, Settings};
 
 #[tokio::test]
@@ -93,4 +93,26 @@ async fn no_reason_of_a_verdict_is_lost() {
         [(Some("A"), "the 'b'", Some("c")), (Some("D"), "e", None), (None, "{errorType:odd}", None)]
     );
     assert_eq!((verdict.is_compatible, verdict.old_version), (false, Some(3)));
+}
+
+#[tokio::test]
+async fn a_request_is_repeated_if_it_can_succeed_and_never_before_the_registry_allows() {
+    let cases: [(Script, _); 6] = [
+        (|_| (425, String::new()), (2, true, None)),
+        (|_| (501, String::new()), (1, false, None)),
+        (|_| (403, String::new()), (1, false, None)),
+        (|_| (403, "Retry-After: 0".into()), (2, true, None)),
+        (|_| (429, "Retry-After: 900".into()), (1, true, Some(900))),
+        (|_| (503, "Retry-After: Fri, 31 Dec 9999 23:59:59 GMT".into()), (1, true, Some(3600))),
+    ];
+    for (script, expected) in cases {
+        let registry = Scripted::start(script);
+        let client = client_of(
+            &registry.url,
+            &[("max.retries", "1"), ("retries.wait.ms", "0"), ("http.read.timeout.ms", "600000")],
+        );
+        let error = client.subjects(Deleted::Hidden).await.unwrap_err();
+        let pause_seconds = error.retry_after().map(|pause| pause.as_secs());
+        assert_eq!((registry.count(), error.is_passing(), pause_seconds), expected, "{error}");
+    }
 }
