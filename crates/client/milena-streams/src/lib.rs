@@ -5,6 +5,7 @@
 //!
 //! #[tokio::main]
 //! async fn main() -> Result<(), BoxError> {
+//!     tracing_subscriber::fmt().with_writer(std::io::stderr).init();
 //!     let app = Builder::new("word-count");
 //!     app.stream(Topic::<(), String>::new("lines"))
 //!         .flat_map_values(|line| line.split_whitespace().map(str::to_lowercase).collect::<Vec<_>>())

@@ -42,11 +42,16 @@ async fn a_tombstone_in_the_changelog_deletes_its_key() -> Outcome {
 }
 
 #[tokio::test]
-async fn the_state_of_a_deleted_changelog_is_wiped() -> Outcome {
+async fn the_state_of_a_deleted_changelog_is_given_up_only_on_request() -> Outcome {
     let fixture = Fixture::new().await?;
     count_to(&fixture, "one", 1).await?;
     fixture.admin.delete_topics(&["app-counts-changelog".into()]).await?;
     fixture.create("app-counts-changelog", 2).await?;
+    for instance in ["empty", "one"] {
+        let error = fixture.connect(word_count(), instance)?.run_to_end().in_time().await.unwrap_err();
+        assert!(error.to_string().contains("app-counts-changelog was created again"), "{error}");
+    }
+    fixture.connect(word_count(), "one")?.set("allow.recreated.topics", true).run_to_end().in_time().await?;
     count_to(&fixture, "one", 1).await?;
     assert_eq!(fixture.results().await?, "a=1");
     Ok(())

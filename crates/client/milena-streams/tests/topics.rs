@@ -1,6 +1,6 @@
 //! Input topics that appear, grow, vanish and return while an application runs.
 
-use client::admin::Effect;
+use client::admin::{Effect, OffsetToCommit};
 use embedded::Api;
 use milena_streams::*;
 
@@ -104,6 +104,41 @@ async fn an_input_that_is_created_again_after_its_task_was_revoked_is_read() -> 
     fixture.send("single", &["a", "b"]).await?;
     fixture.await_values(&instance, "old a b").await?;
     Ok(instance.stop().await?)
+}
+
+#[tokio::test]
+async fn an_offset_of_an_earlier_topic_stops_a_later_run() -> Outcome {
+    let fixture = Fixture::new().await?;
+    fixture.send("lines", &["old"]).await?;
+    let application = fixture.connect(copy(), "one")?;
+    application.clone().run_to_end().in_time().await?;
+    let old = fixture.admin.list_group_offsets("app").await?.into_iter();
+    let old = old.map(|(at, it)| {
+        (at, OffsetToCommit { offset: it.offset, leader_epoch: None, metadata: it.metadata })
+    });
+    fixture.admin.delete_topics(&["lines".into()]).await?;
+    async { while fixture.admin.list_group_offsets("app").await.is_ok_and(|it| !it.is_empty()) {} }
+        .in_time()
+        .await;
+    fixture.create("lines", 2).await?;
+    fixture.send("lines", &["a", "b"]).await?;
+    fixture.admin.alter_group_offsets("app", &old.collect()).await?;
+    let error = application.run_to_end().in_time().await.unwrap_err();
+    assert!(error.to_string().contains("lines-0 is from an earlier topic"), "{error}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_changelog_that_is_created_again_stops_a_running_instance() -> Outcome {
+    let fixture = Fixture::new().await?;
+    fixture.create("in-one", 1).await?;
+    fixture.send("in-one", &["a"]).await?;
+    let instance = start(&fixture, "classic", counts_by_pattern()).await?;
+    fixture.await_values(&instance, "1").await?;
+    fixture.admin.delete_topics(&["app-counts-changelog".into()]).await?;
+    let error = instance.stopped().in_time().await.unwrap_err();
+    assert!(error.to_string().contains("app-counts-changelog was created again"), "{error}");
+    Ok(())
 }
 
 fn counts_by_pattern() -> Builder {

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use client::ClientError;
 use client::consumer::{Consumer, IsolationLevel};
 use tokio::time::timeout;
-use topology::TaskError;
-use topology::runtime::{Destination, GlobalTask, Keyspace, Output, RawRecord, SendError};
+use topology::runtime::{Destination, Dropped, GlobalTask, Keyspace, Output, RawRecord, SendError};
 use types::{Offset, PartitionIndex, TopicName, TopicPartition};
 
 use crate::cluster;
 use crate::error::StreamsError;
 use crate::fetched::Fetched;
+use crate::metrics::log_drop;
 use crate::rules::bounded::PartitionOffsets;
 use crate::shared::{Phase, Shared, TICK, pause_until};
 use crate::state::Freshness;
@@ -109,6 +109,11 @@ impl Globals<'_> {
                 *partitions += 1;
             }
         }
+        let mut drops = shared.global_drops.lock();
+        drops.clear();
+        for (reason, count) in self.stores.iter().flat_map(|(.., task)| task.drops()) {
+            *drops.entry(*reason).or_default() += count;
+        }
         Ok(())
     }
 }
@@ -142,7 +147,7 @@ impl Output for NoOutput<'_> {
         self.0.wait_for_codec(attempts)
     }
 
-    fn skipped(&mut self, error: &TaskError) {
-        tracing::warn!(%error, "the global store continues without the record");
+    fn dropped(&mut self, record: &Dropped<'_>) {
+        log_drop(record);
     }
 }

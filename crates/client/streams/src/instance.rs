@@ -56,7 +56,8 @@ impl Instance {
 
     /// What the workers and tasks are doing, and why tasks wait.
     pub fn metrics(&self) -> Metrics {
-        Metrics { workers: self.shared().reports.borrow().clone() }
+        let workers = self.shared().reports.borrow().clone();
+        Metrics { workers, dropped_by_global_stores: self.shared().global_drops.lock().clone() }
     }
 
     /// Commits, closes the tasks, leaves the group, and frees the state directory. It waits at most 30 seconds for

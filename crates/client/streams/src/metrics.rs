@@ -5,7 +5,7 @@ use std::fmt;
 
 use metrics::{Metric, Page, Unit};
 use topology::DropReason;
-use topology::runtime::TaskId;
+use topology::runtime::{Dropped, TaskId};
 use types::TopicPartition;
 
 use crate::rules::lifecycle::Role;
@@ -16,6 +16,8 @@ use crate::rules::lifecycle::Role;
 pub struct Metrics {
     /// One entry for each of `num.stream.threads`.
     pub workers: Vec<WorkerMetrics>,
+    /// The numbers of records that the global stores have dropped.
+    pub dropped_by_global_stores: BTreeMap<DropReason, u64>,
 }
 
 /// A thread that processes records.
@@ -162,6 +164,9 @@ impl Metrics {
                 }
             }
         }
+        for (reason, count) in &self.dropped_by_global_stores {
+            page.add(&DROPPED, &["GlobalStreamThread", "global", &format!("{reason:?}")], *count);
+        }
         page.into_text()
     }
 }
@@ -169,4 +174,16 @@ impl Metrics {
 /// The name of a worker in metrics and client ids, as in Java.
 pub(crate) fn thread_name(index: usize) -> String {
     format!("StreamThread-{}", index + 1)
+}
+
+/// Outdated updates are the ordinary work of a join, and no loss.
+pub(crate) fn log_drop(record: &Dropped<'_>) {
+    match record.reason {
+        DropReason::Outdated => {
+            tracing::info!(task = %record.task, total = record.total, cause = %record, "an update is ignored")
+        }
+        _ => {
+            tracing::warn!(task = %record.task, total = record.total, cause = %record, "a record is dropped")
+        }
+    }
 }

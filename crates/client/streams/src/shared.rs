@@ -1,5 +1,6 @@
 //! What the threads of an instance share.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use client::group::streams::EndpointPartitions;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use topology::runtime::TaskId;
-use topology::{Subtopology, Topology};
+use topology::{DropReason, Subtopology, Topology};
 use types::{Mutex, TopicName};
 
 use crate::error::{Fault, StreamsError};
@@ -56,6 +57,7 @@ pub(crate) struct Shared {
     pub failure: Mutex<Option<StreamsError>>,
     /// The latest report of each worker.
     pub reports: watch::Sender<Vec<WorkerMetrics>>,
+    pub global_drops: Mutex<BTreeMap<DropReason, u64>>,
     pub endpoints: Mutex<Arc<[EndpointPartitions]>>,
     /// Committed offsets of repartition topics, before which records can be deleted.
     pub purgeable: Mutex<PartitionOffsets>,

@@ -137,6 +137,6 @@ pub(crate) fn has_patterns(topology: &Topology) -> bool {
 
 /// A transient error for a topic that is gone, or has another id.
 pub(crate) fn deleted(topic: &str) -> ClientError {
-    let message = Some("the topic was deleted while a task was reading it".into());
+    let message = Some("the topic was deleted while a task was using it".into());
     ClientError::Topic { subject: topic.to_owned(), code: ErrorCode::UnknownTopicOrPartition, message }
 }

@@ -51,7 +51,8 @@ impl Builder {
     }
 
     /// Sets what happens to output that cannot be encoded, or that the producer or a broker refuses. By default, the
-    /// application stops. A refused changelog record always stops it. Dead letters cost a copy of each input record.
+    /// application stops. It also applies to a row that a store or its changelog cannot take, which then keeps its old value.
+    /// Dead letters cost a copy of each input record.
     #[track_caller]
     pub fn on_producing_error(&self, policy: OnError) -> &Self {
         self.on_error(Stage::Producing, policy)

@@ -16,7 +16,8 @@ pub(crate) type Line = &'static Location<'static>;
 /// The result of a step of a task.
 pub(crate) type Flow<T = ()> = Result<T, Halt>;
 
-/// The task has failed, and has kept the cause. Pass it on with `?`; the task also stops if it is ignored.
+/// The task has failed, or its policy has skipped a row that a store refuses. Pass it on with `?`: the task has kept the cause, and
+/// a failed task also stops if it is ignored.
 #[derive(Debug, thiserror::Error)]
 #[error("the task has stopped")]
 #[non_exhaustive]
@@ -43,7 +44,7 @@ pub enum Stage {
     Decoding,
     /// A closure or a processor, which has returned an error.
     Processing,
-    /// Encoding or sending an output record.
+    /// Encoding or sending an output record, or a row of a store.
     Producing,
     /// Reading a batch of input, or the metadata of an offset. The task always stops.
     Reading,

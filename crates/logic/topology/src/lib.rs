@@ -74,7 +74,7 @@ pub use windowed_store::{
 
 /// What runtimes and storage engines need, and applications do not.
 pub mod runtime {
-    pub use crate::engine::{Output, SendError, TaskId, TaskSettings, partition_of};
+    pub use crate::engine::{Dropped, Output, SendError, TaskId, TaskSettings, partition_of};
     pub use crate::graph::{Destination, SourceRows, StoreDescription};
     pub use crate::outline::examine;
     pub use crate::record::{OwnedRecord, RawRecord};
@@ -82,5 +82,7 @@ pub mod runtime {
         Checkpoint, Direction, KEY_BYTES_MAX, Keyspace, LAYOUT_VERSION, MemoryKeyspace, Restorer, Row,
         VALUE_BYTES_MAX, Visit, Write,
     };
-    pub use crate::task::{Batch, Buffered, GlobalTask, InputOffset, Progress, Task, Wait, has_open_calls};
+    pub use crate::task::{
+        Batch, Buffered, GlobalTask, InputOffset, Progress, Stamp, Task, Wait, has_open_calls,
+    };
 }

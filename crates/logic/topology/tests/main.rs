@@ -7,6 +7,7 @@ mod joins;
 mod outlines;
 mod patterns;
 mod programs;
+mod refused_rows;
 mod sources;
 mod tables;
 mod tasks;

@@ -29,9 +29,9 @@ impl Batch for Times {
     }
 }
 
-/// The times of the sent records.
+/// The times of the sent records, and the reports of drops.
 #[derive(Default)]
-struct Sent(Vec<i64>);
+struct Sent(Vec<i64>, Vec<String>);
 
 impl Output for Sent {
     fn partitions(&mut self, _: &Destination) -> Result<i32, SendError> {
@@ -52,8 +52,8 @@ impl Output for Sent {
         true
     }
 
-    fn skipped(&mut self, error: &TaskError) {
-        panic!("{error}");
+    fn dropped(&mut self, record: &Dropped<'_>) {
+        self.1.push(format!("{}: {record}", record.total));
     }
 }
 
@@ -163,5 +163,71 @@ fn stores_are_restored_on_other_threads_and_wiped_alone() -> Result<(), BoxError
     assert_eq!([restorer(0).checkpoint()?, restorer(1).checkpoint()?], [None, Some(checkpoint)]);
     let rows = |name| KeyValueView::<String, String>::open(&topology, name, vec![keyspace.clone()])?.all();
     assert_eq!([rows("a")?, rows("b")?], [vec![], vec![("k".into(), "v".into())]]);
+    Ok(())
+}
+
+/// Counts in windows of 3 seconds, whose time runs on after 3 idle seconds.
+fn windows() -> (Task, Sent) {
+    let app = Builder::new("app");
+    let size = std::time::Duration::from_secs(3);
+    app.advance_when_idle(size);
+    let windows = app.stream::<String, String>("a").group_by_key().window(Tumbling::of(size).emit_on_close());
+    windows.count(Store::new("counts").without_changelog()).to("out");
+    let topology = app.build().expect("no mistakes");
+    let task =
+        Task::new(&topology, TaskId::default(), Arc::new(MemoryKeyspace::default()), TaskSettings::default());
+    (task.expect("one subtopology"), Sent::default())
+}
+
+#[test]
+fn drops_are_reported_at_a_limited_rate_with_their_total() -> Result<(), TaskError> {
+    let (mut task, mut sent) = windows();
+    task.push(0, Box::new(Times(&[9000, 1, 2, 3, 4], 0)));
+    for now_ms in [0, 0, 1, 9999, 10_000] {
+        task.process(&mut sent, now_ms, 1)?;
+    }
+    assert_eq!(
+        sent.1,
+        [
+            "1: too late, 8999 ms behind the newest input of the task (topic a, partition 0, offset 1)",
+            "4: too late, 8996 ms behind the newest input of the task (topic a, partition 0, offset 4)"
+        ]
+    );
+    Ok(())
+}
+
+#[test]
+fn a_pause_of_the_process_is_no_idle_time() -> Result<(), TaskError> {
+    let (mut task, mut sent) = windows();
+    task.set_lag(0, Some(0));
+    task.push(0, Box::new(Times(&[7], 0)));
+    let mut results_at = |now_ms, confirmed_ms| {
+        task.confirm_quiet(confirmed_ms);
+        task.process(&mut sent, now_ms, 9).map(|_| sent.0.len())
+    };
+    assert_eq!([results_at(0, 0)?, results_at(60_000, 0)?], [0, 0]);
+    for now_ms in (60_000..65_000).step_by(500) {
+        assert_eq!(results_at(now_ms, now_ms)?, 0);
+    }
+    assert_eq!(results_at(65_000, 65_000)?, 1);
+    Ok(())
+}
+
+#[test]
+fn a_stamp_speaks_only_about_its_own_place_and_offset() -> Result<(), TaskError> {
+    let stamp = |place, id| Stamp::new("input", place, &[Uuid::from_bytes([id; 16])]);
+    let commit = |before: &str, stamps| {
+        let (mut task, mut sent) = windows();
+        task.resume(0, Offset(5), before)?;
+        task.stamp(0, stamps);
+        task.prepare_commit(&mut sent, 0).map(|mut offsets| offsets.remove(0).metadata)
+    };
+    let unstamped = commit("", Vec::new())?;
+    let stamped = commit(&unstamped, vec![stamp("here", 1)])?;
+    let cases = [("here", 2, 5), ("here", 1, 5), ("mirror", 2, 5), ("here", 2, 6)];
+    let found = cases.map(|(place, id, at)| stamp(place, id).contradicts(Offset(at), &stamped));
+    assert_eq!(found, [true, false, false, false]);
+    assert!(!stamp("here", 2).contradicts(Offset(5), &unstamped));
+    assert_eq!(commit(&stamped, Vec::new())?, unstamped);
     Ok(())
 }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use tokio::sync::{mpsc, oneshot, watch};
 use topology::runtime::{Checkpoint, TaskId};
-use types::{Offset, TopicPartition};
+use types::{Offset, TopicName, TopicPartition, Uuid};
 
 use crate::rules::bounded::PartitionOffsets;
 use crate::rules::lifecycle::Role;
@@ -53,6 +53,11 @@ impl Restores {
 }
 
 impl Restored {
+    /// The changelogs with their ids, by name.
+    pub fn topics(&self) -> impl Iterator<Item = (TopicName, Uuid)> {
+        self.checkpoints.iter().map(|(changelog, at)| (changelog.topic.clone(), at.topic_id))
+    }
+
     /// The task has committed the records of a changelog before `end`. Returns the new checkpoint.
     pub fn advance(&mut self, changelog: &TopicPartition, end: Offset) -> Option<Checkpoint> {
         let checkpoint = self.checkpoints.get_mut(changelog)?;

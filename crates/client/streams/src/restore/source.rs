@@ -46,7 +46,7 @@ impl SourceCopy {
         end: Offset,
     ) -> Result<Offset, ClientError> {
         if let records @ 1.. = self.rows.take_skipped() {
-            tracing::warn!(%partition, records, before = %taken, "the restore skips undecodable records");
+            tracing::warn!(%partition, records, before = %taken, "the restore skips the records that the table has skipped");
         }
         let next = taken.min(self.limit);
         if next < end {

@@ -3,6 +3,7 @@
 pub(crate) mod assignor;
 pub(crate) mod bounded;
 pub(crate) mod budget;
+pub(crate) mod changelog_limits;
 pub(crate) mod commit;
 pub(crate) mod holding;
 pub(crate) mod layout;

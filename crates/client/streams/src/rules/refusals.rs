@@ -8,6 +8,8 @@ use std::collections::VecDeque;
 use client::ClientError;
 use types::ErrorCode;
 
+use super::changelog_limits::ChangelogLimits;
+
 /// So many records take about as long to send alone as another return to the last commit.
 const FEW: usize = 256;
 /// How many refused records are remembered.
@@ -23,6 +25,7 @@ pub(crate) struct Refusals {
     sends_alone: bool,
     /// The hashes of records that were refused alone. A transaction can succeed only without them.
     known: VecDeque<(u64, ClientError)>,
+    pub changelogs: ChangelogLimits,
 }
 
 /// Whether a broker objects to a record, and would take others.
@@ -60,7 +63,7 @@ impl Refusals {
     pub fn committed(&mut self) {
         self.suspects = self.suspects.saturating_sub(self.sent);
         if !self.is_searching() {
-            *self = Self::default();
+            *self = Self { changelogs: std::mem::take(&mut self.changelogs), ..Self::default() };
         }
     }
 }

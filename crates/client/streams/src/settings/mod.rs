@@ -39,6 +39,7 @@ pub(crate) struct Settings {
     pub idle_ms_max: i64,
     pub task_timeout: Duration,
     pub purge_interval: Duration,
+    pub allows_recreated_topics: bool,
     pub replication_factor: i16,
     pub topic_configs: BTreeMap<String, String>,
     pub endpoint: Option<(String, u16)>,
@@ -79,6 +80,9 @@ impl Settings {
             idle_ms_max: values.number("max.task.idle.ms", 0, -1..=i64::MAX)?,
             task_timeout: values.millis("task.timeout.ms", 300_000)?,
             purge_interval: values.millis("repartition.purge.interval.ms", 30_000)?,
+            allows_recreated_topics: values
+                .parsed("allow.recreated.topics", "true or false", |text| text.parse().ok())?
+                .unwrap_or(false),
             replication_factor: values.number("replication.factor", -1, -1..=i16::MAX.into())? as i16,
             topic_configs: values.prefixed("topic."),
             endpoint: values.parsed("application.server", "HOST:PORT", endpoint)?,

@@ -73,6 +73,7 @@ pub(super) fn prepare(launch: Launch) -> Result<(Runtime, Arc<Shared>, Identity)
         phase: watch::Sender::new(Phase::Loading),
         failure: Mutex::default(),
         reports: watch::Sender::new(vec![WorkerMetrics::default(); workers]),
+        global_drops: Mutex::default(),
         endpoints: Mutex::default(),
         purgeable: Mutex::default(),
     };

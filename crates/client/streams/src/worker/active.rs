@@ -8,6 +8,7 @@ use tokio::time::Instant;
 use topology::runtime::{Buffered, InputOffset, MemoryKeyspace, Output, Task, TaskId, TaskSettings, Wait};
 use types::{Offset, TopicPartition, Uuid};
 
+use super::continuity::Continuity;
 use super::opening::Opened;
 use crate::error::Fault;
 use crate::metrics::{TaskMetrics, Waiting};
@@ -21,8 +22,9 @@ pub(super) struct Active {
     pub task: Task,
     /// The inputs whose partitions exist.
     pub inputs: Vec<Input>,
+    pub continuity: Continuity,
     state: Option<Restored>,
-    /// Whether an offset was reset. It is committed, so that a restart does not reset it to a later one.
+    /// Whether an offset was reset, or a new topic was accepted. That is committed, so that a restart does not decide again.
     has_new_start: bool,
     is_bounded: bool,
     wait: Option<Wait>,
@@ -49,12 +51,21 @@ impl Active {
         id: TaskId,
         Opened { state, starts }: Opened,
         settings: TaskSettings,
-    ) -> Self {
+    ) -> Result<Self, Fault> {
+        let continuity = Continuity::of(shared, id, state.as_ref());
+        let gap = continuity.check(&starts).err();
+        match &gap {
+            Some(error) if !shared.settings.allows_recreated_topics => return Err(error.clone().into()),
+            Some(_) => tracing::warn!(task = %id, "the task continues with a topic that was created again"),
+            None => {}
+        }
         let keyspace = match &state {
             Some(state) => state.lease.keyspace(),
             None => Arc::new(MemoryKeyspace::default()),
         };
         let mut task = Task::new(&shared.topology, id, keyspace, settings).expect("assignments are checked");
+        // No time is idle before a broker has confirmed it.
+        task.confirm_quiet(0);
         // A pattern, and a topic with too few partitions, have nothing to read.
         (0..task.inputs().count()).for_each(|index| task.stop_at(index, Offset(0)));
         let (inner, mut inputs) = (inner_topics(&shared.topology), Vec::new());
@@ -64,6 +75,7 @@ impl Active {
             let ends = shared.outer_ends.as_ref().filter(|_| !inner.contains(&partition.topic));
             let end = ends.map_or(Offset(i64::MAX), |ends| ends.get(&partition).copied().unwrap_or_default());
             task.stop_at(index, end);
+            task.stamp(index, continuity.stamps(start));
             if let Err(error) = task.resume(index, start.offset, &start.metadata) {
                 tracing::warn!(%error, "the task continues without its stream time");
             }
@@ -83,17 +95,18 @@ impl Active {
             });
             state.lease.serve_queries(Role::Active);
         }
-        let has_new_start = starts.iter().any(|start| !start.is_committed);
-        Self {
+        let has_new_start = gap.is_some() || starts.iter().any(|start| !start.is_committed());
+        Ok(Self {
             task,
             inputs,
+            continuity,
             state,
             has_new_start,
             is_bounded: shared.outer_ends.is_some(),
             wait: None,
             turn_records_max: 1,
             processed: 0,
-        }
+        })
     }
 
     /// Processes some records. Returns how long the task can do without another turn if no records arrive.

@@ -6,12 +6,14 @@
 
 mod active;
 mod bell;
+mod continuity;
 mod copartition;
 mod deliveries;
 mod inputs;
 mod limits;
 mod membership;
 mod opening;
+mod quiet;
 mod session;
 mod sink;
 mod starts;

@@ -58,7 +58,7 @@ async fn without_stale_stores(shared: Arc<Shared>, id: TaskId, opened: Opened) -
     let start = |it: &Start| InputStart {
         partition: it.partition.clone(),
         offset: it.offset,
-        is_committed: it.is_committed,
+        is_committed: it.is_committed(),
     };
     let starts: Vec<_> = opened.starts.iter().map(start).collect();
     let empty = move || {

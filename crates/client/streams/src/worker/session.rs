@@ -11,6 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use super::active::Active;
 use super::bell::Bell;
+use super::quiet::Quiet;
 use super::sink::Sink;
 use super::tasks::Tasks;
 use super::writer::Writer;
@@ -29,6 +30,7 @@ pub(super) struct Session<'a> {
     news: watch::Receiver<GroupView>,
     view: GroupView,
     tasks: Tasks<'a>,
+    quiet: Quiet,
     bell: Arc<Bell>,
     failures: &'a mut Patience,
     missing_topics: Patience,
@@ -46,6 +48,7 @@ impl<'a> Session<'a> {
             news: member.view(),
             view: GroupView::default(),
             tasks: Tasks::new(worker, bell.clone().into()),
+            quiet: Quiet::default(),
             bell,
             failures,
             missing_topics: Patience::default(),
@@ -207,6 +210,7 @@ impl<'a> Session<'a> {
         self.member.poll();
         self.check_group()?;
         self.tasks.check_topics()?;
+        self.quiet.confirm(&self.tasks.inputs, &mut self.tasks.running);
         self.tasks.running.values_mut().try_for_each(Active::renew_freshness)?;
         let is_ready = membership::is_assigned(&self.view) && self.tasks.all_run();
         let is_at_rest =

@@ -9,8 +9,9 @@ use client::consumer::Offsets;
 use client::producer::{Delivery, HeaderRef, ProducerRecord};
 use client::{AutoCreate, ClientError, NetworkClient};
 use record::BatchBuilder;
-use topology::TaskError;
-use topology::runtime::{Destination, Output, RawRecord, SendError};
+use tokio::time::Instant;
+use topology::BoxError;
+use topology::runtime::{Destination, Dropped, Output, RawRecord, SendError};
 use types::{ErrorCode, PartitionIndex, TopicName};
 
 use super::Worker;
@@ -19,10 +20,12 @@ use super::deliveries::{Deliveries, slot};
 use super::writer::{Writer, Writes};
 use crate::error::Fault;
 use crate::group::Member;
-use crate::metrics::Waiting;
+use crate::metrics::{Waiting, log_drop};
 use crate::rules::bounded::PartitionOffsets;
+use crate::rules::changelog_limits::Measures;
 use crate::rules::lifecycle::Role;
 use crate::rules::refusals::{Refusals, is_refusal};
+use crate::rules::topics::own_changelogs;
 use crate::shared::Shared;
 
 pub(super) struct Sink<'a> {
@@ -81,8 +84,39 @@ impl<'a> Sink<'a> {
         at_once(sent.as_mut(), Waker::noop()).unwrap_or_else(|| self.shared.block_on(sent)?)
     }
 
+    /// Fails if the record is too large. The producer would refuse it too, but only together with its transaction.
+    #[inline]
+    fn measure(
+        &self,
+        to: &Destination,
+        record: &RawRecord<'_>,
+        headers: &[HeaderRef<'_>],
+    ) -> Result<Measures, BoxError> {
+        let config = &self.shared.settings.clients.producer.1;
+        let size = BatchBuilder::record_size(i64::MAX, i32::MAX, record.key, record.value, headers);
+        let limit = config.max_request_size.min(config.buffer_memory);
+        if size > limit {
+            return Err(format!("{}: {}", to.topic, ClientError::RecordTooLarge { size, limit }).into());
+        }
+        Ok(Measures { bytes: size, timestamp: record.timestamp })
+    }
+
+    /// Whether a refusal shows a new limit of a changelog. The store already has the row, so the worker has to repeat its work.
+    fn learn(&mut self, topic: &str, record: Measures, error: &ClientError) -> bool {
+        let mut changelogs = self.shared.topology.describe().subtopologies.iter().flat_map(own_changelogs);
+        changelogs.any(|changelog| *changelog.name == *topic)
+            && self.refusals.changelogs.learn(
+                topic,
+                record,
+                error,
+                Instant::now(),
+                io::Clock::System.now_ms(),
+            )
+    }
+
     #[cold]
-    fn send_alone(&mut self, record: ProducerRecord<'_>) -> Result<Delivery, SendError> {
+    fn send_alone(&mut self, record: ProducerRecord<'_>, measures: Measures) -> Result<Delivery, SendError> {
+        let topic = record.topic;
         let hash = hash_of(&record);
         if let Some(error) = self.refusals.known(hash) {
             return Err(SendError::Refused(error.clone().into()));
@@ -90,7 +124,7 @@ impl<'a> Sink<'a> {
         let delivery = self.append(record)?;
         self.shared.block_on(self.writes.flush())?;
         let Err(error) = self.shared.block_on(delivery.clone().wait())? else { return Ok(delivery) };
-        if is_refusal(&error) {
+        if is_refusal(&error) && !self.learn(topic, measures, &error) {
             self.refusals.found(hash, error.clone());
             if !self.writes.are_atomic() {
                 return Err(SendError::Refused(error.into()));
@@ -141,21 +175,15 @@ impl Output for Sink<'_> {
     ) -> Result<(), SendError> {
         let topic = self.topic(to)?;
         let (key, value, timestamp) = (record.key, record.value, Some(record.timestamp));
-        let headers = &Vec::from_iter(
-            record.headers.iter().map(|it| HeaderRef { key: &it.key, value: it.value.as_deref() }),
-        );
-        // The producer would refuse the record too, but only together with its transaction.
-        let config = &self.shared.settings.clients.producer.1;
-        let size = BatchBuilder::record_size(i64::MAX, i32::MAX, key, value, headers);
-        let limit = config.max_request_size.min(config.buffer_memory);
-        if size > limit {
-            let error = ClientError::RecordTooLarge { size, limit };
-            return Err(SendError::Refused(format!("{}: {error}", to.topic).into()));
-        }
+        let headers = &headers_of(record);
+        let measures = self.measure(to, record, headers).map_err(SendError::Refused)?;
         let record = ProducerRecord { topic: &to.topic, partition, timestamp, key, value, headers };
         self.refusals.sent += 1;
-        let delivery =
-            if self.refusals.sends_alone() { self.send_alone(record)? } else { self.append(record)? };
+        let delivery = if self.refusals.sends_alone() {
+            self.send_alone(record, measures)?
+        } else {
+            self.append(record)?
+        };
         self.deliveries.add(topic.number, partition, delivery);
         Ok(())
     }
@@ -169,9 +197,20 @@ impl Output for Sink<'_> {
         self.shared.wait_for_codec(attempts)
     }
 
-    fn skipped(&mut self, error: &TaskError) {
-        tracing::warn!(%error, "the task continues without the record");
+    fn admit(&self, changelog: &Destination, record: &RawRecord<'_>) -> Result<(), BoxError> {
+        let measures = self.measure(changelog, record, &headers_of(record))?;
+        let objection = self.refusals.changelogs.objection(&changelog.topic, measures, Instant::now);
+        objection.map_or(Ok(()), |error| Err(error.clone().into()))
     }
+
+    fn dropped(&mut self, record: &Dropped<'_>) {
+        log_drop(record);
+    }
+}
+
+#[inline]
+fn headers_of<'a>(record: &'a RawRecord<'_>) -> Vec<HeaderRef<'a>> {
+    record.headers.iter().map(|it| HeaderRef { key: &it.key, value: it.value.as_deref() }).collect()
 }
 
 fn hash_of(record: &ProducerRecord<'_>) -> u64 {

@@ -15,7 +15,14 @@ pub(super) struct Start {
     pub topic_id: Uuid,
     pub offset: Offset,
     pub metadata: String,
-    pub is_committed: bool,
+    /// The offset that has this metadata.
+    pub committed: Option<Offset>,
+}
+
+impl Start {
+    pub fn is_committed(&self) -> bool {
+        self.committed == Some(self.offset)
+    }
 }
 
 /// Fails with a transient error while a topic is missing, or none has the partition: only offsets fence a task.
@@ -54,8 +61,10 @@ async fn start(
     let extent = cluster::extent(&shared.admin, &partition).await?;
     let (committed, metadata) = committed.map(|it| (Some(it.offset), it.metadata)).unwrap_or_default();
     if let Some(offset) = committed.filter(|offset| extent.contains(*offset)) {
-        return Ok(Start { partition, topic_id, offset, metadata, is_committed: true });
+        return Ok(Start { partition, topic_id, offset, metadata, committed });
     }
+    // A repartition topic may have been created again, and must not be purged up to an offset of the old one.
+    shared.purgeable.lock().remove(&partition);
     let offset = match reset_of(shared, &partition.topic) {
         OffsetReset::Earliest => Some(extent.start),
         OffsetReset::Latest => {
@@ -71,7 +80,7 @@ async fn start(
     if let Some(committed) = committed {
         tracing::warn!(%partition, %committed, %offset, "the committed offset does not exist, and is reset");
     }
-    Ok(Start { partition, topic_id, offset, metadata, is_committed: false })
+    Ok(Start { partition, topic_id, offset, metadata, committed })
 }
 
 fn reset_of(shared: &Shared, topic: &str) -> OffsetReset {

@@ -9,6 +9,7 @@ use client::admin::StreamsAssignment;
 use io::TaskSet;
 use tokio::sync::watch;
 use topology::runtime::{TaskId, TaskSettings};
+use types::{TopicName, Uuid};
 
 use super::Worker;
 use super::active::Active;
@@ -53,7 +54,8 @@ impl<'a> Tasks<'a> {
         self.roles.retain(|id, _| !self.outdated.contains(id));
         let [to_close, to_open] = lifecycle::changes(&self.roles, &roles);
         for id in to_close.into_iter().chain(self.outdated.drain(..)) {
-            tracing::info!(task = %id, "the task is closed");
+            let dropped = self.running.get(&id).map(|active| active.task.drops()).filter(|it| !it.is_empty());
+            tracing::info!(task = %id, dropped = dropped.map(tracing::field::debug), "the task is closed");
             self.opening.remove(&id);
             if let Some(active) = self.running.remove(&id) {
                 self.inputs.remove(id)?;
@@ -80,7 +82,8 @@ impl<'a> Tasks<'a> {
         {
             self.opening.remove(&id);
             let shared = &self.worker.shared;
-            let mut active = Active::new(shared, id, opened.map_err(StreamsError::system)??, self.settings());
+            let mut active =
+                Active::new(shared, id, opened.map_err(StreamsError::system)??, self.settings())?;
             active.task.set_waker(self.waker.clone());
             if !shared.topology.describe().global_stores.is_empty() {
                 active.task.read_globals(&shared.states.database().global_keyspace()?);
@@ -92,14 +95,19 @@ impl<'a> Tasks<'a> {
         Ok(())
     }
 
-    /// Finds the outdated tasks. Fails if an input is deleted, because its offset cannot be committed.
+    /// Finds the outdated tasks. Fails if an input is deleted, because its offset cannot be committed, or a changelog is replaced.
     pub fn check_topics(&mut self) -> Result<(), ClientError> {
         if !self.topics.has_changed().unwrap_or(false) {
             return Ok(());
         }
         let known = self.topics.borrow_and_update().clone();
         self.outdated.clear();
-        for (id, Active { inputs, .. }) in &self.running {
+        for (id, Active { inputs, continuity, .. }) in &self.running {
+            let is_replaced =
+                |(name, id): &&(TopicName, Uuid)| known.get(name).is_some_and(|topic| topic.id != *id);
+            if let Some((name, _)) = continuity.changelogs.iter().find(is_replaced) {
+                return Err(deleted(name));
+            }
             for input in inputs {
                 let topic = known.get(&input.partition.topic).filter(|topic| topic.id == input.topic_id);
                 topic.ok_or_else(|| deleted(&input.partition.topic))?;

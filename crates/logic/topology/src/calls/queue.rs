@@ -148,9 +148,13 @@ impl Hooks for Queue {
     fn before_commit(&self, cx: &mut Context<'_>) -> Flow {
         let mut saved = self.saved.borrow_mut();
         saved.prepare_commit();
-        for entry in self.entries.borrow_mut().iter_mut().filter(|entry| entry.number.is_none()) {
-            entry.number = Some(cx.with(entry.current.clone(), |cx| saved.save(cx, &*entry.attempts.call))?);
+        let mut entries = self.entries.borrow_mut();
+        for entry in entries.iter_mut().filter(|entry| entry.number.is_none()) {
+            entry.number = cx.with(entry.current.clone(), |cx| saved.save(cx, &*entry.attempts.call)).ok();
+            cx.alive()?;
         }
+        // The policy has skipped the calls that the store has refused.
+        entries.retain(|entry| entry.number.is_some());
         Ok(())
     }
 

@@ -82,7 +82,6 @@ impl Saved {
     /// Saves the call of the current record, and returns its number.
     pub fn save(&mut self, cx: &mut Context<'_>, call: &dyn Call) -> Flow<i64> {
         let number = cx.check(self.last_saved.get().checked_add(1).ok_or_else(corrupt))?;
-        self.last_saved.set(number);
         let source = cx.task.current.source.as_ref().map(|source| {
             let current = Current { headers: source.headers.clone(), ..Current::default() };
             encode(&current, [source.key.as_deref(), source.value.as_deref()], source.timestamp)
@@ -90,7 +89,9 @@ impl Saved {
         self.write(cx, number, SOURCE, source.as_deref())?;
         let [key, value] = call.encode(cx)?;
         let bytes = encode(&cx.task.current, [key.as_deref(), value.as_deref()], 0);
-        self.write(cx, number, CALL, Some(&bytes)).map(|()| number)
+        self.write(cx, number, CALL, Some(&bytes))?;
+        self.last_saved.set(number);
+        Ok(number)
     }
 
     pub fn finish(&mut self, number: i64) {
@@ -113,10 +114,11 @@ impl Saved {
     fn write(&self, cx: &mut Context<'_>, number: i64, part: u8, value: Option<&[u8]>) -> Flow {
         let mut key = [part; 9];
         key[..8].copy_from_slice(&number.to_be_bytes());
-        if value.is_none() && cx.local(self.store, |local| Ok(local.get(&key)?.is_none()))? {
-            return Ok(());
+        match value {
+            Some(_) => cx.write(self.store, &RawRecord::new(Some(&key), value, cx.now_ms)),
+            None if cx.local(self.store, |local| Ok(local.get(&key)?.is_none()))? => Ok(()),
+            None => cx.forget(self.store, &key, cx.now_ms),
         }
-        cx.write(self.store, &RawRecord::new(Some(&key), value, cx.now_ms))
     }
 }
 

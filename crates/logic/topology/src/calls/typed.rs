@@ -92,8 +92,8 @@ impl<K: 'static, V: 'static, W> Call for Typed<K, V, W> {
     fn encode(&self, cx: &mut Context<'_>) -> Flow<[Option<Vec<u8>>; 2]> {
         let store = &self.caller.store;
         Ok([
-            cx.code(store.id, Part::Key, |place| store.key.to_vec(&self.key, place))?,
-            cx.code(store.id, Part::Value, |place| store.value.to_vec(&self.value, place))?,
+            cx.encode(store.id, Part::Key, |place| store.key.to_vec(&self.key, place))?,
+            cx.encode(store.id, Part::Value, |place| store.value.to_vec(&self.value, place))?,
         ])
     }
 }

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use typed_json::{Spelling, Written};
 use types::Uuid;
 
 use super::{Codec, CodecError, Place};
@@ -77,20 +78,30 @@ fn parse_uuid(text: &str) -> Result<Uuid, CodecError> {
         .ok_or_else(|| CodecError::invalid("expected a UUID"))
 }
 
-/// JSON, for each type with serde's traits.
+/// JSON, for each type with serde's traits. As in Jackson, a float that is not finite is `"NaN"`, `"Infinity"` or `"-Infinity"`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Json;
 
 impl<T: Serialize + DeserializeOwned> Codec<T> for Json {
-    fn encode(&self, value: &T, out: &mut Vec<u8>, _: &mut Place<'_>) -> Result<(), CodecError> {
-        serde_json::to_writer(out, value).map_err(CodecError::invalid)
+    fn encode(&self, value: &T, out: &mut Vec<u8>, place: &mut Place<'_>) -> Result<(), CodecError> {
+        let start = out.len();
+        match typed_json::write(value, out).map_err(CodecError::invalid)? {
+            Written::Plain => Ok(()),
+            // A row that cannot be read would stop the task at each later record of its key.
+            Written::Unusual => self.decode(&out[start..], place).map(drop::<T>),
+        }
     }
 
     fn decode(&self, bytes: &[u8], _: &Place<'_>) -> Result<T, CodecError> {
         // One check of the whole text is faster than one for each string in it.
-        str::from_utf8(bytes)
-            .map_or_else(|_| serde_json::from_slice(bytes), serde_json::from_str)
-            .map_err(CodecError::invalid)
+        let Ok(text) = str::from_utf8(bytes) else {
+            return serde_json::from_slice(bytes).map_err(CodecError::invalid);
+        };
+        serde_json::from_str(text).or_else(|error| {
+            let has_quoted_float = text.contains("NaN\"") || text.contains("Infinity\"");
+            let value = has_quoted_float.then(|| typed_json::read(text, &[], Spelling::Strict));
+            value.unwrap_or(Err(error)).map_err(CodecError::invalid)
+        })
     }
 }
 

@@ -1,39 +1,18 @@
-//! Dropped records, error policies and dead letters.
+//! Error policies and dead letters.
 
 use std::error::Error;
 
 use types::TopicPartition;
 
-use super::Context;
+use super::{Context, DropReason, SendError};
 use crate::error::{BoxError, Flow, Halt, Line, OnError, Stage, StateError, TaskError};
 use crate::graph::{Destination, GLOBAL};
 use crate::record::RawRecord;
 
-/// Why an operator has dropped a record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum DropReason {
-    /// The operator needs a key.
-    NullKey,
-    /// The operator needs a value.
-    NullValue,
-    /// The time that was extracted from the record is negative.
-    NegativeTime,
-    /// An update of a versioned table is out of order, or an answer in a foreign-key join is for a row that has changed since.
-    Outdated,
-    /// A window of the record has closed, or its time has expired in a store.
-    Late,
-    /// The record has failed, and was skipped or became a dead letter.
-    Failed(Stage),
-}
+/// The longest key of a dead letter that only names its record, in bytes, and its longest message, in characters.
+const SHORT_LETTER_LENGTH_MAX: usize = 200;
 
 impl Context<'_> {
-    /// Counts the current record as dropped. It never fails; an operator returns its result.
-    pub(crate) fn drop_record(&mut self, reason: DropReason) -> Flow {
-        *self.task.drops.entry(reason).or_default() += 1;
-        Ok(())
-    }
-
     /// Stops the task, whatever the policies are.
     #[cold]
     pub(crate) fn halt(&mut self, stage: Stage, cause: BoxError) -> Halt {
@@ -56,6 +35,10 @@ impl Context<'_> {
     #[cold]
     pub(crate) fn fail(&mut self, stage: Stage, operator: Option<Line>, cause: BoxError) -> Flow {
         self.alive()?;
+        // The application has passed on the refusal of a row, which has had its policy.
+        if cause.is::<Halt>() {
+            return Ok(());
+        }
         let error = self.error(stage, operator, cause);
         match self.graph.policies.get(&stage) {
             None | Some(OnError::Stop) => {
@@ -67,8 +50,8 @@ impl Context<'_> {
             Some(OnError::DeadLetter(_)) if self.task.id.subtopology == GLOBAL => {}
             Some(OnError::DeadLetter(topic)) => self.send_dead_letter(topic, &error)?,
         }
-        self.output.skipped(&error);
-        self.drop_record(DropReason::Failed(stage))
+        self.note_drop(DropReason::Failed(stage), Some(&error));
+        Ok(())
     }
 
     fn error(&self, stage: Stage, operator: Option<Line>, cause: BoxError) -> TaskError {
@@ -87,16 +70,36 @@ impl Context<'_> {
         }
         let chain = std::iter::successors(Some(error as &dyn Error), |error| (*error).source());
         let trace = chain.map(ToString::to_string).collect::<Vec<_>>().join("\nCaused by: ");
-        letter.headers.push("__streams.errors.exception", format!("{:?}", error.stage));
-        letter.headers.push("__streams.errors.message", error.cause.to_string());
+        let message = error.cause.to_string();
+        let sent = match self.send_letter(topic, letter.clone(), error.stage, [&message, &trace]) {
+            // The headers of the error can make a record too large. A letter without its content still says where it is.
+            Err(SendError::Refused(_)) => {
+                let key = letter.key.map(|key| &key[..key.len().min(SHORT_LETTER_LENGTH_MAX)]);
+                let mut short = RawRecord::new(key, Some(&[]), letter.timestamp.min(self.now_ms));
+                short.headers.push("__streams.errors.truncated", "true");
+                let message = String::from_iter(message.chars().take(SHORT_LETTER_LENGTH_MAX));
+                self.send_letter(topic, short, error.stage, [&message, ""])
+            }
+            sent => sent,
+        };
+        self.require_sent(sent)
+    }
+
+    fn send_letter(
+        &mut self,
+        topic: &str,
+        mut letter: RawRecord<'_>,
+        stage: Stage,
+        [message, trace]: [&str; 2],
+    ) -> Result<(), SendError> {
+        letter.headers.push("__streams.errors.exception", format!("{stage:?}"));
+        letter.headers.push("__streams.errors.message", message);
         letter.headers.push("__streams.errors.stacktrace", trace);
         if let Some(origin) = self.origin() {
             letter.headers.push("__streams.errors.topic", &*origin.topic);
             letter.headers.push("__streams.errors.partition", origin.partition.to_string());
             letter.headers.push("__streams.errors.offset", origin.offset.to_string());
         }
-        let sent =
-            self.output.send_by_key(&Destination { topic: topic.into(), index: None }, letter.key, &letter);
-        self.require_sent(sent)
+        self.output.send_by_key(&Destination { topic: topic.into(), index: None }, letter.key, &letter)
     }
 }

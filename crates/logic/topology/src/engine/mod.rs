@@ -3,8 +3,10 @@
 //! Operators are `Fn` closures, and all that they share is in the [`Context`], which they pass on. No store can be
 //! borrowed while a record is forwarded, so diamonds and self-joins need no care.
 
+mod admission;
 mod cache;
 mod current;
+mod drops;
 mod failures;
 mod output;
 mod recency;
@@ -18,7 +20,7 @@ use std::fmt;
 
 pub(crate) use current::Current;
 pub use current::Origin;
-pub use failures::DropReason;
+pub use drops::{DropReason, Dropped};
 pub use output::{Output, SendError, partition_of};
 pub(crate) use stores::{OpenStore, Stores};
 pub(crate) use timers::{Clock, Timers, millis};
@@ -81,6 +83,10 @@ pub(crate) struct Shared {
     pub stores: Stores,
     pub timers: Timers,
     pub drops: BTreeMap<DropReason, u64>,
+    /// When each reason was last reported, by the wall clock.
+    pub drops_reported_ms: BTreeMap<DropReason, i64>,
+    /// Whether the policy for producing errors lets the task continue without a row that a store cannot take.
+    pub skips_refused_rows: bool,
     /// The first error that has stopped the task.
     pub failure: Option<TaskError>,
     /// Whether anything has happened since the last commit.

@@ -2,9 +2,9 @@
 
 use types::{PartitionIndex, murmur2};
 
-use super::Context;
+use super::{Context, Dropped};
 use crate::codec::CodecError;
-use crate::error::{BoxError, Flow, Stage, TaskError};
+use crate::error::{BoxError, Flow, Stage};
 use crate::graph::Destination;
 use crate::record::RawRecord;
 
@@ -25,8 +25,13 @@ pub trait Output {
     /// again, or returns `false` to stop the task.
     fn wait_for_codec(&mut self, attempts: u32, reason: &str) -> bool;
 
-    /// A record has failed, and its policy lets the task continue.
-    fn skipped(&mut self, error: &TaskError);
+    /// Fails if a changelog is known to refuse this record. A task that may skip records asks before it changes a store.
+    fn admit(&self, _changelog: &Destination, _record: &RawRecord<'_>) -> Result<(), BoxError> {
+        Ok(())
+    }
+
+    /// An operator or a policy has dropped a record. A task tells that at most once in 10 seconds for each reason.
+    fn dropped(&mut self, _record: &Dropped<'_>) {}
 }
 
 /// Why a record was not sent.

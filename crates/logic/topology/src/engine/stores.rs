@@ -136,6 +136,16 @@ impl Context<'_> {
 
     /// Applies a changelog record to a store, and logs it now or when it leaves the cache. A cache keeps no headers of it.
     pub(crate) fn write(&mut self, id: StoreId, record: &RawRecord<'_>) -> Flow {
+        self.admit(id, record)?;
+        self.apply(id, record)
+    }
+
+    /// Deletes a record that has left the buffer of an operator. That is never refused, or the record would leave again.
+    pub(crate) fn forget(&mut self, id: StoreId, key: &[u8], timestamp: i64) -> Flow {
+        self.apply(id, &RawRecord::new(Some(key), None, timestamp))
+    }
+
+    fn apply(&mut self, id: StoreId, record: &RawRecord<'_>) -> Flow {
         let key = record.key.expect("operators write no null keys to stores");
         let node = &self.graph.stores[id.0];
         let is_cached = self.task.has_cache(node);
@@ -164,8 +174,7 @@ impl Context<'_> {
 
     /// Sends a record to the changelog of a store, if it has one.
     pub(crate) fn log(&mut self, id: StoreId, record: &RawRecord<'_>) -> Flow {
-        let store = &self.graph.stores[id.0];
-        if store.description.changelog.is_none() || store.description.source.is_some() {
+        if !self.is_logged(id) {
             return Ok(());
         }
         if self.task.settings.is_transactional {
@@ -174,6 +183,11 @@ impl Context<'_> {
         self.task.needs_commit = true;
         self.task.stores.get(id).unsent.push(record);
         Ok(())
+    }
+
+    pub(super) fn is_logged(&self, id: StoreId) -> bool {
+        let store = &self.graph.stores[id.0].description;
+        store.changelog.is_some() && store.source.is_none()
     }
 
     /// Sends the waiting changelog records of the last store that has some. Returns whether there was one.

@@ -22,8 +22,9 @@ pub(crate) type Factory = Arc<dyn Fn(&mut Wiring<'_>) -> Box<dyn Any> + Send + S
 /// Clones a record for another child.
 pub(crate) type Fork<K, V> = fn(&K, &V) -> (K, V);
 
+/// A row that is refused in `handle` ends only the work of this operator.
 pub(crate) fn handler<K, V>(handle: impl Fn(&mut Context<'_>, K, V) -> Flow + 'static) -> Handler<K, V> {
-    Rc::new(handle)
+    Rc::new(move |cx, key, value| handle(cx, key, value).or_else(|_| cx.alive()))
 }
 
 /// The node that reads a topic. It has two steps, because a record's time decides when it is processed.

@@ -7,9 +7,10 @@ use super::Graph;
 use crate::codec::CodecError;
 use crate::error::{OnError, Stage};
 use crate::record::RawRecord;
+use crate::state::admit_key;
 
 /// Gets a record, the largest time before it, and buffers for a key and a value. Returns what the table writes to its store.
-type Convert = dyn for<'a> Fn(&mut RawRecord<'_>, i64, &'a mut [Vec<u8>; 2]) -> Result<RawRecord<'a>, CodecError>
+type Convert = dyn for<'a> Fn(&mut RawRecord<'_>, i64, &'a mut [Vec<u8>; 2]) -> Result<RawRecord<'a>, (Stage, CodecError)>
     + Send
     + Sync;
 
@@ -17,7 +18,8 @@ type Convert = dyn for<'a> Fn(&mut RawRecord<'_>, i64, &'a mut [Vec<u8>; 2]) -> 
 #[derive(Clone)]
 pub struct SourceRows {
     convert: Arc<Convert>,
-    skips_undecodable: bool,
+    /// The stages whose failures the task has skipped.
+    skips: Vec<Stage>,
     skipped: u64,
     time: i64,
     buffers: [Vec<u8>; 2],
@@ -25,28 +27,32 @@ pub struct SourceRows {
 
 impl SourceRows {
     pub(crate) fn new(convert: Arc<Convert>) -> Self {
-        Self { convert, skips_undecodable: false, skipped: 0, time: -1, buffers: Default::default() }
+        Self { convert, skips: Vec::new(), skipped: 0, time: -1, buffers: Default::default() }
     }
 
     /// The changelog record, or `None` if the table drops the record. It runs codecs of the application.
     ///
     /// # Errors
-    /// If a codec answers "wait", or if it fails and the policy for decoding errors is to stop.
+    /// If a codec answers "wait", or if it fails and its policy is to stop.
     pub fn row(&mut self, record: &mut RawRecord<'_>) -> Result<Option<RawRecord<'_>>, CodecError> {
         match (self.convert)(record, self.time, &mut self.buffers) {
+            Ok(row) if admit_key(&row).is_err() && self.skips.contains(&Stage::Producing) => {
+                self.skipped += 1;
+                Ok(None)
+            }
             Ok(row) => {
                 self.time = self.time.max(row.timestamp);
                 Ok((row.key.is_some() && row.timestamp >= 0).then_some(row))
             }
-            Err(CodecError::Invalid(_)) if self.skips_undecodable => {
+            Err((stage, CodecError::Invalid(_))) if self.skips.contains(&stage) => {
                 self.skipped += 1;
                 Ok(None)
             }
-            Err(error) => Err(error),
+            Err((_, error)) => Err(error),
         }
     }
 
-    /// The number of undecodable records since the last call. They get no second dead letter.
+    /// The number of skipped records since the last call. They get no second dead letter.
     pub fn take_skipped(&mut self) -> u64 {
         std::mem::take(&mut self.skipped)
     }
@@ -59,11 +65,16 @@ impl fmt::Debug for SourceRows {
 }
 
 impl Graph {
+    /// Whether a task continues after a failure in this stage.
+    pub fn skips(&self, stage: Stage) -> bool {
+        self.policies.get(&stage).is_some_and(|policy| *policy != OnError::Stop)
+    }
+
     /// The policy can be set after the tables are declared.
     pub(super) fn apply_policy_to_restores(&mut self) {
-        let skips = self.policies.get(&Stage::Decoding).is_some_and(|policy| *policy != OnError::Stop);
+        let skips = Vec::from_iter(self.policies.keys().copied().filter(|stage| self.skips(*stage)));
         for rows in self.stores.iter_mut().flat_map(|store| &mut store.description.source) {
-            rows.skips_undecodable = skips;
+            rows.skips.clone_from(&skips);
         }
     }
 }

@@ -53,8 +53,8 @@ impl GraceBuffer {
                 entry.extend((self.sequence.get() as i32 & i32::MAX).to_be_bytes());
             }
             Held { new: Some(value), ..Held::default() }.encode(&cx.task.current, held);
-            self.queue.insert(entry);
             cx.write(self.store, &RawRecord::new(Some(entry), Some(held), cx.now_ms))
+                .map(|()| self.queue.insert(entry))
         })?;
         self.advance(cx)
     }
@@ -65,7 +65,7 @@ impl GraceBuffer {
         let (key, (held, context)) = (cx.check(key_of(entry))?, cx.check(Held::decode(stored))?);
         cx.with(context.current(), |cx| (self.release)(cx, key, held.new.unwrap_or_default()))?;
         self.queue.remove(entry);
-        cx.write(self.store, &RawRecord::new(Some(entry), None, cx.now_ms))
+        cx.forget(self.store, entry, cx.now_ms)
     }
 }
 

@@ -3,6 +3,7 @@
 use std::any::Any;
 use std::fmt::Debug;
 
+use super::keyspace::KEY_BYTES_MAX;
 use super::local::Local;
 use crate::error::StateError;
 use crate::record::{RawRecord, Timestamped};
@@ -73,4 +74,13 @@ pub(crate) fn split_timestamp(stored: &[u8]) -> Result<Timestamped<&[u8]>, State
     let (time, value) =
         stored.split_first_chunk().ok_or_else(|| StateError::Corrupt("a value has no timestamp".into()))?;
     Ok(Timestamped { value, timestamp: i64::from_be_bytes(*time) })
+}
+
+/// Fails unless each kind of store has room for the key of this changelog record, with all that its layout adds.
+pub(crate) fn admit_key(record: &RawRecord<'_>) -> Result<(), StateError> {
+    const ADDED_BYTES_MAX: usize = 64;
+    match record.key.map_or(0, <[u8]>::len) + ADDED_BYTES_MAX {
+        ..=KEY_BYTES_MAX => Ok(()),
+        bytes => Err(StateError::KeyTooLong { bytes, bytes_max: KEY_BYTES_MAX }),
+    }
 }

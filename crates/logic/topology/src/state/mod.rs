@@ -20,7 +20,7 @@ pub(crate) use joined_key::with_joined;
 pub use keyspace::{
     Direction, KEY_BYTES_MAX, Keyspace, LAYOUT_VERSION, MemoryKeyspace, Row, VALUE_BYTES_MAX, Visit, Write,
 };
-pub(crate) use layout::{CHANGELOG_MARGIN_MS, KeyValueLayout, Layout, split_timestamp};
+pub(crate) use layout::{CHANGELOG_MARGIN_MS, KeyValueLayout, Layout, admit_key, split_timestamp};
 pub use local::Checkpoint;
 pub(crate) use local::{Local, prefix_of};
 pub use restorer::Restorer;

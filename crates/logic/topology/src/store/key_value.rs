@@ -60,7 +60,8 @@ impl Builder {
 
 /// The handle of a store whose values have timestamps: Java's `KeyValueStore` and `TimestampedKeyValueStore`.
 ///
-/// Each task has its own content. The methods stop the task if the storage or a codec fails, or if a null key is written.
+/// Each task has its own content. The methods stop the task if the storage fails, or a row cannot be decoded. A row that is refused,
+/// as for a null key, follows [`Builder::on_producing_error`].
 pub struct KeyValueStore<K, V> {
     id: StoreId,
     keys_max: Option<usize>,
@@ -88,10 +89,10 @@ impl<K: 'static, V: 'static> KeyValueStore<K, V> {
         self.put_at(cx, key, value, cx.timestamp())
     }
 
-    /// As [`Self::put`], with a time in milliseconds since 1970. A negative time stops the task.
+    /// As [`Self::put`], with a time in milliseconds since 1970. A negative time is refused.
     pub fn put_at(&self, cx: &mut Context<'_>, key: &K, value: &V, timestamp: i64) -> Result<(), Halt> {
         if timestamp < 0 {
-            return Err(cx.halt(Stage::State, format!("the timestamp {timestamp} is negative").into()));
+            return Err(cx.refuse(Stage::State, format!("the timestamp {timestamp} is negative").into()));
         }
         self.write(cx, key, Some(value), timestamp)
     }

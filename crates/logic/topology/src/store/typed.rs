@@ -2,13 +2,13 @@
 
 use crate::codec::{CodecError, Part, Place, SharedCodec};
 use crate::engine::Context;
-use crate::error::{Flow, Stage, StateError};
+use crate::error::{Flow, Halt, Stage, StateError};
 use crate::graph::{StoreId, StoreNode};
 use crate::record::{Headers, RawRecord, Timestamped};
 
 type Decode<'a, V> = &'a dyn Fn(&mut Context<'_>, &[u8]) -> Flow<V>;
 
-/// Reads and writes a store by the keys of its changelog. An error of a codec stops the task: state cannot be skipped.
+/// Reads and writes a store by the keys of its changelog. A stored row that cannot be decoded stops the task.
 pub(crate) struct TypedStore<K, V> {
     pub id: StoreId,
     pub key: SharedCodec<K>,
@@ -68,14 +68,14 @@ impl<K: 'static, V: 'static> TypedStore<K, V> {
 
     /// Replaces the content of `out`. A null key is an error.
     pub fn encode_key(&self, cx: &mut Context<'_>, key: &K, out: &mut Vec<u8>) -> Flow {
-        cx.code(self.id, Part::Key, |place| {
+        cx.encode(self.id, Part::Key, |place| {
             self.key.write(key, out, place)?.then_some(()).ok_or_else(null_key)
         })
     }
 
     /// Replaces the content of `out`. Returns `false` for null.
     pub fn encode_value(&self, cx: &mut Context<'_>, value: &V, out: &mut Vec<u8>) -> Flow<bool> {
-        cx.code(self.id, Part::Value, |place| self.value.write(value, out, place))
+        cx.encode(self.id, Part::Value, |place| self.value.write(value, out, place))
     }
 
     pub fn decode_key(&self, cx: &mut Context<'_>, bytes: &[u8]) -> Flow<K> {
@@ -101,6 +101,29 @@ impl Context<'_> {
     ) -> Flow<T> {
         let result = self.graph.stores[id.0].code(part, |place| self.output.patiently(|| call(place)));
         self.check(result)
+    }
+
+    /// As [`Self::code`], but a key or a value that does not fit the codec is a refused row.
+    pub(crate) fn encode<T>(
+        &mut self,
+        id: StoreId,
+        part: Part,
+        mut call: impl FnMut(&mut Place<'_>) -> Result<T, CodecError>,
+    ) -> Flow<T> {
+        let result = self.graph.stores[id.0].code(part, |place| self.output.patiently(|| call(place)));
+        result.map_err(|error| self.encoding_failed(error))
+    }
+
+    #[cold]
+    fn encoding_failed(&mut self, error: StateError) -> Halt {
+        match &error {
+            StateError::Codec { cause, .. }
+                if matches!(cause.downcast_ref(), Some(CodecError::Invalid(_))) =>
+            {
+                self.refuse(Stage::State, error.into())
+            }
+            _ => self.halt(Stage::State, error.into()),
+        }
     }
 }
 

@@ -80,8 +80,7 @@ impl Builder {
 
 /// The handle of a store with the history of its keys: Java's `VersionedKeyValueStore`.
 ///
-/// Times are in milliseconds since 1970. The methods stop the task if the storage or a codec fails, if a key is null, or if
-/// a write has a negative time.
+/// Times are in milliseconds since 1970. The methods fail as those of a [`KeyValueStore`](crate::KeyValueStore) do.
 pub struct VersionedStore<K, V> {
     id: StoreId,
     layout: VersionedLayout,
@@ -150,7 +149,7 @@ impl<K: 'static, V: 'static> TypedStore<K, V> {
         timestamp: i64,
     ) -> Flow<Validity> {
         if timestamp < 0 {
-            return Err(cx.halt(Stage::State, format!("the timestamp {timestamp} is negative").into()));
+            return Err(cx.refuse(Stage::State, format!("the timestamp {timestamp} is negative").into()));
         }
         cx.with_buffers(|cx, key_bytes, bytes| {
             self.encode_key(cx, key, key_bytes)?;

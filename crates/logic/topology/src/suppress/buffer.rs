@@ -7,7 +7,7 @@ use std::rc::Rc;
 use super::until::Size;
 use crate::engine::{Context, Hooks};
 use crate::error::{Flow, Stage, StateError};
-use crate::record::Headers;
+use crate::record::{Headers, RawRecord};
 use crate::store::{Held, Waiting, WaitingLayout};
 
 const VERSION_HEADER: &str = "v";
@@ -22,11 +22,19 @@ pub(super) const LAYOUT: WaitingLayout = WaitingLayout {
     },
 };
 
+pub(super) fn changelog_headers() -> Headers {
+    let mut headers = Headers::default();
+    headers.push(VERSION_HEADER, VERSION);
+    headers
+}
+
 /// Decodes and forwards a key with its values.
 pub(super) type Emit = Box<dyn Fn(&mut Context<'_>, &[u8], &Held<'_>) -> Flow>;
 
 pub(super) struct Buffer {
     pub waiting: Waiting,
+    /// Those of its changelog records.
+    pub headers: Headers,
     pub wait_ms: i64,
     pub limit: Size,
     pub emits_early: bool,
@@ -42,12 +50,20 @@ impl Buffer {
     pub fn hold(&self, cx: &mut Context<'_>, key: &[u8], update: Held<'_>) -> Flow {
         cx.with_buffers(|cx, before, after| {
             let mut held = update;
-            if cx.read(self.waiting.id, key, before)?.is_some() {
+            let was_held = cx.read(self.waiting.id, key, before)?.is_some();
+            if was_held {
                 let (Held { prior, time, .. }, _) = cx.check(Held::decode(before))?;
                 held = Held { prior, time, ..update };
-                self.count(key, before, usize::saturating_sub);
             }
             held.encode(&cx.task.current, after);
+            let logged = RawRecord {
+                headers: self.headers.clone(),
+                ..RawRecord::new(Some(key), Some(after), cx.now_ms)
+            };
+            cx.admit(self.waiting.id, &logged)?;
+            if was_held {
+                self.count(key, before, usize::saturating_sub);
+            }
             self.count(key, after, usize::saturating_add);
             self.waiting.set(cx, key, Some(after))
         })?;
@@ -86,7 +102,7 @@ impl Buffer {
             }
             cx.read(self.waiting.id, key, value)?;
             let (held, context) = cx.check(Held::decode(value))?;
-            cx.with(context.current(), |cx| (self.emit)(cx, key, &held))?;
+            cx.with(context.current(), |cx| cx.contain(|cx| (self.emit)(cx, key, &held)))?;
             self.count(key, value, usize::saturating_sub);
             self.waiting.set(cx, key, None).map(|()| true)
         })
@@ -108,8 +124,6 @@ impl Hooks for Buffer {
     }
 
     fn before_commit(&self, cx: &mut Context<'_>) -> Flow {
-        let mut headers = Headers::default();
-        headers.push(VERSION_HEADER, VERSION);
-        self.waiting.log(cx, &headers)
+        self.waiting.log(cx, &self.headers)
     }
 }

@@ -61,6 +61,7 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
                 let (store, release) = (typed.clone(), until.release.clone());
                 let buffer = Rc::new(Buffer {
                     waiting: Waiting::new(store.id),
+                    headers: buffer::changelog_headers(),
                     wait_ms: wait_ms.expect("a topology has no mistakes"),
                     limit: until.limit,
                     emits_early: until.emits_early,

@@ -76,7 +76,7 @@ pub(super) fn wire<K: 'static, V: Item>(wiring: &mut Wiring<'_>) {
     let rows = store.id;
     let delete: Delete = Box::new(move |cx, key| {
         let key = store.decode_key(cx, key)?;
-        writer.write(cx, key, Change::new(None, None), cx.timestamp())
+        cx.contain(|cx| writer.write(cx, key, Change::new(None, None), cx.timestamp()))
     });
     Rc::new(Expiry { rows, times: Waiting::new(times), lifetime_ms, delete }).subscribe(wiring);
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::Table;
 use crate::codec::{Item, Part, Place, non_null};
+use crate::error::Stage;
 use crate::graph::{Graph, InternalTopic, Lineage, SourceRows, StoreId};
 use crate::record::{Headers, RawRecord};
 use crate::store::{Store, TypedStore};
@@ -49,14 +50,20 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
             graph.stores[id.0].typed.clone().downcast().expect("the store of a table has its types");
         let name = topic.name.clone();
         let rows = SourceRows::new(Arc::new(move |record, partition_time, [key_bytes, bytes]| {
-            let (key, value) = topic.decode(record)?;
-            let time = topic.time_of(&key, &value, record.timestamp, partition_time)?;
+            let unread = |error| (Stage::Decoding, error);
+            let unwritten = |error| (Stage::Producing, error);
+            let (key, value) = topic.decode(record).map_err(unread)?;
+            let time = topic.time_of(&key, &value, record.timestamp, partition_time).map_err(unread)?;
             let headers = &mut Headers::default();
-            let has_key =
-                store.key.write(&key, key_bytes, &mut Place::new(&topic.name, Part::Key, headers))?;
+            let has_key = store
+                .key
+                .write(&key, key_bytes, &mut Place::new(&topic.name, Part::Key, headers))
+                .map_err(unwritten)?;
             let place = &mut Place::new(&topic.name, Part::Value, headers);
-            let has_value =
-                value.and_then(non_null).map_or(Ok(false), |row| store.value.write(&row, bytes, place))?;
+            let has_value = value
+                .and_then(non_null)
+                .map_or(Ok(false), |row| store.value.write(&row, bytes, place))
+                .map_err(unwritten)?;
             Ok(RawRecord::new(has_key.then_some(&key_bytes[..]), has_value.then_some(&bytes[..]), time))
         }));
         replace_changelog(&mut graph, id, name, rows);

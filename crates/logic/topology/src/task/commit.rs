@@ -4,7 +4,7 @@ use types::{Offset, TopicPartition};
 
 use super::Task;
 use super::input::Input;
-use super::metadata::Metadata;
+use super::metadata::{Metadata, Stamp};
 use crate::engine::{OpenStore, Output};
 use crate::error::{Stage, TaskError};
 use crate::state::{Checkpoint, Local};
@@ -48,13 +48,18 @@ impl Task {
         })?;
         input.time = metadata.partition_time;
         self.shared.stream_time = self.shared.stream_time.max(input.time);
-        for (name, time) in metadata.times {
+        for (name, time) in metadata.times.into_iter().filter(|(name, _)| !name.starts_with(Stamp::PREFIX)) {
             // The calls of a removed operator would count as open for ever.
             if self.times.contains(&name) || !name.ends_with(super::LAST_SAVED) {
                 self.times.cell(&name).update(|known| known.max(time));
             }
         }
         Ok(())
+    }
+
+    /// Adds these stamps to each offset of an input.
+    pub fn stamp(&mut self, input: usize, stamps: Vec<Stamp>) {
+        self.operators.inputs[input].stamps = stamps;
     }
 
     /// Whether the task has consumed, written or sent anything since its last commit.
@@ -103,8 +108,11 @@ impl Task {
             cx.sweep_stores()
         })?;
         let offset = |input: &Input| {
-            let metadata = Metadata { partition_time: input.time, times: self.times.values() }.encode();
-            Some(InputOffset { partition: input.partition.clone(), offset: input.position?, metadata })
+            let offset = input.position?;
+            let mut times = self.times.values();
+            times.extend(input.stamps.iter().map(|stamp| stamp.entry(offset)));
+            let metadata = Metadata { partition_time: input.time, times }.encode();
+            Some(InputOffset { partition: input.partition.clone(), offset, metadata })
         };
         Ok(self.operators.inputs.iter().filter_map(offset).collect())
     }

@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
-use super::Operators;
+use super::{Operators, Task};
 use crate::builder::Builder;
 use crate::engine::{Context, Current, millis};
 use crate::error::Flow;
+
+/// How much of the time between two confirmations is idle. After a longer pause, earlier tasks and producers have yet to catch up.
+const UNWATCHED_MS_MAX: i64 = 1000;
 
 impl Builder {
     /// Lets windows close, buffers emit and rows expire without further records. When a task has had neither records nor lag
@@ -35,6 +38,22 @@ impl Builder {
     }
 }
 
+impl Task {
+    /// Whether the topology has [`Builder::advance_when_idle`].
+    pub fn advances_when_idle(&self) -> bool {
+        self.graph.idle_delay_ms.is_some()
+    }
+
+    /// The task has received all that its inputs had at this time of the wall clock. From the first call on, it is idle only up to
+    /// the last such time: a lag of 0 can be as old as a pause of the process, or as a connection that has fallen silent.
+    pub fn confirm_quiet(&mut self, at_ms: i64) {
+        let before_ms = self.operators.quiet_at_ms.replace(at_ms).unwrap_or(at_ms);
+        if let Some(since_ms) = &mut self.operators.idle_since_ms {
+            *since_ms += (at_ms - before_ms.max(*since_ms) - UNWATCHED_MS_MAX).max(0);
+        }
+    }
+}
+
 impl Operators {
     /// All inputs are empty and have no lag.
     pub(super) fn advance_by_clock(&mut self, cx: &mut Context<'_>) -> Flow {
@@ -47,7 +66,10 @@ impl Operators {
         {
             return Ok(());
         }
-        let idle_ms = cx.now_ms.saturating_sub(*self.idle_since_ms.get_or_insert(cx.now_ms));
+        let idle_ms = self
+            .quiet_at_ms
+            .unwrap_or(cx.now_ms)
+            .saturating_sub(*self.idle_since_ms.get_or_insert(cx.now_ms));
         if idle_ms <= delay_ms {
             return Ok(());
         }

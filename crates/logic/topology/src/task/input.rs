@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use types::{Offset, TopicPartition};
 
+use super::metadata::Stamp;
 use crate::codec::CodecError;
 use crate::engine::{Context, Current, DropReason, NO_TIME, Origin, Source};
 use crate::error::{BoxError, Flow, OnError, Stage};
@@ -68,6 +69,8 @@ pub(super) struct Input {
     /// The largest time of the processed records.
     pub time: i64,
     pub lag: Option<i64>,
+    /// What is committed with each position.
+    pub stamps: Vec<Stamp>,
     idle_since_ms: Option<i64>,
 }
 
@@ -87,6 +90,7 @@ impl Input {
             end: Offset(i64::MAX),
             time: NO_TIME,
             lag: None,
+            stamps: Vec::new(),
             idle_since_ms: None,
         }
     }
@@ -135,6 +139,10 @@ impl Input {
                 Some(Origin { topic: self.topic.clone(), partition: self.partition.partition, offset });
             cx.task.current = Current { origin, ..Current::default() };
             match self.source.decode(&mut record, self.time) {
+                Ok(timestamp) if let Some(cause) = cx.objection_to_time(timestamp) => {
+                    cx.task.current.source = Some(Rc::new((&record).into()));
+                    cx.fail(Stage::Producing, None, cause)?;
+                }
                 Ok(timestamp @ 0..) => {
                     let source = self.keeps_source.then(|| Rc::new((&record).into()));
                     let origin = cx.task.current.origin.take();

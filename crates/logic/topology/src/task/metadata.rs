@@ -1,7 +1,7 @@
 //! The metadata of a committed offset in Java's format: Base64 of a version, the partition's time, and from version 2 on
 //! optionally a count and that many names with numbers.
 
-use types::base64;
+use types::{Offset, Uuid, base64, murmur2};
 
 use crate::codec::{Fields, put_sized};
 use crate::engine::NO_TIME;
@@ -43,5 +43,39 @@ impl Metadata {
             }
         }
         fields.0.is_empty().then_some(Self { partition_time, times })
+    }
+}
+
+/// The ids of the topics to which an offset belongs, as one of the numbers in its metadata.
+///
+/// Java's library and earlier releases carry unknown numbers along, and mirrors copy them to other clusters. So half of the number
+/// is a hash of the place and the offset, and a stamp says nothing anywhere else.
+#[derive(Clone, Debug)]
+pub struct Stamp {
+    name: &'static str,
+    place: u32,
+    ids: u32,
+}
+
+impl Stamp {
+    /// No name of a store begins with it.
+    pub(super) const PREFIX: char = '@';
+
+    /// `name` tells the stamps of one offset apart. `place` names the cluster and the topics that have these ids.
+    pub fn new(name: &'static str, place: &str, ids: &[Uuid]) -> Self {
+        let ids = Vec::from_iter(ids.iter().flat_map(|id| *id.as_bytes()));
+        Self { name, place: murmur2(place.as_bytes()), ids: murmur2(&ids) }
+    }
+
+    /// Whether this offset was committed when the same topics had other ids.
+    pub fn contradicts(&self, offset: Offset, metadata: &str) -> bool {
+        let (name, own) = self.entry(offset);
+        let mut entries = Metadata::decode(metadata).into_iter().flat_map(|metadata| metadata.times);
+        entries.any(|(found, number)| found == name && number >> 32 == own >> 32 && number != own)
+    }
+
+    pub(super) fn entry(&self, offset: Offset) -> (String, i64) {
+        let place = self.place ^ murmur2(&offset.0.to_be_bytes());
+        (format!("{}{}", Self::PREFIX, self.name), (i64::from(place) << 32) | i64::from(self.ids))
     }
 }

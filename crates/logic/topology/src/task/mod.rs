@@ -22,6 +22,7 @@ pub use commit::{Buffered, InputOffset};
 pub use global::GlobalTask;
 use input::Input;
 pub use input::{Batch, Wait};
+pub use metadata::Stamp;
 pub use process::Progress;
 use types::{Offset, TopicPartition};
 
@@ -62,6 +63,8 @@ struct Operators {
     is_started: bool,
     /// When the task first had no lag after its last record, by the wall clock.
     idle_since_ms: Option<i64>,
+    /// The last time of [`Task::confirm_quiet`].
+    quiet_at_ms: Option<i64>,
 }
 
 impl Task {
@@ -86,6 +89,7 @@ impl Task {
         let graph = topology.graph.clone();
         let stores = Stores::new(&graph, &graph.stores_of(nodes), keyspace);
         let mut shared = Shared { id, settings, stores, stream_time: NO_TIME, ..Shared::default() };
+        shared.skips_refused_rows = graph.skips(Stage::Producing);
         let wiring = Wiring::new(&graph, &mut shared, &topology.factories, nodes);
         let input = |node: &NodeId| {
             let partition =
@@ -101,6 +105,7 @@ impl Task {
             hooks,
             is_started: false,
             idle_since_ms: None,
+            quiet_at_ms: None,
         };
         Self { graph, shared, operators, times }
     }

@@ -118,7 +118,4 @@ impl Output for Transaction {
     fn wait_for_codec(&mut self, attempts: u32, _: &str) -> bool {
         attempts < CODEC_ATTEMPTS_MAX
     }
-
-    /// Tests see skipped records in the counts of the tasks.
-    fn skipped(&mut self, _: &TaskError) {}
 }

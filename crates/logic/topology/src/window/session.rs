@@ -13,6 +13,9 @@ use crate::record::{Headers, Timestamped};
 use crate::table::{Change, Table};
 use crate::windowed_store::WindowKey;
 
+/// The start and the end of a session.
+type Bounds = (i64, i64);
+
 /// Adds the aggregate of a session to that of the earlier ones, or begins one.
 pub(super) type Merge<K, A> = Arc<dyn Fn(&K, Option<A>, A) -> A + Send + Sync>;
 
@@ -39,23 +42,46 @@ impl<W: WindowKey, A: Item> Arrival<'_, W, A> {
             current.headers = Headers::default();
         }
         cx.with(current, |cx| {
-            let mut total = None;
-            for session in near.iter().rev() {
-                self.key.set_bounds(session.0, session.1);
-                if let Some(next) = self.get(cx)? {
-                    total = Some(merge(self.key.inner(), total, next.value));
-                }
-                if start != end {
-                    self.put(cx, None, time)?;
-                }
+            let mut deleted = Vec::new();
+            if self.merge(cx, &near, (start, end), merge, &mut deleted).is_ok() {
+                return Ok(());
             }
-            self.key.set_bounds(start, end);
-            self.put(cx, Some((self.addend.add)(self.key.inner(), total)), time)
+            cx.alive()?;
+            // The store has refused the merged session, so its parts return.
+            deleted.into_iter().try_for_each(|((start, end), total)| {
+                self.key.set_bounds(start, end);
+                self.put(cx, Some(total.value), total.timestamp)
+            })
         })
     }
 
+    /// Replaces the sessions `near` with one that also has the record. If that can be skipped, `deleted` gets the old ones.
+    fn merge(
+        &mut self,
+        cx: &mut Context<'_>,
+        near: &[Bounds],
+        (start, end): Bounds,
+        merge: &Merge<W::Key, A>,
+        deleted: &mut Vec<(Bounds, Timestamped<A>)>,
+    ) -> Flow {
+        let mut total = None;
+        for session in near.iter().rev() {
+            self.key.set_bounds(session.0, session.1);
+            if let Some(next) = self.get(cx)? {
+                deleted
+                    .extend((cx.task.skips_refused_rows && start != end).then(|| (*session, next.clone())));
+                total = Some(merge(self.key.inner(), total, next.value));
+            }
+            if start != end {
+                self.put(cx, None, cx.timestamp())?;
+            }
+        }
+        self.key.set_bounds(start, end);
+        self.put(cx, Some((self.addend.add)(self.key.inner(), total)), cx.timestamp())
+    }
+
     /// The starts and ends of the sessions within the gap, the latest first.
-    fn sessions_near(&self, cx: &mut Context<'_>, gap: i64) -> Flow<Vec<(i64, i64)>> {
+    fn sessions_near(&self, cx: &mut Context<'_>, gap: i64) -> Flow<Vec<Bounds>> {
         let (time, mut near) = (cx.timestamp(), Vec::new());
         self.visit_backward(cx, time - gap..=i64::MAX, &mut |slot| {
             let start = Fields(slot.tail).i64().expect("the tail of a session is its start");

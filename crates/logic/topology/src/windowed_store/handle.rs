@@ -108,18 +108,20 @@ impl Handle {
     ) -> Flow {
         let (store, (start, end)) = (TypedStore::<W, V>::of(cx, self.id)?, key.bounds());
         if !(0..=end).contains(&start) {
-            return Err(cx.halt(Stage::State, format!("a window cannot last from {start} to {end}").into()));
+            return Err(cx.refuse(Stage::State, format!("a window cannot last from {start} to {end}").into()));
         }
         cx.with_buffers(|cx, key_bytes, bytes| {
             store.encode_key(cx, key, key_bytes)?;
             finish(cx, key_bytes)?;
             let has_value = value.map_or(Ok(false), |value| store.encode_value(cx, value, bytes))?;
+            let record = RawRecord::new(Some(key_bytes), has_value.then_some(bytes), cx.timestamp());
+            // A refused row must not let others expire.
+            cx.admit(self.id, &record)?;
             let time = self.time_of(key);
             let is_late = time < cx.local(self.id, |local| raise_floor(local, self.layout.floor_at(time)))?;
             if is_late && has_value {
                 cx.drop_record(DropReason::Late)?;
             }
-            let record = RawRecord::new(Some(key_bytes), has_value.then_some(bytes), cx.timestamp());
             // The layout ignores a late record. As in Java, the changelog still gets it, for which a cache reads the row.
             if is_late && cx.task.has_cache(&cx.graph.stores[self.id.0]) {
                 cx.local(self.id, |local| self.layout.write_expired(local, key_bytes, &record))?;

@@ -108,6 +108,4 @@ impl Output for Transaction {
     fn wait_for_codec(&mut self, _: u32, _: &str) -> bool {
         false
     }
-
-    fn skipped(&mut self, _: &TaskError) {}
 }

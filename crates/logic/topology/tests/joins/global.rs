@@ -111,7 +111,7 @@ impl Output for Fixture {
         false
     }
 
-    fn skipped(&mut self, error: &TaskError) {
+    fn dropped(&mut self, error: &Dropped<'_>) {
         assert!(error.to_string().contains("topic rows, partition 1, offset 6"), "{error}");
     }
 }

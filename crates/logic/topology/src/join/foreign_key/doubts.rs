@@ -44,6 +44,7 @@ impl<K: 'static> Doubts<K> {
 impl<K> Hooks for Doubts<K> {
     fn before_commit(&self, cx: &mut Context<'_>) -> Flow {
         self.bytes.set(0);
-        self.keys.take().into_values().try_for_each(|(key, time)| cx.at(time, |cx| (self.settle)(cx, key)))
+        let mut keys = self.keys.take().into_values();
+        keys.try_for_each(|(key, time)| cx.at(time, |cx| cx.contain(|cx| (self.settle)(cx, key))))
     }
 }

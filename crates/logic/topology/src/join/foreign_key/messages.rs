@@ -126,12 +126,15 @@ pub(super) struct Encoder<T> {
 }
 
 impl<T: 'static> Encoder<T> {
-    /// Replaces the content of `out`. An error stops the task, because the sides would no longer agree.
+    /// Replaces the content of `out`.
     pub fn write(&self, cx: &mut Context<'_>, value: &T, out: &mut Vec<u8>) -> Flow {
         let written = cx.output.patiently(|| {
             self.codec.write(value, out, &mut Place::new(&self.topic, self.part, &mut Headers::default()))
         });
-        written.map(drop).map_err(|cause| cx.halt(Stage::Producing, cause.into()))
+        written.map(drop).map_err(|cause| match cause {
+            CodecError::Invalid(_) => cx.refuse(Stage::Producing, cause.into()),
+            _ => cx.halt(Stage::Producing, cause.into()),
+        })
     }
 
     pub fn bytes(&self, cx: &mut Context<'_>, value: &T) -> Flow<Vec<u8>> {

@@ -31,7 +31,6 @@ impl Unmatched {
     /// Lets the current record wait.
     pub fn add(&self, cx: &mut Context<'_>, side: Side, key: &[u8], value: &[u8]) -> Flow {
         let (time, queue) = (cx.timestamp(), &self.queues[side as usize]);
-        queue.ticket(time, key, |ticket| queue.insert(ticket));
         cx.with_buffers(|cx, logged, list| {
             put_key(logged, time, side, key);
             if cx.read(self.store, logged, list)?.is_none() {
@@ -43,7 +42,9 @@ impl Unmatched {
             list.push(side as u8);
             list.extend_from_slice(value);
             cx.write(self.store, &RawRecord::new(Some(logged), Some(list), time))
-        })
+        })?;
+        queue.ticket(time, key, |ticket| queue.insert(ticket));
+        Ok(())
     }
 
     /// Ends the wait of the records with this key and time, if there are any.
@@ -55,7 +56,7 @@ impl Unmatched {
         cx.with_buffers(|cx, logged, list| {
             put_key(logged, time, side, key);
             match cx.read(self.store, logged, list)? {
-                Some(_) => cx.write(self.store, &RawRecord::new(Some(logged), None, cx.timestamp())),
+                Some(_) => cx.forget(self.store, logged, cx.timestamp()),
                 None => Ok(()),
             }
         })
