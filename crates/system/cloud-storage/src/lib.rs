@@ -14,4 +14,5 @@ mod rsa_keyring;
 #[cfg(test)]
 mod segments_test;
 
-pub use open::{open_segments, open_store};
+pub use bucket::Pause;
+pub use open::{open_pausing, open_segments, open_store};

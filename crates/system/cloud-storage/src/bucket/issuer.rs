@@ -61,7 +61,7 @@ impl IssuerTransport {
         let (head, content) = pool.send(request).await.map_err(unanswered)?.into_parts();
         let mut content = content.whole().await.map_err(unanswered)?;
         if !head.status.is_success() {
-            return Err(refusal::of_answer(head.status.as_u16(), &content, None));
+            return Err(refusal::of_answer(head.status.as_u16(), &head.headers, &content, None));
         }
         if address.path.contains("/latest/") && PLAIN_ANSWERS.iter().any(|end| address.path.ends_with(end)) {
             content = for_header(&String::from_utf8_lossy(&content)).ok_or_else(no_header)?.into();

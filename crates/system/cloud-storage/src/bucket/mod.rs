@@ -6,7 +6,7 @@
 //! | `transport`, `refusal` | its requests over the program's HTTP, and what their answers mean |
 //! | `route` | the endpoint and the region of these requests |
 //! | `frozen` | the storage classes in a listing |
-//! | `failures` | whether a failed attempt is repeated |
+//! | `failures`, `pause` | whether a failed attempt is repeated, and when |
 //! | `corrections` | what is changed in these requests and answers |
 //! | `credentials`, `issuer` | the latest good credentials, and the requests for new ones |
 //! | `signer` | the signature of each attempt for S3 |
@@ -25,6 +25,7 @@ mod frozen;
 #[cfg(test)]
 mod identity_test;
 mod issuer;
+mod pause;
 mod refusal;
 mod route;
 mod services;
@@ -51,6 +52,7 @@ use tokio::sync::Mutex;
 
 use self::apart::Apart;
 use self::frozen::{Frozen, Listing};
+pub use self::pause::Pause;
 use self::services::Service;
 
 /// What is gathered of a download before another thread gets it.
@@ -77,8 +79,9 @@ impl Bucket {
         prefix: &str,
         blocking: Blocking,
         clock: &Clock,
+        pause: Option<Pause>,
     ) -> Result<Self, SettingError> {
-        let service = Service::open(settings, clock)?;
+        let service = Service::open(settings, clock, pause)?;
         let apart =
             Apart::new(blocking).map_err(|error| SettingError::new("the thread for the store", error))?;
         let (own_directory, is_s3) = (format!("{prefix}milena/"), matches!(settings.cloud, Cloud::S3(_)));

@@ -5,7 +5,7 @@ use std::error::Error;
 use object_store::HeaderMap;
 use object_store::client::{HttpError, HttpErrorKind};
 use remote_storage::{Cause, StoreError};
-use web::client::RequestError;
+use web::client::{RequestError, StatusCode, Verdict};
 
 const CODES: &[(Cause, &[&str])] = &[
     (Cause::NoBucket, &["NoSuchBucket", "ContainerNotFound"]),
@@ -27,7 +27,24 @@ const CODES: &[(Cause, &[&str])] = &[
     ),
     (Cause::Clock, &["RequestTimeTooSkewed"]),
     (Cause::Denied, &["AccessDenied", "AllAccessDisabled", "AuthorizationPermissionMismatch"]),
-    (Cause::SlowDown, &["SlowDown", "ServerBusy", "Throttling", "RequestLimitExceeded"]),
+    (
+        Cause::SlowDown,
+        &[
+            "SlowDown",
+            "ServerBusy",
+            "Throttling",
+            "ThrottlingException",
+            "ThrottledException",
+            "KMS.ThrottlingException",
+            "RequestThrottled",
+            "RequestThrottledException",
+            "TooManyRequestsException",
+            "ProvisionedThroughputExceededException",
+            "RequestLimitExceeded",
+            "BandwidthLimitExceeded",
+            "LimitExceededException",
+        ],
+    ),
     (Cause::Full, &["QuotaExceeded", "XMinioStorageFull", "XMinioAdminBucketQuotaExceeded"]),
     (
         Cause::Away,
@@ -37,12 +54,23 @@ const CODES: &[(Cause, &[&str])] = &[
             "ServiceUnavailable",
             "OperationTimedOut",
             "IDPCommunicationError",
+            "RequestTimeoutException",
+            // Another request for the same object is under way, or has ended this upload.
+            "OperationAborted",
+            "ConditionalRequestConflict",
+            "PriorRequestNotComplete",
+            "NoSuchUpload",
+            // The content was cut or changed on its way.
+            "IncompleteBody",
+            "BadDigest",
+            "Md5Mismatch",
+            "Crc64Mismatch",
         ],
     ),
 ];
 
 /// An answer with a status of 300 or more. Only its code and its message are kept: the rest may repeat parts of the request.
-pub(super) fn of_answer(status: u16, body: &[u8], region: Option<&str>) -> StoreError {
+pub(super) fn of_answer(status: u16, headers: &HeaderMap, body: &[u8], region: Option<&str>) -> StoreError {
     let body = String::from_utf8_lossy(body);
     let element = |name| elements(&body, name).next();
     // Azure has one code for wrong keys and for a wrong time.
@@ -58,13 +86,14 @@ pub(super) fn of_answer(status: u16, body: &[u8], region: Option<&str>) -> Store
         return Cause::Damaged.because("it is cut short (status 416)");
     }
     let by_code = element("Code").and_then(|code| CODES.iter().find(|(_, codes)| codes.contains(&code)));
-    let by_status = match status {
-        301 => Cause::WrongRegion,
-        401 => Cause::Credentials,
-        403 => Cause::Denied,
-        429 => Cause::SlowDown,
-        507 => Cause::Full,
-        408 | 500 | 502..=504 => Cause::Away,
+    let verdict = StatusCode::from_u16(status).map(|status| Verdict::of(status, headers));
+    let by_status = match (status, verdict) {
+        (301, _) => Cause::WrongRegion,
+        (429, _) => Cause::SlowDown,
+        (507, _) => Cause::Full,
+        (_, Ok(Verdict::Again)) => Cause::Away,
+        (401, _) => Cause::Credentials,
+        (_, Ok(Verdict::Denied)) => Cause::Denied,
         // Also 404 without a code: a proxy may have sent it, and a missing object must be certain.
         _ => Cause::Other,
     };
@@ -79,7 +108,10 @@ pub(super) fn of_answer(status: u16, body: &[u8], region: Option<&str>) -> Store
 
 /// The first error in an answer with a status of success. An object that is missing when it is deleted is no error.
 pub(super) fn within_success(status: u16, body: &str) -> Option<StoreError> {
-    let mut errors = body.split("<Error").skip(1).map(|error| of_answer(status, error.as_bytes(), None));
+    let mut errors = body
+        .split("<Error")
+        .skip(1)
+        .map(|error| of_answer(status, &HeaderMap::new(), error.as_bytes(), None));
     errors.find(|error| error.cause != Cause::NotFound)
 }
 

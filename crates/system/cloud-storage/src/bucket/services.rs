@@ -19,6 +19,7 @@ use remote_storage::settings::{
 use super::credentials::{InFile, Kept};
 use super::deletions::Deletions;
 use super::issuer::IssuerTransport;
+use super::pause::Pause;
 use super::route::CONNECT_TIMEOUT;
 use super::signer::Signer;
 use super::transport::Transport;
@@ -35,11 +36,15 @@ pub(super) struct Service {
 }
 
 impl Service {
-    pub(super) fn open(settings: &BucketSettings, clock: &Clock) -> Result<Self, SettingError> {
+    pub(super) fn open(
+        settings: &BucketSettings,
+        clock: &Clock,
+        pause: Option<Pause>,
+    ) -> Result<Self, SettingError> {
         let needs_tls = settings.cloud.address().has_tls || settings.cloud.issuer() == Issuer::Remote;
         let tls = needs_tls.then(|| ClientTls::new(settings.tls.clone(), clock.clone())).transpose();
         let tls = tls.map_err(|error| SettingError::new("the trusted certificates", error))?;
-        let transport = Transport::new(settings, tls.clone())?;
+        let transport = Transport::new(settings, tls.clone(), pause)?;
         let issuer = IssuerTransport { tls, proxy: settings.proxy.clone(), pod_token_file: None };
         let (name, opened) = match &settings.cloud {
             Cloud::S3(settings) => ("S3", s3(settings, transport, issuer, clock)),

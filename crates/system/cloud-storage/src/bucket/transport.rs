@@ -20,6 +20,7 @@ use web::client::HttpAddress;
 use super::corrections::{correct_answer, correct_request};
 use super::failures::{Failures, RETRIES_MAX};
 use super::frozen::{Frozen, Listing};
+use super::pause::Pause;
 use super::refusal::{self, elements, header, is_transient, to_repeat, to_report, unanswered};
 use super::route::{Route, Routes};
 use super::signer::Signer;
@@ -36,6 +37,8 @@ pub(super) struct Transport {
     /// With these rules, the library also continues a download that has broken off.
     pub(super) retry: RetryConfig,
     failures: Arc<Mutex<Failures>>,
+    /// `None` unless the caller waits as long as the store asks.
+    pause: Option<Pause>,
 }
 
 /// In the extensions of a refusal: the region in which S3 says that the bucket is.
@@ -43,14 +46,18 @@ pub(super) struct Transport {
 struct NamedRegion(String);
 
 impl Transport {
-    pub(super) fn new(settings: &BucketSettings, tls: Option<ClientTls>) -> Result<Self, SettingError> {
+    pub(super) fn new(
+        settings: &BucketSettings,
+        tls: Option<ClientTls>,
+        pause: Option<Pause>,
+    ) -> Result<Self, SettingError> {
         let BucketSettings { cloud, root, retry_backoff, .. } = settings;
         let (address, routes) = (cloud.address(), Arc::new(Routes::new(settings, tls)?));
         // Each pause is random, between the first one and `base` times the one before.
         let backoff =
             BackoffConfig { init_backoff: *retry_backoff, max_backoff: 10 * *retry_backoff, base: 4.0 };
         let retry = RetryConfig { backoff, max_retries: RETRIES_MAX, retry_timeout: cloud.retry_timeout() };
-        Ok(Self { routes, address, root, signer: None, retry, failures: Arc::default() })
+        Ok(Self { routes, address, root, signer: None, retry, failures: Arc::default(), pause })
     }
 
     /// Returns the answer, whatever its status, with the refusal that this status means.
@@ -73,7 +80,7 @@ impl Transport {
             let text = String::from_utf8_lossy(&content);
             let region =
                 header(&head.headers, "x-amz-bucket-region").or_else(|| elements(&text, "Region").next());
-            refusal = Some(refusal::of_answer(status, &content, region));
+            refusal = Some(refusal::of_answer(status, &head.headers, &content, region));
             if let Some(region) = region {
                 head.extensions.insert(NamedRegion(region.to_owned()));
             }
@@ -122,6 +129,9 @@ impl HttpService for Transport {
                 .map_err(to_report)?
         {
             return Err(to_repeat(refusal));
+        }
+        if self.pause.as_ref().is_some_and(|pause| pause.note(answer.headers())) {
+            return Err(to_report(refusal));
         }
         Err(self.note_failure(uri.path(), refusal))
     }
