@@ -3,10 +3,8 @@
 import base64
 import datetime
 import gzip
-import http.server
 import json
 import secrets
-import threading
 import urllib.parse
 import urllib.request
 
@@ -14,6 +12,7 @@ from harness.checks import case, equal, true
 from harness.clients import kcat
 from harness.connect import lake_readers as read
 from harness.services.seaweed import BUCKET
+from suites.connect.lake.bucket import Bucket
 from suites.connect.lake.site import TYPED, Site, json_rows, struct, typed
 
 
@@ -22,10 +21,9 @@ def run(site: Site) -> None:
     site.produce("one", [1])
     aiven(site)
     parts(site)
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        clouds(site, f"http://127.0.0.1:{server.server_port}")
-        server.shutdown()
+    with Bucket() as bucket:
+        clouds(site, bucket)
+    refusals(site)
 
 
 def parts(site: Site) -> None:
@@ -83,30 +81,18 @@ def aiven(site: Site) -> None:
         equal(list(map(datetime.datetime.fromisoformat, json.loads(content))), [time], "the array")
 
 
-class Recorder(http.server.BaseHTTPRequestHandler):
-    """Accepts every object, and lists none."""
-
-    # The path, the login and the content.
-    requests: list[tuple[str, str, bytes]] = []
-
-    def do_GET(self) -> None:
-        is_azure = "comp=list" in self.path
-        self.answer(b"<EnumerationResults><Blobs/></EnumerationResults>" if is_azure else b"<ListBucketResult/>")
-
-    def do_PUT(self) -> None:
-        content = self.rfile.read(int(self.headers["Content-Length"]))
-        self.requests.append((urllib.parse.unquote(self.path), self.headers["Authorization"], content))
-        self.answer(b"")
-
-    def answer(self, content: bytes) -> None:
-        self.send_response_only(200)
-        self.send_header("ETag", '"1"')
-        self.send_header("Content-Length", str(len(content)))
-        self.end_headers()
-        self.wfile.write(content)
+def refusals(site: Site) -> None:
+    dated = {"Date": "Thu, 01 Jan 1970 00:00:00 GMT", "Retry-After": "Thu, 01 Jan 1970 00:00:03 GMT"}
+    for name, headers in {"seconds": {"Retry-After": "3"}, "date": dated}.items():
+        with case(f"a refused write is repeated, but not before the {name} of Retry-After"), Bucket() as bucket:
+            bucket.refusals = [(503, "SlowDown", headers), (409, "OperationAborted", {}), (400, "ThrottlingException", {})]
+            site.copy(f"later-{name}", "one", site.s3(name, bucket.url))
+            equal(json_rows(bucket.objects), [1], "the rows")
+            true(bucket.write_times[1] - bucket.write_times[0] > 2, "the second write has come early")
 
 
-def clouds(site: Site, url: str) -> None:
+def clouds(site: Site, bucket: Bucket) -> None:
+    url = bucket.url
     key = base64.b64encode(secrets.token_bytes(32)).decode()
     token = json.dumps({"access_token": key})
     (site.node.scratch / "token.json").write_text(token)
@@ -140,6 +126,5 @@ def clouds(site: Site, url: str) -> None:
                 own = {"flush.size": "1", "format.class": "JsonFormat"}
                 expected = ("/b/topics/one/partition=0/one+0+0000000000.json", b'"1"\n')
             site.copy(name, "one", config | own | {"connector.class": name})
-            path, login, content = Recorder.requests.pop()
-            equal((path, content), expected, "the request")
-            true(login.startswith(f"Bearer {key}" if "gcs" in name else "SharedKey me:"), "the login differs")
+            equal(bucket.objects.popitem(), expected, "the request")
+            true(bucket.last_login.startswith(f"Bearer {key}" if "gcs" in name else "SharedKey me:"), "the login differs")

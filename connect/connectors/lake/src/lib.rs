@@ -3,8 +3,8 @@
 //! | module | content |
 //! |---|---|
 //! | `classes` | Confluent's and Aiven's keys, which both become a `Layout` and a `Target` |
-//! | `layout`, `naming`, `times`, `views` | which files a record goes into, and what of it is written |
-//! | `formats`, `projection` | the content of a file |
+//! | `layout`, `naming`, `times`, `iso_times`, `views` | which files a record goes into, and what of it is written |
+//! | `formats`, `projection`, `losses` | the content of a file, and what it lacks |
 //! | `batch`, `lane` | the files of a range of offsets, and where the ranges of a partition end |
 //! | `sink`, `store` | the task, and its requests |
 //!
@@ -16,8 +16,10 @@
 mod batch;
 mod classes;
 mod formats;
+mod iso_times;
 mod lane;
 mod layout;
+mod losses;
 mod naming;
 mod projection;
 mod sink;

@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use connector::{Fault, Feedback, Flush, Notes, Positions, Sink, SinkRecord, Step};
+use connector::{Fault, Feedback, Flush, Notes, Notices, Positions, Sink, SinkRecord, Step};
 use io::{Blocking, Clock, TaskSet};
 use types::TopicPartition;
 
 use crate::batch::{Batch, Cut, File, Names};
 use crate::lane::Lane;
 use crate::layout::Layout;
+use crate::losses;
 use crate::store::Store;
 
 /// The requests at a time.
@@ -22,12 +23,13 @@ pub(crate) struct LakeSink {
     layout: Arc<Layout>,
     store: Arc<Store>,
     clock: Clock,
+    notices: Notices,
     lanes: BTreeMap<TopicPartition, Lane>,
 }
 
 impl LakeSink {
-    pub(crate) fn new(layout: Arc<Layout>, store: Store, clock: Clock) -> Self {
-        Self { layout, store: Arc::new(store), clock, lanes: BTreeMap::new() }
+    pub(crate) fn new(layout: Arc<Layout>, store: Store, clock: Clock, notices: Notices) -> Self {
+        Self { layout, store: Arc::new(store), clock, notices, lanes: BTreeMap::new() }
     }
 
     fn take(&mut self, records: &mut VecDeque<SinkRecord>, feedback: &mut Feedback) {
@@ -47,6 +49,7 @@ impl LakeSink {
                 // The task may fail at this record, and then no later one may be in a file.
                 return feedback.rejected.push((record.origin, error));
             }
+            losses::report(&self.layout, &record, &self.notices);
             bytes += lane.size_bytes() - before.0;
             files += lane.files() - before.1;
         }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use connect_model::settings::{Config, Settings};
 use connect_model::{Data, Map, Record, Value};
-use connector::{Directories, Fault, Feedback, Flush, Notes, Origin, Positions, Sink, SinkRecord};
+use connector::{Directories, Fault, Feedback, Flush, Notes, Notices, Origin, Positions, Sink, SinkRecord};
 use io::{Clock, Entropy};
 use types::{Offset, TopicPartition};
 
@@ -24,6 +24,7 @@ struct Commit(i64, Notes);
 
 struct Task {
     sink: LakeSink,
+    notices: Notices,
     position: i64,
     committed: Commit,
 }
@@ -60,11 +61,12 @@ impl Task {
                 .unwrap();
         let directories = Directories { roots: vec![root.canonicalize().unwrap()], withheld: Vec::new() };
         let store = Target::Directory(".".into()).open(&directories).unwrap();
-        let mut sink = LakeSink::new(layout.into(), store, clock.clone());
+        let notices = Notices::default();
+        let mut sink = LakeSink::new(layout.into(), store, clock.clone(), notices.clone());
         sink.assigned(&[partition()], &mut Feedback { notes: committed.1.clone(), ..Feedback::default() })
             .await
             .unwrap();
-        Self { sink, position: committed.0, committed }
+        Self { sink, notices, position: committed.0, committed }
     }
 
     async fn put(&mut self, records: impl IntoIterator<Item = SinkRecord>) -> Feedback {
@@ -244,4 +246,23 @@ async fn a_replaced_task_does_not_repeat_a_file_with_fewer_records() {
     late.position = 3;
     late.flush(Flush::Final).await;
     assert!(has_each_once(root.path(), 0..3));
+}
+
+#[tokio::test]
+async fn a_skipped_tombstone_and_a_value_with_the_separator_are_shown() {
+    let root = tempfile::tempdir().unwrap();
+    let settings = "format.class=ByteArrayFormat";
+    let mut task = Task::start(root.path(), settings, &Clock::simulated(0), Commit::default()).await;
+    let mut records = [0, 1, 2].map(record);
+    for (each, value) in records.iter_mut().zip([Value::Null, "a\nb".into(), "c".into()]) {
+        each.record.value.value = value;
+    }
+    task.put(records).await;
+    assert_eq!(
+        task.notices.lines(),
+        [
+            "dropped 1: tombstones, by behavior.on.null.values (last: t-0 at offset 0)",
+            "separator: t-0 at offset 1 contains it, so readers see several rows",
+        ]
+    );
 }

@@ -6,6 +6,8 @@ use jiff::Timestamp;
 use jiff::tz::{Offset, TimeZone};
 use types::rfc3339;
 
+use crate::iso_times;
+
 pub(crate) const HOUR_MS: i64 = 3_600_000;
 pub(crate) const DAY_MS: i64 = 24 * HOUR_MS;
 
@@ -44,13 +46,18 @@ fn in_field(record: &Record, path: &str) -> Option<i64> {
             _ => return None,
         };
     }
-    if let Some(text) = value.as_str() {
-        let time = rfc3339::instant(text).or_else(|| rfc3339::local(text));
-        return time
-            .map(|it| it.seconds * 1000 + it.nanos / 1_000_000)
-            .or_else(|| Some(rfc3339::days(text)? * DAY_MS));
-    }
-    let number = value.as_time_ms().or(value.as_i64())?;
+    let whole = |number: f64| number.is_finite().then_some(number as i64);
+    let number = match value {
+        Value::String(text) => return text.parse().ok().or_else(|| iso_times::read_ms(text)),
+        Value::Float32(number) => whole((*number).into()),
+        Value::Float64(number) => whole(*number),
+        // A double could round the last fraction of an hour up to the next hour.
+        Value::Decimal(number) => match number.with_scale(number.scale().max(0))?.to_string() {
+            text if text.contains('E') => Some(0),
+            text => text.split('.').next()?.parse().ok(),
+        },
+        _ => value.as_time_ms().or(value.as_i64()),
+    }?;
     match schema.and_then(Schema::name) {
         Some("io.debezium.time.Date") => number.checked_mul(DAY_MS),
         Some("io.debezium.time.MicroTimestamp") => Some(number.div_euclid(1000)),
@@ -94,7 +101,7 @@ impl Zone {
 
 #[cfg(test)]
 mod tests {
-    use connect_model::{Data, Field, Type};
+    use connect_model::{Data, Decimal, Field, Type};
 
     use super::*;
 
@@ -119,5 +126,14 @@ mod tests {
         assert_eq!(read(Type::String.into(), "1970-01-01T01:00:01.5+01:00".into()), Some(1500));
         assert_eq!(read(Type::String.into(), "1970-01-02".into()), Some(DAY_MS));
         assert_eq!(read(Type::Int64.into(), i64::MAX.into()), None);
+        assert_eq!(read(Type::String.into(), "1709634600000".into()), Some(1_709_634_600_000));
+        assert_eq!(read(Type::Float64.into(), Value::Float64(1_709_634_600_000.25)), Some(1_709_634_600_000));
+        assert_eq!(read(Type::Float64.into(), Value::Float64(f64::NAN)), None);
+        for (text, time_ms) in [("1999.99999999999999999", 1999), ("2e3", 2000), ("5e-9", 0)] {
+            assert_eq!(
+                read(Type::Bytes.into(), Value::Decimal(Decimal::parse(text).unwrap())),
+                Some(time_ms)
+            );
+        }
     }
 }

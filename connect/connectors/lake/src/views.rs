@@ -11,6 +11,7 @@ use connector::SinkRecord;
 use types::base64;
 
 use crate::formats::bytes_of;
+use crate::iso_times;
 
 const JSON: JsonFormat = JsonFormat { decimals: Decimals::Base64, nulls: Nulls::Keep };
 
@@ -96,11 +97,7 @@ impl Part {
             JSON.write(data.schema.as_ref(), &data.value, &mut text).map(|()| text)
         };
         match self {
-            Self::Timestamp => {
-                let time =
-                    record.record.timestamp_ms.and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
-                json(&Data::schemaless(time.map(|time| format!("{time:.3}").replace(".000Z", "Z"))))
-            }
+            Self::Timestamp => json(&Data::schemaless(record.record.timestamp_ms.map(iso_times::print))),
             Self::Headers => {
                 let entry = |Header { name, data }: &Header| {
                     let name = json(&Data::schemaless(name.clone()))?;

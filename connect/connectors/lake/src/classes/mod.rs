@@ -168,7 +168,12 @@ impl Connector for Lake {
         let (target, directories) = (self.target.clone(), task.connector.directories.clone());
         Box::pin(async {
             let store = Blocking::Threads.run(move || target.open(&directories)).await?;
-            Ok(Task::Sink(Box::new(LakeSink::new(self.layout.clone(), store, Clock::System))))
+            Ok(Task::Sink(Box::new(LakeSink::new(
+                self.layout.clone(),
+                store,
+                Clock::System,
+                task.connector.notices.clone(),
+            ))))
         })
     }
 }

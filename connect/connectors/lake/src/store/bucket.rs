@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use cloud_storage::Pause;
 use config::{AIVEN_PLUG_IN, Properties};
 use connect_model::settings::{Config, Problems, Settings};
 use connector::{Directories, Fault};
-use io::{Blocking, Clock, Disk};
+use io::Clock;
 use remote_storage::settings::{Issuer, Place};
 use remote_storage::{Cause, Key, ObjectStore, SettingError, StoreError, StoreSettings};
 
@@ -45,6 +46,7 @@ pub struct BucketKeys {
 /// The client of a bucket.
 pub struct Bucket {
     objects: Arc<dyn ObjectStore>,
+    pause: Pause,
     address: String,
     /// Whether a service issues the credentials, which can be away for a while.
     has_issuer: bool,
@@ -89,18 +91,17 @@ impl BucketKeys {
         }
         let settings = StoreSettings::read(&properties, &|name| std::env::var(name).ok())
             .map_err(|it| self.problem(it))?;
-        let objects = cloud_storage::open_store(&settings, &Disk::Real, Blocking::Threads, &Clock::System)
-            .map_err(|mut error| {
-                // The library can quote what it fails to parse.
-                if error.key.contains("gcs.credentials") {
-                    error.reason = "these are not credentials of Google Cloud".into();
-                }
-                self.problem(error)
-            })?;
-        let has_issuer =
-            matches!(&settings.place, Place::Bucket(bucket) if bucket.cloud.issuer() != Issuer::Nobody);
+        let Place::Bucket(bucket) = &settings.place else { unreachable!("the backend is that of a cloud") };
+        let (objects, pause) = cloud_storage::open_pausing(bucket, &Clock::System).map_err(|mut error| {
+            // The library can quote what it fails to parse.
+            if error.key.contains("gcs.credentials") {
+                error.reason = "these are not credentials of Google Cloud".into();
+            }
+            self.problem(error)
+        })?;
+        let has_issuer = bucket.cloud.issuer() != Issuer::Nobody;
         let part_bytes = self.values.get(PART_SIZE).map_or(usize::MAX, |_| settings.part_bytes as usize);
-        Ok(Bucket { objects, address: settings.address(), has_issuer, part_bytes })
+        Ok(Bucket { objects, pause, address: settings.address(), has_issuer, part_bytes })
     }
 
     /// The error with the connector's own names.
@@ -118,13 +119,18 @@ impl BucketKeys {
 }
 
 impl Bucket {
-    /// A listing needs no right to read records. A key comes before all others that begin with it.
+    /// A listing needs no right to read records.
     pub(super) async fn has(&self, key: &Key) -> Result<bool, Fault> {
+        // The client for Azure leaves out the object whose whole name is the prefix.
+        let prefix = key.as_str().strip_suffix(|_: char| true).unwrap_or_default();
         let mut after = None;
         loop {
-            let page = self.objects.list(key.as_str(), after).await.map_err(|error| self.fault(&error))?;
-            if !page.objects.is_empty() || page.next.is_none() {
-                return Ok(page.objects.iter().any(|object| object.key == *key));
+            let page = self.objects.list(prefix, after).await.map_err(|error| self.fault(&error))?;
+            if page.objects.iter().any(|object| object.key == *key) {
+                return Ok(true);
+            }
+            if page.next.is_none() {
+                return Ok(false);
             }
             after = page.next;
         }
@@ -144,11 +150,7 @@ impl Bucket {
         if content.len() <= self.part_bytes {
             return self.objects.put(key, content).await.map_err(|error| self.fault(&error));
         }
-        self.put_parts(key, &content).await.map_err(|error| match error.cause {
-            // A task that was replaced writes the same file, and has removed this upload.
-            Cause::NotFound => Fault::temporary(error).about(&self.address),
-            _ => self.fault(&error),
-        })
+        self.put_parts(key, &content).await.map_err(|error| self.fault(&error))
     }
 
     async fn put_parts(&self, key: &Key, content: &Bytes) -> Result<(), StoreError> {
@@ -185,6 +187,6 @@ impl Bucket {
                 Some("check the address and the rules of the bucket, then restart the task")
             }
         };
-        Fault::new(format!("{}: {error}", self.address), remedy.map(str::to_owned))
+        Fault::new(format!("{}: {error}", self.address), remedy.map(str::to_owned)).after(self.pause.left())
     }
 }

@@ -37,7 +37,7 @@ pub(super) const KEYS: &[Key] = &[
         .default("Wallclock"),
     Key::string(
         "timestamp.field",
-        "For `RecordField`: a timestamp, milliseconds, or RFC 3339. Dots lead into structs.",
+        "For `RecordField`: a timestamp, milliseconds as a number or a string, or ISO 8601. Dots lead into structs.",
     )
     .default("timestamp"),
 ];

@@ -89,7 +89,8 @@ impl Leaf {
             (Value::Float32(number), _) => out.put_f32(*number),
             (Value::Float64(number), _) => out.put_f64(*number),
             (Value::String(text), Some(LogicalType::Timestamp { .. })) => {
-                out.put_i64(microseconds(text).ok_or_else(misfit)?)
+                let reason = "this is no time in whole microseconds; milena.parquet.debezium.types=false keeps the string";
+                out.put_i64(microseconds(text).ok_or_else(|| DataError::new(reason))?)
             }
             (Value::String(text), _) => put_array(text.as_bytes(), out),
             (Value::Bytes(bytes), _) => put_array(bytes, out),
@@ -127,7 +128,8 @@ fn microseconds(text: &str) -> Option<i64> {
         _ => {
             let (year, rest) = text.split_at(1 + text.get(1..)?.find('-')?);
             let years = i64::from(year.parse::<i32>().ok()?) - 2000;
-            let time = rfc3339::instant(&format!("{}{rest}", 2000 + years.rem_euclid(400)))?;
+            let time = rfc3339::instant(&format!("{}{rest}", 2000 + years.rem_euclid(400)))
+                .filter(|time| time.is_exact && time.nanos % 1000 == 0)?;
             (time.seconds + years.div_euclid(400) * CYCLE_SECONDS)
                 .checked_mul(1_000_000)?
                 .checked_add(time.nanos / 1000)

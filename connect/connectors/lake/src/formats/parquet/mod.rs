@@ -3,6 +3,8 @@
 mod column;
 mod leaf;
 mod tree;
+#[cfg(test)]
+mod values_test;
 
 use std::sync::Arc;
 

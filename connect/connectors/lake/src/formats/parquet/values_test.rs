@@ -1,0 +1,63 @@
+//! Hard values, as the reader of the library finds them in a file.
+
+use bytes::Bytes;
+use connect_model::{Data, Decimal, Logical, Schema, Type, Value};
+use parquet::file::reader::{FileReader, SerializedFileReader};
+use parquet::record::Field as Cell;
+
+use super::{Compression, Parquet, Writer};
+
+/// `None` if the value is refused.
+fn stored(schema: impl Into<Schema>, value: Value) -> Option<Cell> {
+    let schema = schema.into().optional();
+    let format = Parquet { codec: Compression::None, knows_debezium: true, column: "value" };
+    let mut file = Box::new(format.file(schema.clone()).unwrap());
+    file.push(&Data::new(schema, value)).ok()?;
+    let reader = SerializedFileReader::new(Bytes::from(file.finish().unwrap())).unwrap();
+    Some(reader.get_row_iter(None).unwrap().next().unwrap().unwrap().into_columns().remove(0).1)
+}
+
+#[test]
+fn primitive_values_are_unchanged() {
+    let seeded = || hard_values::seeded(1).take(100);
+    for number in hard_values::longs().into_iter().chain(seeded().map(u64::cast_signed)) {
+        assert_eq!(stored(Type::Int64, number.into()), Some(Cell::Long(number)));
+    }
+    for number in hard_values::doubles().into_iter().chain(seeded().map(f64::from_bits)) {
+        let cell = stored(Type::Float64, Value::Float64(number));
+        assert!(matches!(cell, Some(Cell::Double(read)) if read.to_bits() == number.to_bits()), "{number}");
+    }
+    for text in hard_values::texts() {
+        assert_eq!(stored(Type::String, text.as_str().into()), Some(Cell::Str(text)));
+    }
+    for bytes in hard_values::bytes() {
+        assert_eq!(stored(Type::Bytes, Value::Bytes(bytes.clone().into())), Some(Cell::Bytes(bytes.into())));
+    }
+    let with_default = || Schema::from(Type::Boolean).with_default(true);
+    assert_eq!(stored(with_default(), false.into()), Some(Cell::Bool(false)));
+    assert_eq!(stored(with_default(), Value::Null), Some(Cell::Null));
+}
+
+#[test]
+fn a_decimal_keeps_its_digits_or_is_refused() {
+    for text in [hard_values::integers(), hard_values::decimals()].concat() {
+        let number = Decimal::parse(&text).unwrap();
+        match stored(Logical::Decimal { scale: number.scale() }, Value::Decimal(number.clone())) {
+            Some(Cell::Decimal(read)) => {
+                assert_eq!(Decimal::from_bytes(read.data(), read.scale()), Some(number))
+            }
+            Some(other) => assert_eq!(other, Cell::Str(text)),
+            None => assert!(text.len() > 38, "{text}"),
+        }
+    }
+}
+
+#[test]
+fn a_zoned_timestamp_keeps_its_digits_or_is_refused() {
+    for text in hard_values::instants() {
+        let time = types::rfc3339::instant(&text).unwrap();
+        let exact = (time.nanos % 1000 == 0).then_some(time.seconds * 1_000_000 + time.nanos / 1000);
+        let schema = Schema::from(Type::String).named("io.debezium.time.ZonedTimestamp");
+        assert_eq!(stored(schema, text.as_str().into()), exact.map(Cell::TimestampMicros), "{text}");
+    }
+}
