@@ -50,7 +50,10 @@ class Hold:
 
 
 class Gate(http.server.ThreadingHTTPServer):
-    """With an identity it serves HTTPS below a prefix, demands tokens, and adds `vended` to each table as its credentials."""
+    """With an identity it serves HTTPS below a prefix, demands tokens, and adds `vended` to each table as its credentials.
+
+    Only the token in the description of a table may then change that table.
+    """
 
     def __init__(self, catalog: Catalog, identity: pathlib.Path | None = None):
         super().__init__(("127.0.0.1", 0), Passage)
@@ -58,8 +61,9 @@ class Gate(http.server.ThreadingHTTPServer):
         self.url = f"{'https' if identity else 'http'}://127.0.0.1:{self.server_port}"
         self.secret, self.token, self.lock = f"{secrets.token_hex()}&:", secrets.token_hex(), threading.Lock()
         self.vended: dict[str, str] = {}
+        self.table_token = secrets.token_hex()
         self.hold: Hold | None = None
-        # "away" or "no route"; or for commits "busy", "error after success", or "away after success".
+        # "away" or "no route"; or for commits "busy", "limited", "error after success", or "away after success".
         self.fault: str | None = None
         if identity:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -108,6 +112,8 @@ class Passage(http.server.BaseHTTPRequestHandler):
         status, content = self.guard(body) if self.server.is_secured else self.forward(self.path, body)
         self.send_response_only(status)
         self.send_header("Content-Length", str(len(content)))
+        if status == 403:
+            self.send_header("Retry-After", "1")
         self.end_headers()
         self.wfile.write(content)
 
@@ -117,19 +123,22 @@ class Passage(http.server.BaseHTTPRequestHandler):
             expected = {"grant_type": "client_credentials", "client_id": "sink", "client_secret": gate.secret, "scope": "catalog"}
             is_known = dict(urllib.parse.parse_qsl(body.decode())) == expected
             return (200, json.dumps({"access_token": gate.token}).encode()) if is_known else (400, body)
-        if self.headers["Authorization"] != f"Bearer {gate.token}":
+        token = gate.table_token if self.command == "POST" and "/tables/" in self.path else gate.token
+        if self.headers["Authorization"] != f"Bearer {token}":
             return 401, json.dumps({"error": {"message": self.headers["Authorization"]}}).encode()
         if self.path == "/v1/config?warehouse=north":
             return 200, b'{"defaults": {}, "overrides": {"prefix": "north"}}'
         status, content = self.forward("/v1" + self.path.removeprefix("/v1/north"), body)
         credentials = {"storage-credentials": [{"prefix": "s3://", "config": gate.vended}]}
-        return status, json.dumps(json.loads(content) | credentials).encode()
+        return status, json.dumps(json.loads(content) | credentials | {"config": {"token": gate.table_token}}).encode()
 
     def forward(self, path: str, body: bytes) -> tuple[int, bytes]:
         gate, is_commit, sender = self.server, b"add-snapshot" in body, self.headers.get("X-Sender", "?")
         fault = gate.fault if is_commit else None
         if gate.fault == "no route":
             return 404, b""
+        if fault == "limited":
+            return 403, b""
         if fault == "busy":
             return 503, b""
         hold = gate.wait_at("before commit", path, sender) if is_commit else None

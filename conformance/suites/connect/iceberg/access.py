@@ -56,7 +56,7 @@ def logins(house: House, worker: workers.Worker) -> None:
         }
         config = house.sink("safe") | own | trust
         with (
-            case("TLS, OAuth 2 with a token that is revoked, and credentials from the catalog"),
+            case("TLS, OAuth 2 with a token that is revoked, and a token and credentials for the table"),
             house.connector("safe", "safe", config | {"iceberg.catalog.credential": f"sink:{gate.secret}"}),
         ):
             house.has_each_once("safe")

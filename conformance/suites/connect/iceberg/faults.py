@@ -35,7 +35,7 @@ def of_servers(house: House, worker: workers.Worker) -> None:
             house.grow(name)
             house.has_each_once(name)
 
-        for fault in ("away", "no route", "busy", "away after success"):
+        for fault in ("away", "no route", "busy", "limited", "away after success"):
             with case(f"the task waits for the catalog, and `milena why` names it: {fault}"):
                 gate.fault = fault
                 waits_for(gate.url)

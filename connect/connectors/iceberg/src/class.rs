@@ -44,7 +44,7 @@ impl Connector for Iceberg {
             self.catalog.config().await?;
             let stores = Stores::new(task.connector.directories.clone());
             let warehouse = Warehouse { rules: self.rules.clone(), catalog: self.catalog.clone(), stores };
-            Ok(Task::Sink(Box::new(IcebergSink::new(warehouse, task.connector.lookup.clone()))))
+            Ok(Task::Sink(Box::new(IcebergSink::new(warehouse, task.connector))))
         })
     }
 

@@ -17,6 +17,8 @@ pub(crate) struct Table {
     pub(crate) offsets: TableOffsets,
     /// It differs after each change of the table.
     pub(crate) version: Json,
+    /// For changes of this table, in place of the connector's login.
+    pub(crate) token: Option<String>,
     /// The branches and tags, whose retention the library does not tell.
     references: Json,
     /// The settings for stores.
@@ -40,6 +42,7 @@ impl Table {
             name,
             offsets: TableOffsets::parse(property, metadata.properties().get(property).map(String::as_str))?,
             version: json!([answer["metadata-location"], metadata.last_updated_ms()]),
+            token: token_of(&answer).map(str::to_owned),
             references: answer["metadata"]["refs"].clone(),
             metadata,
             config,
@@ -90,6 +93,11 @@ impl Table {
             self.references[branch]["snapshot-id"].as_i64()
         }
     }
+}
+
+/// The token in the description of a table.
+pub(crate) fn token_of(answer: &Json) -> Option<&str> {
+    answer["config"]["token"].as_str().filter(|token| !token.is_empty())
 }
 
 /// The members of an object that are strings.

@@ -47,7 +47,7 @@ impl Catalog {
 
     /// Null for a table that the connector cannot load, and therefore does not write.
     fn unless_foreign(&self, answer: Answer) -> Result<Json, Fault> {
-        if matches!(answer.0, StatusCode::FORBIDDEN | StatusCode::NOT_FOUND) {
+        if matches!(answer.0.status(), StatusCode::FORBIDDEN | StatusCode::NOT_FOUND) {
             Ok(Json::Null)
         } else {
             self.accepted(answer)

@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use tokio::time::Instant;
 use types::Mutex;
 use web::client::header::HeaderMap;
-use web::client::{HttpAddress, Method, StatusCode};
+use web::client::{HttpAddress, Method, StatusCode, Verdict};
 
 use super::KEY_NAMES;
 
@@ -88,7 +88,7 @@ impl Login {
             Self::Fixed(token) => token.clone(),
             Self::Issued(issuer) => Some(issuer.token().await?),
         };
-        Ok(token.map(|token| format!("Bearer {token}")))
+        Ok(token.as_deref().map(bearer))
     }
 
     /// Returns whether the next header will have a new token.
@@ -105,13 +105,14 @@ impl Issuer {
         }
         let headers = [("content-type", "application/x-www-form-urlencoded")];
         let answer = self.service.send(&Method::POST, &self.path, &headers, self.form.clone().into()).await?;
-        match answer.status() {
-            StatusCode::OK => {}
-            StatusCode::BAD_REQUEST => {
+        match Verdict::of(answer.status(), answer.headers()) {
+            Verdict::Done => {}
+            // OAuth 2 refuses a login with the status 400.
+            Verdict::BadItem if answer.status() == StatusCode::BAD_REQUEST => {
                 let cause = format!("{} refuses the request for a token", self.service.name());
                 return Err(Fault { cause, ..self.service.refusal(StatusCode::UNAUTHORIZED) });
             }
-            status => return Err(self.service.refusal(status)),
+            _ => return Err(self.service.refusal_of(&answer)),
         }
         let answer: Json = serde_json::from_slice(answer.body()).unwrap_or_default();
         let token = answer["access_token"].as_str().filter(|token| is_token(token)).ok_or_else(|| {
@@ -124,6 +125,10 @@ impl Issuer {
         *self.token.lock() = Some((token.to_owned(), now + Duration::from_secs(seconds) * 4 / 5));
         Ok(token.to_owned())
     }
+}
+
+pub(super) fn bearer(token: &str) -> String {
+    format!("Bearer {token}")
 }
 
 fn is_token(text: &str) -> bool {

@@ -11,12 +11,14 @@ use io::Blocking;
 use serde_json::{Value as Json, json};
 use tokio::sync::OnceCell;
 use web::client::header::{HeaderMap, HeaderName};
-use web::client::{HttpAddress, Method, StatusCode};
+use web::client::{HttpAddress, Method, Response, StatusCode, Verdict};
 
-use self::login::Login;
+use self::login::{Login, bearer};
 use crate::name::Name;
-use crate::table::{Table, strings};
+use crate::table::{Table, strings, token_of};
 
+/// The code of the fault for a request whose content the catalog refuses, such as a name or a schema.
+pub(crate) const BAD_CONTENT: &str = "bad content";
 const HEADERS: &str = "iceberg.catalog.header.";
 const KEY_NAMES: KeyNames = KeyNames {
     url: "iceberg.catalog.uri",
@@ -39,7 +41,7 @@ pub(crate) struct Catalog {
     config: OnceCell<Config>,
 }
 
-type Answer = (StatusCode, Json);
+type Answer = (Response<Bytes>, Json);
 
 impl Catalog {
     /// Connects to nothing yet. The call blocks.
@@ -80,7 +82,7 @@ impl Catalog {
     /// The present state of a table, with the offsets in `property`; `None` if it is missing.
     pub(crate) async fn load(&self, name: &Name, property: &str) -> Result<Option<Table>, Fault> {
         let answer = self.describe(name).await?;
-        if answer.0 == StatusCode::NOT_FOUND {
+        if answer.0.status() == StatusCode::NOT_FOUND {
             return Ok(None);
         }
         let (answer, config) = (self.accepted(answer)?, self.config().await?.clone());
@@ -95,12 +97,12 @@ impl Catalog {
             let request = json!({ "namespace": namespace[..depth], "properties": {} });
             let answer = self.send(&self.namespaces().await?, Some(&request)).await?;
             // An existing namespace needs no right to create one.
-            if !matches!(answer.0, StatusCode::CONFLICT | StatusCode::FORBIDDEN) {
+            if !matches!(answer.0.status(), StatusCode::CONFLICT | StatusCode::FORBIDDEN) {
                 self.accepted(answer)?;
             }
         }
         match self.send(&self.tables(namespace).await?, Some(request)).await? {
-            (StatusCode::CONFLICT, _) => Ok(()),
+            (answer, _) if answer.status() == StatusCode::CONFLICT => Ok(()),
             answer => self.accepted(answer).map(drop),
         }
     }
@@ -115,7 +117,14 @@ impl Catalog {
         let same = json!({ "type": "assert-table-uuid", "uuid": table.metadata.uuid().to_string() });
         let requirements = [&[same], requirements].concat();
         let request = json!({ "requirements": requirements, "updates": updates });
-        self.accepted(self.send(&self.path_of(&table.name).await?, Some(&request)).await?).map(drop)
+        let path = self.path_of(&table.name).await?;
+        let mut answer = self.send_as(table.token.as_deref(), &path, Some(&request)).await?;
+        if table.token.is_some() && is_login_refused(&answer.0) {
+            // The token can have expired since the table was loaded.
+            let described = self.accepted(self.describe(&table.name).await?)?;
+            answer = self.send_as(token_of(&described), &path, Some(&request)).await?;
+        }
+        self.accepted(answer).map(drop)
     }
 
     async fn describe(&self, name: &Name) -> Result<Answer, Fault> {
@@ -140,12 +149,20 @@ impl Catalog {
         Ok(Vec::from_iter(namespace.iter().map(|level| escaped(level))).join(separator))
     }
 
-    /// A GET, or a POST of `body`.
+    /// A GET, or a POST of `body`. An answer that asks for a later attempt is a temporary fault.
     async fn send(&self, path: &str, body: Option<&Json>) -> Result<Answer, Fault> {
+        self.send_as(None, path, body).await
+    }
+
+    /// As [`Self::send`], but the `token` of a table replaces the login.
+    async fn send_as(&self, token: Option<&str>, path: &str, body: Option<&Json>) -> Result<Answer, Fault> {
         let (method, body) =
             body.map_or((Method::GET, Bytes::new()), |body| (Method::POST, body.to_string().into()));
         let attempt = || async {
-            let login = self.login.header().await?;
+            let login = match token {
+                Some(token) => Some(bearer(token)),
+                None => self.login.header().await?,
+            };
             let mut headers = vec![("content-type", "application/json"), ("accept", "application/json")];
             headers.extend(login.as_deref().map(|login| ("authorization", login)));
             self.service
@@ -154,33 +171,50 @@ impl Catalog {
                 .map_err(|fault| fault.about(&self.title))
         };
         let mut answer = attempt().await?;
-        if matches!(answer.status().as_u16(), 401 | 419) && self.login.forget() {
+        if token.is_none() && is_login_refused(&answer) && self.login.forget() {
             answer = attempt().await?;
         }
         let status = answer.status();
+        let content = answer.body().clone();
         let body: Json =
-            Blocking::Threads.run(move || serde_json::from_slice(answer.body()).unwrap_or_default()).await;
+            Blocking::Threads.run(move || serde_json::from_slice(&content).unwrap_or_default()).await;
+        if Verdict::of(status, answer.headers()) == Verdict::Again {
+            return Err(self.refusal(&answer, &body));
+        }
         // A proxy can answer so while the catalog is away, which must not look like a missing table.
         if status == StatusCode::NOT_FOUND && !body["error"].is_object() && self.config.initialized() {
-            return Err(Fault { remedy: None, ..self.service.refusal(status).about(&self.title) });
+            return Err(Fault { remedy: None, ..self.refusal(&answer, &body) });
         }
-        Ok((status, body))
+        Ok((answer, body))
     }
 
-    fn accepted(&self, (status, body): Answer) -> Result<Json, Fault> {
-        if status.is_success() && body.is_object() {
-            return Ok(body);
+    fn accepted(&self, (answer, body): Answer) -> Result<Json, Fault> {
+        if answer.status().is_success() && body.is_object() {
+            Ok(body)
+        } else {
+            Err(self.refusal(&answer, &body))
         }
-        let mut fault = self.service.refusal(status).about(&self.title);
+    }
+
+    fn refusal(&self, answer: &Response<Bytes>, body: &Json) -> Fault {
+        let mut fault = self.service.refusal_of(answer).about(&self.title);
         // The message about a login can repeat the token.
-        if let Some(message) =
-            body["error"]["message"].as_str().filter(|_| !matches!(status.as_u16(), 401 | 403 | 419))
-        {
+        if is_login_refused(answer) || answer.status() == StatusCode::FORBIDDEN {
+            fault.remedy = fault.remedy.and(Some(format!("correct {}", KEY_NAMES.login)));
+        } else if let Some(message) = body["error"]["message"].as_str() {
             fault.cause += &format!(": {:.300}", message.replace(char::is_control, " "));
             fault.remedy = fault.remedy.and(Some(
                 "correct the table or the setting that the catalog names, then restart the task".into(),
             ));
+            if !fault.is_temporary() && Verdict::of(answer.status(), answer.headers()) == Verdict::BadItem {
+                return fault.with_code(BAD_CONTENT);
+            }
         }
-        Err(fault)
+        fault
     }
+}
+
+/// Iceberg's API has the status 419 for a token that has expired.
+fn is_login_refused(answer: &Response<Bytes>) -> bool {
+    matches!(answer.status().as_u16(), 401 | 419)
 }

@@ -68,6 +68,9 @@ impl Warehouse {
             let Err(fault) = self.attempt(&table, draft, attempts).await else {
                 return Ok(Verdict::Committed);
             };
+            if fault.pause.is_some() {
+                return Err(fault);
+            }
             failure = Some((table.version, fault));
             tokio::time::sleep(Duration::from_millis(random() % (attempts * PAUSE_MS))).await;
         }

@@ -14,21 +14,29 @@ pub(crate) struct Row {
     pub(crate) cells: Struct,
     /// About how much memory it holds.
     pub(crate) size_bytes: usize,
-    /// Whether each value of the record has found a column.
-    pub(crate) is_whole: bool,
+    /// The values of the record that have found no column.
+    pub(crate) omitted: u64,
+    /// The values that are more precise than their column.
+    pub(crate) rounded: u64,
 }
 
 struct Conversion<'a> {
     matching: &'a Matching,
     size_bytes: usize,
-    is_whole: bool,
+    omitted: u64,
+    rounded: u64,
 }
 
 impl Row {
     pub(crate) fn of(data: &Data, schema: &Schema, matching: &Matching) -> Result<Self, DataError> {
-        let mut conversion = Conversion { matching, size_bytes: CELL_BYTES, is_whole: true };
+        let mut conversion = Conversion { matching, size_bytes: CELL_BYTES, omitted: 0, rounded: 0 };
         let cells = conversion.structure(Part::of(data), schema.as_struct())?;
-        Ok(Self { cells, size_bytes: conversion.size_bytes, is_whole: conversion.is_whole })
+        Ok(Self {
+            cells,
+            size_bytes: conversion.size_bytes,
+            omitted: conversion.omitted,
+            rounded: conversion.rounded,
+        })
     }
 }
 
@@ -38,7 +46,7 @@ impl Conversion<'_> {
         let (mut found, mut likely) = (vec![None; columns.len()], 0);
         for (name, member) in part.members().ok_or_else(|| part.misfit("struct"))? {
             let Some(at) = self.matching.find(columns, name, likely) else {
-                self.is_whole &= member.value.is_null();
+                self.omitted += u64::from(!member.value.is_null());
                 continue;
             };
             if found[at].replace(member.resolved(self.matching.nulls)).is_some() {
@@ -76,7 +84,9 @@ impl Conversion<'_> {
 
     fn literal(&mut self, part: Part<'_>, kind: &Type) -> Result<Literal, DataError> {
         match (kind, part.value) {
-            (Type::Primitive(kind), _) => scalar(part, kind).ok_or_else(|| part.misfit(kind)),
+            (Type::Primitive(kind), _) => {
+                scalar(part, kind, &mut self.rounded).ok_or_else(|| part.misfit(kind))
+            }
             (Type::Struct(kind), _) => self.structure(part, kind).map(Literal::Struct),
             (Type::List(kind), Value::Array(values)) => {
                 let cells = values.iter().map(|value| self.cell(Some(part.item(value)), &kind.element_field));
@@ -87,7 +97,9 @@ impl Conversion<'_> {
                 for (key, value) in entries.iter() {
                     let key =
                         self.cell(Some(part.key(key)), &kind.key_field)?.ok_or_else(|| part.misfit("map"))?;
-                    map.insert(key, self.cell(Some(part.item(value)), &kind.value_field)?);
+                    if map.insert(key, self.cell(Some(part.item(value)), &kind.value_field)?).is_some() {
+                        return Err(DataError::new("two keys are equal in the type of the column"));
+                    }
                 }
                 Ok(Literal::Map(map))
             }

@@ -49,7 +49,8 @@ fn a_value_is_converted_unless_it_loses_digits() {
         ("timestamp", r#""1970-01-01 00:00:01+01:00""#, Some(Literal::long(1_000_000))),
         ("timestamptz", r#""1970-01-01T01:00:01+0100""#, Some(Literal::long(1_000_000))),
         ("timestamptz", "1800000000000000", None),
-        ("decimal(38,18)", "1.123456789012345678", None),
+        ("decimal(38,18)", "1.123456789012345678", Some(Literal::decimal(1_123_456_789_012_345_678))),
+        ("decimal(38,18)", "1.1234567890123457", None),
         ("timestamp_ns", "2", Some(Literal::long(2_000_000))),
         ("string", r#"{"b":[1]}"#, Some(Literal::string(r#"{"b":[1]}"#))),
         ("fixed[2]", r#""AQ==""#, None),
@@ -60,12 +61,38 @@ fn a_value_is_converted_unless_it_loses_digits() {
 }
 
 #[test]
+fn each_loss_of_a_row_is_counted() {
+    let losses = |kind, value: &str| {
+        let row = Row::of(&data(&format!(r#"{{"a":{value}}}"#)), &schema(kind), &matching()).unwrap();
+        (row.omitted, row.rounded)
+    };
+    assert_eq!(losses("float", r#"0.1,"b":false,"c":null"#), (1, 0));
+    assert_eq!(losses("float", "0.30000000000000004"), (0, 1));
+    assert_eq!(losses("double", "9007199254740993"), (0, 1));
+    assert_eq!(losses("double", r#""1.10""#), (0, 0));
+    assert_eq!(losses("double", r#""9007199254740993.5""#), (0, 1));
+    for text in hard_values::instants() {
+        assert_eq!(losses("timestamptz", &format!("{text:?}")), (0, u64::from(text.len() > 27)), "{text}");
+    }
+}
+
+#[test]
+fn a_hard_integer_is_unchanged_or_refused() {
+    for digits in hard_values::integers() {
+        let expected =
+            digits.parse::<i64>().ok().map(|number| Struct::from_iter([Some(Literal::long(number))]));
+        assert_eq!(row("long", &format!(r#"{{"a":{digits}}}"#)), expected, "{digits}");
+    }
+}
+
+#[test]
 fn debezium_names_the_unit_of_a_time() {
     let micros =
         connect_model::Schema::from(connect_model::Type::Int64).named("io.debezium.time.MicroTimestamp");
     let cell = super::scalars::scalar(
         super::Part::of(&Data::new(micros, 7_i64)),
         &iceberg::spec::PrimitiveType::Timestamp,
+        &mut 0,
     );
     assert_eq!(cell, Some(Literal::long(7)));
 }

@@ -15,11 +15,15 @@ const DAY_NS: i128 = 86_400_000 * MILLI_NS;
 const YEARS_1_TO_9999: Range<i128> = -719_162 * DAY_NS..2_932_897 * DAY_NS;
 const EPOCH: DateTime = date(1970, 1, 1).at(0, 0, 0, 0);
 
-/// `None` if the value does not fit.
-pub(super) fn scalar(part: Part<'_>, kind: &PrimitiveType) -> Option<Literal> {
+/// `None` if the value does not fit. As in Java's sink, floats and times are rounded to their column, which `rounded` counts.
+pub(super) fn scalar(part: Part<'_>, kind: &PrimitiveType, rounded: &mut u64) -> Option<Literal> {
     use PrimitiveType as To;
     let long = |number: i128| i64::try_from(number).ok().map(Literal::long);
     let int = |number: i128| i32::try_from(number).ok().map(Literal::int);
+    let mut in_units = |time_ns: i128, unit_ns: i128| {
+        *rounded += u64::from(time_ns % unit_ns != 0);
+        time_ns.div_euclid(unit_ns)
+    };
     match (kind, part.value) {
         (To::Boolean, Value::Boolean(truth)) => Some(Literal::bool(*truth)),
         (To::Boolean, value) => value.as_str()?.to_ascii_lowercase().parse::<bool>().ok().map(Literal::bool),
@@ -27,16 +31,21 @@ pub(super) fn scalar(part: Part<'_>, kind: &PrimitiveType) -> Option<Literal> {
         (To::Long, _) => long(digits(part, 0)?),
         (To::Float, _) => {
             let number = float(part).filter(|wide| wide.is_finite() == (*wide as f32).is_finite())?;
+            *rounded += u64::from(!is_kept(part, number as f32));
             Some(Literal::float(number as f32))
         }
-        (To::Double, _) => float(part).map(Literal::double),
+        (To::Double, _) => {
+            let number = float(part)?;
+            *rounded += u64::from(!is_kept(part, number));
+            Some(Literal::double(number))
+        }
         (To::Decimal { precision, scale }, _) => {
             let limit = 10_u128.checked_pow(*precision)?;
             digits(part, *scale as i32).filter(|it| it.unsigned_abs() < limit).map(Literal::decimal)
         }
-        (To::Date, _) => int(nanoseconds(part, kind)?.div_euclid(DAY_NS)),
-        (To::Time, _) => long(nanoseconds(part, kind).filter(|ns| (0..DAY_NS).contains(ns))? / 1000),
-        (To::Timestamp | To::Timestamptz, _) => long(nanoseconds(part, kind)?.div_euclid(1000)),
+        (To::Date, _) => int(in_units(nanoseconds(part, kind)?, DAY_NS)),
+        (To::Time, _) => long(in_units(nanoseconds(part, kind).filter(|ns| (0..DAY_NS).contains(ns))?, 1000)),
+        (To::Timestamp | To::Timestamptz, _) => long(in_units(nanoseconds(part, kind)?, 1000)),
         (To::TimestampNs | To::TimestamptzNs, _) => long(nanoseconds(part, kind)?),
         (To::String, _) => part.text().map(|text| Literal::Primitive(PrimitiveLiteral::String(text))),
         (To::Uuid, value) => value.as_str()?.parse().ok().map(Literal::uuid),
@@ -80,6 +89,21 @@ fn float(part: Part<'_>) -> Option<f64> {
         value => {
             value.as_i64().map(|number| number as f64).or_else(|| decimal(part)?.to_string().parse().ok())
         }
+    }
+}
+
+/// Whether a cell has the value, or prints as its digits.
+fn is_kept(part: Part<'_>, cell: impl Into<f64> + ToString + Copy) -> bool {
+    let wide: f64 = cell.into();
+    match (part.value, part.value.as_i64()) {
+        (Value::Float32(_), _) => true,
+        (Value::Float64(number), _) => {
+            wide.is_nan() || wide.to_bits() == number.to_bits() || cell.to_string().parse() == Ok(*number)
+        }
+        (_, Some(number)) => wide as i128 == i128::from(number),
+        _ => decimal(part).is_none_or(|exact| {
+            Decimal::parse(&cell.to_string()).and_then(|it| it.with_scale(exact.scale())) == Some(exact)
+        }),
     }
 }
 

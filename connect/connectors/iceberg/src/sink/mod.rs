@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use connector::{Fault, Feedback, Flush, Lookup, Positions, Sink, SinkRecord, Step};
+use connector::{Context, Fault, Feedback, Flush, Lookup, Notices, Positions, Sink, SinkRecord, Step};
 use tokio::time::Instant;
 use types::TopicPartition;
 
@@ -26,6 +26,7 @@ const ASKING_PAUSE: Duration = Duration::from_millis(500);
 pub(crate) struct IcebergSink {
     warehouse: Warehouse,
     lookup: Arc<dyn Lookup>,
+    notices: Notices,
     lanes: BTreeMap<TopicPartition, Lane>,
     drafts: BTreeMap<Name, Draft>,
     /// Tables that were missing after the waiting records were read. Later records ask the catalog again.
@@ -44,10 +45,11 @@ enum Stage {
 }
 
 impl IcebergSink {
-    pub(crate) fn new(warehouse: Warehouse, lookup: Arc<dyn Lookup>) -> Self {
+    pub(crate) fn new(warehouse: Warehouse, context: &Context) -> Self {
         Self {
             warehouse,
-            lookup,
+            lookup: context.lookup.clone(),
+            notices: context.notices.clone(),
             lanes: BTreeMap::new(),
             drafts: BTreeMap::new(),
             missing: BTreeSet::new(),

@@ -7,6 +7,7 @@ use connector::Fault;
 use iceberg::spec::Schema;
 use serde_json::json;
 
+use crate::catalog::BAD_CONTENT;
 use crate::commit::Warehouse;
 use crate::draft::Draft;
 use crate::name::Name;
@@ -44,7 +45,7 @@ impl Warehouse {
             let (schema, matching) = (&draft.shape.schema, &draft.shape.matching);
             let row = Row::of(data, schema, matching);
             if !self.rules.evolves
-                || draft.fitting == data.schema && row.as_ref().is_ok_and(|row| row.is_whole)
+                || draft.fitting == data.schema && row.as_ref().is_ok_and(|row| row.omitted == 0)
             {
                 return Ok(row?);
             }
@@ -54,10 +55,13 @@ impl Warehouse {
                 return Ok(row?);
             };
             Row::of(data, &wider, matching)?;
-            let updated = self.set_schema(&draft.table, &wider).await;
+            let updated = match self.set_schema(&draft.table, &wider).await {
+                Err(fault) if fault.pause.is_some() => return Err(fault.into()),
+                updated => updated,
+            };
             let table = self.table(&draft.table.name, data).await?;
             if table.version == draft.table.version {
-                updated?;
+                updated.map_err(of_record)?;
             }
             draft.follow(table, &self.rules)?;
         }
@@ -81,7 +85,11 @@ impl Warehouse {
     }
 
     async fn table(&self, name: &Name, data: &Data) -> Result<Table, Refusal> {
-        if let Some(table) = self.load(name).await? {
+        let of_table = |fault| match self.rules.routing.listed() {
+            Some(_) => Refusal::Fault(fault),
+            None => of_record(fault),
+        };
+        if let Some(table) = self.load(name).await.map_err(of_table)? {
             return Ok(table);
         }
         if !self.rules.creates {
@@ -96,7 +104,7 @@ impl Warehouse {
                 self.no_table(cause, "correct these settings, or create the table yourself")
             })?;
         Row::of(data, &schema, &self.rules.matching)?;
-        self.catalog.create(name, &request).await?;
+        self.catalog.create(name, &request).await.map_err(of_table)?;
         Ok(self
             .load(name)
             .await?
@@ -115,6 +123,11 @@ impl Warehouse {
             .update(table, &requirements, &[add, json!({ "action": "set-current-schema", "schema-id": -1 })])
             .await
     }
+}
+
+/// A record is bad if the catalog refuses the name or the columns that come from it.
+fn of_record(fault: Fault) -> Refusal {
+    if fault.has_code(BAD_CONTENT) { DataError::new(fault.cause).into() } else { fault.into() }
 }
 
 impl Refusal {
