@@ -30,6 +30,20 @@ def play(bench: Bench) -> None:
         payloads(bench, server)
         outages(bench, server)
         certificates(bench, base(server) | {"mqtt.server.uri": f"ssl://127.0.0.1:{port}"}, authority)
+    refusals(bench)
+
+
+def refusals(bench: Bench) -> None:
+    with (
+        case("a message at which the server closes each connection is named, and with tolerance it is a bad record"),
+        Mosquitto({"max_packet_size": 500}) as server,
+        bench.pipe("closing", base(server) | {"errors.tolerance": "none"}) as pipe,
+    ):
+        pipe.send(("a", 1), ("b", "x" * 1000), ("c", 2))
+        pipe.waits("closing-0 at offset 1")
+        pipe.restart(TOLERANT)
+        pipe.deliver()
+        equal(pipe.dead_keys(), ["b"], "the dead letters")
 
 
 def payloads(bench: Bench, server: Mosquitto) -> None:

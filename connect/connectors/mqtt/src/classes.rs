@@ -134,8 +134,7 @@ impl Connector for Mqtt {
     fn plan<'a>(&'a self, context: &'a Context) -> Step<'a, Plan> {
         let warn_of = |key, value| {
             if self.settings.text(key) == Some(value) {
-                let setting = format!("{key}={value}");
-                tracing::warn!(connector = %context.name, setting, "a setting can lose messages");
+                context.notices.warn(&format!("{key}={value}"), "this setting can lose messages");
             }
         };
         warn_of("mqtt.qos", "0");
@@ -159,7 +158,7 @@ impl Connector for Mqtt {
                 .for_task(task);
             Ok(match &self.direction {
                 Direction::Source(options) => {
-                    Task::Source(Box::new(MqttSource::open(&server, options.clone(), &task.offsets).await?))
+                    Task::Source(Box::new(MqttSource::open(&server, options.clone(), task).await?))
                 }
                 Direction::Sink(options) => Task::Sink(Box::new(MqttSink::open(server, *options).await?)),
             })

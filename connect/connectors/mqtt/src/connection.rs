@@ -16,6 +16,8 @@ use crate::decoder::{Decoder, Received};
 use crate::server::Server;
 
 const READ_BYTES: usize = 32 << 10;
+/// The code of the fault for a connection that the server has ended.
+pub(crate) const CLOSED: &str = "closed";
 
 /// After a fault, it has to be dropped.
 pub(crate) struct Connection {
@@ -93,7 +95,9 @@ impl Connection {
             self.socket.flush().await
         };
         let written = timeout(self.patience, writing).await;
-        written.map_err(|_| self.broken("it takes no data"))?.map_err(|error| self.broken(error))
+        written
+            .map_err(|_| self.broken("it takes no data"))?
+            .map_err(|error| self.broken(error).with_code(CLOSED))
     }
 
     /// The next packet. The future can be dropped at any time.
@@ -106,7 +110,9 @@ impl Connection {
             let reading = self.socket.read_buf(&mut self.decoder.input);
             match timeout_at(self.last_heard + self.patience, reading).await {
                 Ok(Ok(0)) => {
-                    return Err(self.broken("it has closed the connection; its log may have the reason"));
+                    return Err(self
+                        .broken("it has closed the connection; its log may have the reason")
+                        .with_code(CLOSED));
                 }
                 Ok(Ok(_)) => self.last_heard = Instant::now(),
                 // With TLS 1.3, the refusal of a client's certificate comes after the handshake.
@@ -116,7 +122,7 @@ impl Connection {
                         "set mqtt.ssl.key.store.* to a key that the server trusts",
                     )));
                 }
-                Ok(Err(error)) => return Err(self.broken(error)),
+                Ok(Err(error)) => return Err(self.broken(error).with_code(CLOSED)),
                 Err(_) => {
                     return Err(self.broken(format!("it has been silent for {} s", self.patience.as_secs())));
                 }

@@ -1,21 +1,24 @@
 //! The task of the sink: a window of messages at a time, and pings while there are none.
 //!
 //! Its sessions are clean. In a kept session, the server could take a new message with QoS 2 for the copy of an old one.
+//!
+//! A server can refuse a message only by closing the connection. So the messages of such a window are repeated one by one.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use connect_model::converters::JsonFormat;
 use connect_model::settings::{Problems, Settings};
 use connect_model::{DataError, Record, Value};
-use connector::{Fault, Feedback, Flush, Positions, Sink, SinkRecord, Step};
+use connector::{Fault, Feedback, Flush, Origin, Positions, Sink, SinkRecord, Step};
 use mqttbytes::QoS;
 use mqttbytes::v4::{Packet, PingReq, PubAck, PubComp, PubRel, Publish};
 use tokio::time::Instant;
 use types::TopicPartition;
 
-use crate::connection::Connection;
+use crate::connection::{CLOSED, Connection};
 use crate::decoder::Received;
 use crate::names::is_topic;
 use crate::server::{Server, qos};
@@ -24,12 +27,16 @@ use crate::server::{Server, qos};
 const WINDOW_BYTES: usize = 1 << 20;
 /// After this time, `put` lets the worker commit or rebalance.
 const PUT_TIME: Duration = Duration::from_millis(200);
+/// A message counts as refused when so many sound connections in a row have ended at it.
+const CLOSINGS_MAX: u32 = 5;
 
 #[derive(Clone, Copy)]
 pub(crate) struct SinkOptions {
     qos: QoS,
     retains: bool,
     window: u16,
+    /// Whether a refused message is a bad record. Without tolerance, waiting is better than a failure by mistake.
+    is_tolerant: bool,
 }
 
 pub(crate) struct MqttSink {
@@ -37,6 +44,10 @@ pub(crate) struct MqttSink {
     options: SinkOptions,
     /// `None` after a fault.
     connection: Option<Connection>,
+    /// How many further messages are sent alone.
+    suspects: usize,
+    /// The record at which the last connections have ended, and their number.
+    closings: Option<(Arc<Origin>, u32)>,
 }
 
 impl SinkOptions {
@@ -45,7 +56,12 @@ impl SinkOptions {
         // MQTT 3.1.1 cannot tell how many messages with QoS 2 a server holds, nor that it has dropped one.
         let usual_window = if qos == QoS::ExactlyOnce { 1 } else { 100 };
         let window = settings.optional("mqtt.max.in.flight")?.unwrap_or(usual_window);
-        Ok(Self { qos, retains: settings.get("mqtt.retained.enabled")?, window })
+        Ok(Self {
+            qos,
+            retains: settings.get("mqtt.retained.enabled")?,
+            window,
+            is_tolerant: settings.text("errors.tolerance") == Some("all"),
+        })
     }
 }
 
@@ -59,12 +75,19 @@ impl Sink for MqttSink {
         Box::pin(async {
             let began = Instant::now();
             while !records.is_empty() && began.elapsed() < PUT_TIME {
-                match self.window(records) {
-                    Ok(messages) => self.publish(&messages, records).await?,
-                    Err(error) => {
-                        feedback.rejected.extend(records.pop_front().map(|record| (record.origin, error)));
-                        break;
+                let refusal = match self.window(records) {
+                    Ok(messages) if self.suspects > 0 => self.publish_suspect(&messages, records).await?,
+                    Ok(messages) => {
+                        self.publish(&messages, records)
+                            .await
+                            .inspect_err(|_| self.suspects = messages.len())?;
+                        None
                     }
+                    Err(error) => Some(error),
+                };
+                if let Some(error) = refusal {
+                    feedback.rejected.extend(records.pop_front().map(|record| (record.origin, error)));
+                    break;
                 }
             }
             Ok(())
@@ -76,9 +99,7 @@ impl Sink for MqttSink {
         feedback.flush_within = Some(self.server.ping_interval());
         Box::pin(async move {
             if why == Flush::Due {
-                let mut connection = self.take_connection().await?;
-                ping(&mut connection).await?;
-                self.connection = Some(connection);
+                self.check_connection().await?;
             }
             Ok(())
         })
@@ -87,13 +108,21 @@ impl Sink for MqttSink {
 
 impl MqttSink {
     pub(crate) async fn open(server: Server, options: SinkOptions) -> Result<Self, Fault> {
-        Ok(Self { connection: Some(Connection::open(&server).await?), server, options })
+        Ok(Self {
+            connection: Some(Connection::open(&server).await?),
+            server,
+            options,
+            suspects: 0,
+            closings: None,
+        })
     }
 
     /// The messages of the first records with packet ids from 1, or the error of the very first record.
     fn window(&self, records: &VecDeque<SinkRecord>) -> Result<Vec<Publish>, DataError> {
-        let (SinkOptions { qos, retains, window }, mut messages, mut size_bytes) =
-            (self.options, Vec::new(), 0);
+        let SinkOptions { qos, retains, window, .. } = self.options;
+        let window = if self.suspects > 0 { 1 } else { window };
+        let mut messages = Vec::new();
+        let mut size_bytes = 0;
         for (pkid, SinkRecord { record, .. }) in (1..=window).zip(records) {
             match payload(record, self.server.payload_bytes_max) {
                 Ok(payload) if size_bytes < WINDOW_BYTES => {
@@ -109,6 +138,27 @@ impl MqttSink {
             }
         }
         Ok(messages)
+    }
+
+    /// Publishes the first record on a connection that has just answered. Returns its error if it counts as refused.
+    async fn publish_suspect(
+        &mut self,
+        message: &[Publish],
+        records: &mut VecDeque<SinkRecord>,
+    ) -> Result<Option<DataError>, Fault> {
+        let origin = records[0].origin.clone();
+        let closings =
+            self.closings.take().filter(|last| Arc::ptr_eq(&last.0, &origin)).map_or(0, |last| last.1);
+        self.check_connection().await?;
+        if self.options.is_tolerant && closings >= CLOSINGS_MAX {
+            return Ok(Some(DataError::new("the MQTT server closes each connection at this message")));
+        }
+        if let Err(fault) = self.publish(message, records).await {
+            self.closings = fault.has_code(CLOSED).then(|| (origin.clone(), closings.saturating_add(1)));
+            return Err(fault.about(format!("{} at offset {}", origin.partition, origin.offset)));
+        }
+        self.suspects -= 1;
+        Ok(None)
     }
 
     /// Removes each record when its message and all earlier ones are confirmed.
@@ -139,6 +189,13 @@ impl MqttSink {
             }
             records.pop_front();
         }
+        self.connection = Some(connection);
+        Ok(())
+    }
+
+    async fn check_connection(&mut self) -> Result<(), Fault> {
+        let mut connection = self.take_connection().await?;
+        ping(&mut connection).await?;
         self.connection = Some(connection);
         Ok(())
     }

@@ -7,7 +7,7 @@ mod subscriptions;
 
 use std::time::Duration;
 
-use connector::{Durable, Fault, Offsets, Outlet, Source, Step};
+use connector::{Durable, Fault, Notices, Offsets, Outlet, Source, Step, TaskContext};
 use mqttbytes::QoS;
 use mqttbytes::v4::{
     Disconnect, Packet, PingReq, PubAck, PubComp, PubRec, Publish, SubAck, Subscribe, SubscribeReasonCode,
@@ -24,12 +24,14 @@ pub(crate) use options::SourceOptions;
 use subscriptions::Subscriptions;
 
 const CLOSING_TIME: Duration = Duration::from_secs(1);
+const RETAINED: &str = "retained messages";
 const LONGER_QUEUE: &str =
     "raise the server's limit (max_queued_messages in Mosquitto), and set mqtt.server.queue.size to it";
 
 pub(crate) struct MqttSource {
     options: SourceOptions,
     connection: Connection,
+    notices: Notices,
     ping_interval: Duration,
     inbox: Inbox,
     /// `None` as soon as the task has subscribed.
@@ -82,14 +84,17 @@ impl MqttSource {
     pub(crate) async fn open(
         server: &Server,
         options: SourceOptions,
-        stored: &Offsets,
+        task: &TaskContext<'_>,
     ) -> Result<Self, Fault> {
         let (connection, client_id) = (Connection::open(server).await?, &server.greeting.client_id);
         let Subscriptions { are_known, additions, outdated, removals } =
-            Subscriptions::compare(client_id, &options.filters, stored);
+            Subscriptions::compare(client_id, &options.filters, &task.offsets);
+        let notices = task.connector.notices.clone();
         if are_known && !connection.has_session && !server.greeting.clean_session {
-            tracing::warn!(client_id, "the MQTT server has lost the session, so messages can be missing");
+            // A task that stopped here would bring no message back, and lose the next ones, too.
+            notices.warn(client_id, "the MQTT server has lost the session, so messages can be missing");
         }
+        notices.clear(RETAINED);
         // A new filter must not wait, because the server keeps nothing for it.
         let can_wait = connection.has_session && additions.iter().next().is_none();
         let backlog = Some(Backlog::new(if can_wait { options.server_queue } else { 0 }));
@@ -97,6 +102,7 @@ impl MqttSource {
         let mut source = Self {
             options,
             connection,
+            notices,
             ping_interval,
             inbox: Inbox::new(additions),
             backlog,
@@ -174,10 +180,9 @@ impl MqttSource {
     fn count_retained(&mut self) -> Result<(), Fault> {
         self.retained += 1;
         if self.retained == self.options.server_queue / 2 + 1 {
-            tracing::warn!(
-                help = LONGER_QUEUE,
-                "retained messages fill more than half of the MQTT server's queue, so a burst of new ones can be dropped"
-            );
+            let text =
+                "they fill more than half of the MQTT server's queue, so a burst of new ones can be dropped";
+            self.notices.warn(RETAINED, format_args!("{text}; {LONGER_QUEUE}"));
         }
         if self.retained >= self.options.server_queue {
             return Err(self.connection.named(Fault::lasting(
@@ -195,10 +200,10 @@ impl MqttSource {
             Received::Oversized(message, size_bytes) => return self.pass_over(&message, size_bytes),
         };
         match packet {
-            Packet::Publish(message) => {
-                self.inbox
-                    .add(&message, (!self.options.skips(&message)).then(|| self.options.record(&message)));
+            Packet::Publish(message) if self.options.skips(&message) => {
+                return self.pass_over(&message, message.payload.len());
             }
+            Packet::Publish(message) => self.inbox.add(&message, Some(self.options.record(&message))),
             Packet::PubRel(release) => self.connection.queue(|out| PubComp::new(release.pkid).write(out)),
             Packet::SubAck(answer) => {
                 self.check_subscription(&answer)?;
@@ -216,13 +221,17 @@ impl MqttSource {
     }
 
     fn pass_over(&mut self, message: &Publish, size_bytes: usize) -> Result<(), Fault> {
-        if !self.options.skips_oversized && !self.options.skips(message) {
+        let reason = if self.options.skips(message) {
+            "retained messages, by mqtt.retained.messages"
+        } else if self.options.skips_oversized {
+            "messages above mqtt.message.max.bytes"
+        } else {
             return Err(self.connection.named(Fault::lasting(
                 format!("a message has {size_bytes} bytes, more than mqtt.message.max.bytes"),
                 "raise this limit and those of Kafka, or skip such messages with errors.tolerance=all",
             )));
-        }
-        tracing::warn!(size_bytes, "a message above mqtt.message.max.bytes is skipped");
+        };
+        self.notices.dropped(reason, 1, format_args!("packet {} with {size_bytes} bytes", message.pkid));
         self.inbox.add(message, None);
         Ok(())
     }
@@ -235,11 +244,11 @@ impl MqttSource {
                 "allow the user this filter and restart, or remove it from mqtt.topics",
             ))),
             (Some(_), [SubscribeReasonCode::Success(granted)]) => {
+                let subject = format!("filter {} of mqtt.topics", answer.pkid);
                 if *granted == QoS::AtMostOnce && *granted != self.options.qos {
-                    tracing::warn!(
-                        filter_number = answer.pkid,
-                        "the MQTT server grants only QoS 0, which can lose messages"
-                    );
+                    self.notices.warn(&subject, "the MQTT server grants only QoS 0, which can lose messages");
+                } else {
+                    self.notices.clear(&subject);
                 }
                 Ok(())
             }
