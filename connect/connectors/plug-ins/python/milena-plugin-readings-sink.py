@@ -20,8 +20,10 @@ class ReadingsSink:
         rows, rejected = [], []
         for index, record in enumerate(request["records"]):
             match record["value"]:
-                case {"payload": {"sensor": str(sensor), "value": int(value)}}:
-                    rows.append(("{topic}-{partition}@{offset}".format_map(record["origin"]), sensor, value))
+                case {"payload": {"sensor": str(sensor), "value": int(value)}} if (
+                    type(value) is int and -(2**63) <= value < 2**63
+                ):
+                    rows.append(("{topic}/{topic_id}-{partition}@{offset}".format_map(record["origin"]), sensor, value))
                 case _:
                     rejected.append({"index": index, "cause": "the value is not a reading"})
         try:

@@ -2,6 +2,7 @@
 """An example source: follows the files SENSOR.readings in a directory, which have an integer in each line and only grow."""
 
 import pathlib
+import zlib
 
 from protocol import Fault, Json, serve
 
@@ -10,6 +11,8 @@ KEYS = [
     {"name": "topic", "type": "string", "doc": "The topic for the readings.", "default": "readings"},
     {"name": "batch.size", "type": "int", "doc": "The most records in a poll.", "default": "500", "range": [1, 5000]},
 ]
+# An offset has the checksum of so many bytes before it, so that it fits no other file of that name.
+TAIL_BYTES = 1024
 READING = {"type": "struct", "fields": [{"field": "sensor", "type": "string"}, {"field": "value", "type": "int64"}]}
 
 
@@ -26,7 +29,7 @@ class ReadingsSource:
     def open(self, request: Json) -> None:
         self.config: Json = request["config"]
         self.files = [pathlib.Path(self.config["directory"], name) for name in request["share"]]
-        self.positions = {each["partition"]["file"]: each["offset"]["position"] for each in request["offsets"]}
+        self.offsets = {each["partition"]["file"]: each["offset"] for each in request["offsets"]}
 
     def poll(self, request: Json) -> Json:
         """The files take turns. Records and their offset are in one answer, which the worker never divides."""
@@ -39,7 +42,7 @@ class ReadingsSource:
             except ValueError:
                 raise Fault(f"{file.name} has a line that is not an integer", "correct the line, then restart") from None
             if records:
-                offset = {"partition": {"file": file.name}, "offset": {"position": self.positions[file.name]}}
+                offset = {"partition": {"file": file.name}, "offset": self.offsets[file.name]}
                 return {"records": records, "offsets": [offset]}
         return {}
 
@@ -49,14 +52,21 @@ class ReadingsSource:
     def new_lines(self, file: pathlib.Path) -> list[bytes]:
         if file.is_symlink():
             raise Fault(f"{file.name} is a link, which can lead out of the directory", "remove the link, then restart")
-        if file.stat().st_size < self.positions.get(file.name, 0):
-            raise Fault(f"{file.name} has become shorter", "stop the connector, delete this offset, and resume it")
+        offset = self.offsets.get(file.name, {"position": 0})
         lines: list[bytes] = []
         with file.open("rb") as content:
-            content.seek(self.positions.get(file.name, 0))
+            content.seek(max(0, offset["position"] - TAIL_BYTES))
+            tail = content.read(min(offset["position"], TAIL_BYTES))
+            if file.stat().st_size < offset["position"] or offset.get("checksum") not in (None, zlib.crc32(tail)):
+                remedy = "stop the connector, delete this offset, and resume it"
+                raise Fault(f"{file.name} has become shorter, or was replaced", remedy)
             while len(lines) < self.config["batch.size"] and (line := content.readline()).endswith(b"\n"):
                 lines.append(line)
-                self.positions[file.name] = content.tell()
+        read = b"".join(lines)
+        self.offsets[file.name] = {
+            "position": offset["position"] + len(read),
+            "checksum": zlib.crc32((tail + read)[-TAIL_BYTES:]),
+        }
         return lines
 
     def record(self, sensor: str, value: int) -> Json:

@@ -11,9 +11,9 @@ Json = dict[str, Any]
 class Fault(Exception):
     """With a remedy, the task fails. Without one, the worker tries again. Do not put passwords or records into either text."""
 
-    def __init__(self, cause: str, remedy: str | None = None):
+    def __init__(self, cause: str, remedy: str | None = None, wait_ms: int | None = None):
         super().__init__(cause)
-        self.cause, self.remedy = cause, remedy
+        self.cause, self.remedy, self.wait_ms = cause, remedy, wait_ms
 
 
 def serve(plug_in: object) -> None:
@@ -27,7 +27,7 @@ def serve(plug_in: object) -> None:
             try:
                 answer = {"result": getattr(plug_in, request["verb"])(request) or {}}
             except Fault as fault:
-                answer = {"fault": {"cause": fault.cause, "remedy": fault.remedy}}
+                answer = {"fault": {"cause": fault.cause, "remedy": fault.remedy, "wait_ms": fault.wait_ms}}
             # The process can be killed after any answer.
             sys.stdout.flush()
             print(json.dumps({"id": request["id"], **answer}), file=answers, flush=True)

@@ -5,12 +5,11 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use connect_model::settings::{Config, Key, KeyType, Plugin, Problems, Settings, names_class};
-use connector::{Class, Connector, Context, Kind, Plan, Step, Task, TaskContext};
-use serde::Deserialize;
+use connector::{Class, Connector, Context, Fault, Kind, Plan, Step, Task, TaskContext};
 use serde_json::Value as Json;
 use types::Mutex;
 
-use crate::json::{Reader, breach, raw};
+use crate::json::{Part, Raw, Reader, breach, fields, raw, required};
 use crate::messages::{Done, Opening, Request};
 use crate::output::Passwords;
 use crate::process::Program;
@@ -39,11 +38,24 @@ struct PlugIn {
 }
 
 /// The result of `tasks`.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
 struct Planned {
-    shares: Vec<Json>,
+    shares: Vec<Raw>,
     again_ms: Option<u32>,
+}
+
+impl Part for Planned {
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Fault> {
+        let mut shares = None;
+        let mut again_ms = None;
+        fields(
+            reader,
+            [
+                ("shares", &mut |it| it.items(raw).map(|all| shares = Some(all))),
+                ("again_ms", &mut |it| Part::read(it).map(|ms| again_ms = ms)),
+            ],
+        )?;
+        Ok(Self { shares: required("shares", shares)?, again_ms })
+    }
 }
 
 pub(crate) fn register(path: PathBuf, spec: &'static Spec, keys: &'static [Key]) -> &'static Class {
@@ -84,12 +96,12 @@ impl Connector for PlugIn {
             if shares.len() > tasks_max as usize {
                 return Err(breach("it has more shares than tasks.max"));
             }
-            let stored = |share: &Json| match share.to_string() {
+            let stored = |share: Raw| match share {
                 text if text.len() > SHARE_BYTES_MAX => Err(breach("a share has more than 256 KiB")),
                 text => Ok(Config::from([(SHARE.into(), text)])),
             };
             Ok(Plan {
-                shares: shares.iter().map(stored).collect::<Result<_, _>>()?,
+                shares: shares.into_iter().map(stored).collect::<Result<_, _>>()?,
                 lifetime: again_ms.map(|ms| Duration::from_millis(ms.max(1000).into())),
             })
         })
@@ -106,9 +118,12 @@ impl Connector for PlugIn {
             };
             let program = self.program(task.connector);
             let (process, Done {}) = program.start(&Request::Open(&opening)).await?;
+            let notices = task.connector.notices.clone();
             Ok(match self.spec.kind {
-                Kind::Source => Task::Source(Box::new(PlugInSource::new(process, self.spec))),
-                Kind::Sink => Task::Sink(Box::new(PlugInSink::new(program, opening, process))),
+                Kind::Source => {
+                    Task::Source(Box::new(PlugInSource::new(process, self.spec, &self.settings, notices)))
+                }
+                Kind::Sink => Task::Sink(Box::new(PlugInSink::new(program, opening, process, notices))),
             })
         })
     }
@@ -126,5 +141,17 @@ impl PlugIn {
     async fn config(&self, context: &Context) -> Result<Json, Problems> {
         let (spec, settings, directories) = (self.spec, self.settings.clone(), context.directories.clone());
         io::Blocking::Threads.run(move || spec.config(&settings, &directories)).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_share_keeps_its_digits() {
+        let numbers = [hard_values::integers(), hard_values::decimals()].concat();
+        let answer = format!(r#"{{"shares":[{}]}}"#, numbers.join(","));
+        assert_eq!(Reader::whole(&answer, Planned::read).unwrap().shares, numbers);
     }
 }

@@ -1,5 +1,7 @@
 //! The requests of the worker, and the frame of the answers.
 
+use std::time::Duration;
+
 use connector::Fault;
 use serde::Deserialize;
 use serde_json::Value as Json;
@@ -8,6 +10,8 @@ use crate::json::{Part, Raw, Reader, array, breach, fields, object, optional, ra
 
 /// The version of the protocol. New members of requests do not raise it.
 pub(crate) const PROTOCOL: u32 = 1;
+/// The reason in the status for the member `dropped` of a result.
+pub(crate) const DROPPED: &str = "items that the plug-in has skipped";
 
 pub(crate) enum Request<'a> {
     Spec { protocol: u32 },
@@ -43,6 +47,7 @@ pub(crate) struct Done {}
 struct Reported {
     cause: String,
     remedy: Option<String>,
+    wait_ms: Option<u64>,
 }
 
 impl Request<'_> {
@@ -116,7 +121,9 @@ pub(crate) fn result_of<T: Part>(line: &[u8], id: u64) -> Result<T, Fault> {
     reader.end()?;
     match (required("id", answered)?, fault) {
         (other, _) if other != id => Err(breach(format!("it has the id {other}, not {id}"))),
-        (_, Some(Reported { cause, remedy })) => Err(Fault::new(cause, remedy)),
+        (_, Some(Reported { cause, remedy, wait_ms })) => {
+            Err(Fault::new(cause, remedy).after(wait_ms.map(Duration::from_millis)))
+        }
         (_, None) => result.ok_or_else(|| breach("it has neither a result nor a fault")),
     }
 }
@@ -166,6 +173,8 @@ mod tests {
         assert_eq!(read(r#"{"id":2,"result":{}}"#), Ok(()));
         assert_eq!(read(r#"{"id":2,"result":{},"fault":{"cause":"a"}}"#), Err(Fault::temporary("a")));
         assert_eq!(read(r#"{"id":2,"fault":{"cause":"a","remedy":"b"}}"#), Err(Fault::lasting("a", "b")));
+        let later = Fault::temporary("a").after(Some(Duration::from_secs(7)));
+        assert_eq!(read(r#"{"id":2,"fault":{"cause":"a","wait_ms":7000}}"#), Err(later));
         let wrong = [r#"{"id":1,"result":{}}"#, r#"{"id":2}"#, r#"{"id":2,"result":{"a":1}}"#];
         for line in wrong.into_iter().chain([r#"{"id":2,"result":"private"}"#, "private"]) {
             let fault = read(line).unwrap_err();

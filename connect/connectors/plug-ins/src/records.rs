@@ -6,6 +6,7 @@ use connect_model::topics::offsets::{decode_value, encode_value};
 use connect_model::{Data, DataError, Header, Map, Record};
 use connector::{Fault, Offsets, SinkRecord};
 use serde::Serialize;
+use types::Uuid;
 
 use crate::json::{Part, Raw, Reader, array, breach, fields, object, optional, raw, required, written};
 use crate::messages::Position;
@@ -56,6 +57,7 @@ fn header(reader: &mut Reader<'_>) -> Result<(String, Option<Raw>), Fault> {
 #[derive(Serialize)]
 struct Place {
     topic: String,
+    topic_id: String,
     partition: i32,
     offset: i64,
 }
@@ -99,7 +101,11 @@ impl Codec {
         })
     }
 
-    pub(crate) fn write(&mut self, SinkRecord { record, origin }: &SinkRecord) -> Result<Raw, DataError> {
+    pub(crate) fn write(
+        &mut self,
+        SinkRecord { record, origin }: &SinkRecord,
+        topic_id: Uuid,
+    ) -> Result<Raw, DataError> {
         let mut buffer = Vec::new();
         let mut text = |data: &Data| {
             let json = if data.value.is_null() { None } else { self.0.write(data, &mut buffer)? };
@@ -112,6 +118,7 @@ impl Codec {
         let headers = headers.collect::<Result<Vec<_>, DataError>>()?;
         let place = Place {
             topic: origin.partition.topic.to_string(),
+            topic_id: topic_id.to_string(),
             partition: origin.partition.partition.0,
             offset: origin.offset.0,
         };
@@ -180,8 +187,13 @@ mod tests {
         let (partition, offset) = (TopicPartition::new("old", 2), Offset(3));
         let origin =
             Origin { partition, offset, timestamp_ms: None, key: None, value: None, headers: Vec::new() };
-        let written = Codec::new().write(&SinkRecord { record, origin: origin.into() }).unwrap();
-        assert_eq!(written, format!(r#"{{{members},"origin":{{"topic":"old","partition":2,"offset":3}}}}"#));
+        let written = Codec::new().write(&SinkRecord { record, origin: origin.into() }, Uuid::ZERO).unwrap();
+        assert_eq!(
+            written,
+            format!(
+                r#"{{{members},"origin":{{"topic":"old","topic_id":"AAAAAAAAAAAAAAAAAAAAAA","partition":2,"offset":3}}}}"#
+            )
+        );
     }
 
     #[test]
@@ -204,6 +216,9 @@ mod tests {
         };
         let valid = r#"[{"partition":{"table":"a"},"offset":{"row":7}}]"#;
         assert_eq!(again(valid).unwrap(), valid);
+        for text in hard_values::integers().iter().map(|digits| valid.replace('7', digits)) {
+            assert!(again(&text).is_none_or(|read| read == text), "{text}");
+        }
         assert_eq!(again(r#"[{"partition":{},"offset":null}]"#).unwrap(), "[]");
         for text in
             [&valid.replace('7', "[7]"), r#"[{"partition":null,"offset":{}}]"#, r#"[{"partition":{}}]"#]

@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use connect_model::DataError;
-use connector::{Fault, Feedback, Flush, Positions, Sink, SinkRecord, Step};
+use connector::{Fault, Feedback, Flush, Notices, Positions, Sink, SinkRecord, Step};
 use serde::Deserialize;
+use types::{TopicName, TopicPartition, Uuid};
 
 use crate::json::{Raw, breach};
-use crate::messages::{Done, Opening, Request};
+use crate::messages::{DROPPED, Done, Opening, Request};
 use crate::process::{Process, Program};
 use crate::records::Codec;
 
@@ -21,6 +22,8 @@ pub(crate) struct PlugInSink {
     /// `None` after a fault.
     process: Option<Process>,
     codec: Codec,
+    topic_ids: BTreeMap<TopicName, Uuid>,
+    notices: Notices,
 }
 
 /// The result of `put`.
@@ -29,6 +32,8 @@ pub(crate) struct PlugInSink {
 struct Written {
     #[serde(default)]
     rejected: Vec<Rejection>,
+    #[serde(default)]
+    dropped: u64,
 }
 
 #[derive(Deserialize)]
@@ -39,6 +44,11 @@ struct Rejection {
 }
 
 impl Sink for PlugInSink {
+    fn assigned<'a>(&'a mut self, _: &'a [TopicPartition], feedback: &'a mut Feedback) -> Step<'a> {
+        self.topic_ids.extend(feedback.topic_ids.clone());
+        Box::pin(async { Ok(()) })
+    }
+
     fn put<'a>(&'a mut self, records: &'a mut VecDeque<SinkRecord>, feedback: &'a mut Feedback) -> Step<'a> {
         Box::pin(async {
             let (count, mut errors) = match self.next_texts(records) {
@@ -58,15 +68,23 @@ impl Sink for PlugInSink {
 }
 
 impl PlugInSink {
-    pub(crate) fn new(program: Program, opening: Opening, process: Process) -> Self {
-        Self { program, opening, process: Some(process), codec: Codec::new() }
+    pub(crate) fn new(program: Program, opening: Opening, process: Process, notices: Notices) -> Self {
+        Self {
+            program,
+            opening,
+            process: Some(process),
+            codec: Codec::new(),
+            topic_ids: BTreeMap::new(),
+            notices,
+        }
     }
 
     /// The first records as JSON, or the error of the very first one.
     fn next_texts(&mut self, records: &VecDeque<SinkRecord>) -> Result<Vec<Raw>, DataError> {
         let (mut texts, mut size_bytes) = (Vec::new(), 0);
         for record in records.iter().take(RECORDS_MAX) {
-            match self.codec.write(record) {
+            let topic_id = self.topic_ids.get(&record.origin.partition.topic).unwrap_or(&Uuid::ZERO);
+            match self.codec.write(record, *topic_id) {
                 Ok(text) if size_bytes < REQUEST_BYTES => {
                     size_bytes += text.len();
                     texts.push(text);
@@ -85,10 +103,11 @@ impl PlugInSink {
             None => self.program.start::<Done>(&Request::Open(&self.opening)).await?.0,
         };
         let count = records.len();
-        let Written { rejected } = process.call(&Request::Put { records }).await?;
+        let Written { rejected, dropped } = process.call(&Request::Put { records }).await?;
         if rejected.len() > count || rejected.iter().any(|rejection| rejection.index >= count) {
             return Err(breach("it rejects a record that the request does not have"));
         }
+        self.notices.dropped(DROPPED, dropped, format_args!("request {}", process.last_id));
         self.process = Some(process);
         let error = |cause: &str| DataError::new(self.program.passwords.shown(cause));
         Ok(rejected.iter().map(|Rejection { index, cause }| (*index, error(cause))).collect())

@@ -3,11 +3,12 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use connector::{Batch, Commit, Durable, Fault, Offsets, Outlet, Source, Step};
+use connect_model::settings::Settings;
+use connector::{Batch, Commit, Durable, Fault, Notices, Offsets, Outlet, Source, Step};
 use tokio::time::{Instant, sleep_until};
 
 use crate::json::{Part, Reader, breach, fields};
-use crate::messages::{Done, Position, Request};
+use crate::messages::{DROPPED, Done, Position, Request};
 use crate::process::Process;
 use crate::records::{Codec, JsonRecord, offsets, positions};
 use crate::spec::Spec;
@@ -21,6 +22,9 @@ const UNCOMMITTED_BYTES_MAX: usize = 4 << 20;
 pub(crate) struct PlugInSource {
     process: Process,
     spec: &'static Spec,
+    /// Whether a bad record is skipped.
+    is_tolerant: bool,
+    notices: Notices,
     /// Oldest first.
     uncommitted: VecDeque<Sent>,
     uncommitted_bytes: usize,
@@ -41,6 +45,7 @@ struct Polled {
     offsets: Vec<Position>,
     wait_ms: Option<u32>,
     commit: bool,
+    dropped: u64,
 }
 
 impl Source for PlugInSource {
@@ -68,8 +73,9 @@ impl Source for PlugInSource {
 }
 
 impl PlugInSource {
-    pub(crate) fn new(process: Process, spec: &'static Spec) -> Self {
-        Self { process, spec, uncommitted: VecDeque::new(), uncommitted_bytes: 0 }
+    pub(crate) fn new(process: Process, spec: &'static Spec, settings: &Settings, notices: Notices) -> Self {
+        let is_tolerant = settings.text("errors.tolerance") == Some("all");
+        Self { process, spec, is_tolerant, notices, uncommitted: VecDeque::new(), uncommitted_bytes: 0 }
     }
 
     async fn commit(&mut self, durable_batch: u64) -> Result<(), Fault> {
@@ -90,13 +96,14 @@ impl PlugInSource {
         if self.spec.exactly_once && has_records && !has_offsets {
             return Err(breach("with exactly_once, records need offsets in the same answer"));
         }
+        self.notices.dropped(DROPPED, polled.dropped, format_args!("request {}", self.process.last_id));
         let wait_ms = polled.wait_ms.unwrap_or(if has_records { 0 } else { IDLE_MS });
         if has_records || has_offsets || polled.commit {
             let sizes = polled.offsets.iter().map(|each| 1024 + each.partition.len() + each.offset.len());
             let size_bytes = size_of::<Sent>() + sizes.sum::<usize>();
             self.uncommitted_bytes += size_bytes;
             polled.commit |= self.uncommitted_bytes > UNCOMMITTED_BYTES_MAX;
-            let batch = polled.into_batch(codec).await?;
+            let batch = polled.into_batch(codec, self.is_tolerant.then_some(&self.notices)).await?;
             let (poll, offsets) = (self.process.last_id, batch.offsets.clone());
             let batch = outlet.send(batch).await;
             self.uncommitted.push_back(Sent { poll, batch, offsets, size_bytes });
@@ -115,6 +122,7 @@ impl Part for Polled {
                 ("offsets", &mut |it| it.items(Part::read).map(|all| polled.offsets = all)),
                 ("wait_ms", &mut |it| Part::read(it).map(|ms| polled.wait_ms = ms)),
                 ("commit", &mut |it| Part::read(it).map(|flag| polled.commit = flag)),
+                ("dropped", &mut |it| Part::read(it).map(|count| polled.dropped = count)),
             ],
         )?;
         Ok(polled)
@@ -122,17 +130,25 @@ impl Part for Polled {
 }
 
 impl Polled {
-    async fn into_batch(self, codec: &mut Codec) -> Result<Batch, Fault> {
+    /// With `skipped`, a bad record is counted there, and is no fault.
+    async fn into_batch(self, codec: &mut Codec, skipped: Option<&Notices>) -> Result<Batch, Fault> {
         let (mut records, mut size_bytes) = (Vec::new(), 0);
         for (index, json) in self.records.into_iter().enumerate() {
-            let record = codec.read(json).map_err(|error| breach(format!("record {index}: {error}")))?;
+            tokio::task::coop::consume_budget().await;
+            let record = match codec.read(json) {
+                Ok(record) => record,
+                Err(error) => {
+                    let cause = format!("record {index}: {error}");
+                    skipped.ok_or_else(|| breach(&cause))?.dropped("bad records of the plug-in", 1, cause);
+                    continue;
+                }
+            };
             let parts = record.headers.iter().map(|header| &header.data).chain([&record.key, &record.value]);
             size_bytes += size_of_val(&record) + parts.map(|data| data.value.size_bytes()).sum::<usize>();
             if size_bytes > BATCH_BYTES_MAX {
                 return Err(breach("its records need more than 128 MiB"));
             }
             records.push(record);
-            tokio::task::coop::consume_budget().await;
         }
         let commit = if self.commit { Commit::Now } else { Commit::Later };
         Ok(Batch { records, offsets: offsets(&self.offsets).map_err(breach)?, commit })
@@ -142,6 +158,16 @@ impl Polled {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn with_tolerance_a_bad_record_is_counted_and_the_others_pass() {
+        let answer = r#"{"records": [{"topic": "a", "partition": -1}, {"topic": "b"}]}"#;
+        let polled = || Reader::whole(answer, Polled::read).unwrap();
+        assert!(polled().into_batch(&mut Codec::new(), None).await.is_err());
+        let notices = Notices::default();
+        let batch = polled().into_batch(&mut Codec::new(), Some(&notices)).await.unwrap();
+        assert_eq!((&*batch.records[0].topic, notices.dropped_count()), ("b", 1));
+    }
 
     #[test]
     fn a_poll_has_only_the_members_of_the_protocol() {
