@@ -6,14 +6,14 @@ import pathlib
 from harness import processes
 from harness.nodes import brokers, kafka
 
-# The second release. It has the feature levels of this version of Kafka.
-COMMIT, KAFKA_VERSION = "71c85848", "4.3.1"
+# Releases, each with the version of Kafka whose feature levels it has.
+KAFKA_VERSIONS = {"71c85848": "4.3.1", "dd95feba": "4.4.0"}
 SECONDS_TO_BUILD = 3600
 
 
-def binary(commit: str = COMMIT, variable: str = "MILENA_OLD_BINARY") -> str:
-    """Its program, or the one that the variable names."""
-    if given := os.environ.get(variable):
+def binary(commit: str) -> str:
+    """Its program, or the one that a variable such as MILENA_BINARY_dd95feba names."""
+    if given := os.environ.get(f"MILENA_BINARY_{commit}"):
         return given
     tree = kafka.CACHES / f"milena-{commit}"
     # Any profile will do if it is there; a new one is that of the binary under test.

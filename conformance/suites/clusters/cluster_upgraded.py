@@ -4,7 +4,7 @@ It goes back while its feature levels are not raised, and forward again; then th
 `milena cluster restart` decides when each node is restarted. Clients of every kind work all the time: nothing acknowledged is
 lost, doubled or out of order, no aborted record is seen, and no committed offset goes back.
 
-MILENA_OLD_BINARY names a program to begin with, in place of the one that is built from the repository's history.
+The earlier programs are built from the repository's history: see harness/nodes/earlier.py.
 """
 
 import os
@@ -29,14 +29,15 @@ RAISED = {"metadata.version": 33, "share.version": 2}
 
 
 def run(world):
-    with case("the cluster of the earlier version starts, and all was tried"):
-        cluster = Cluster((world.target,) * 3, ())
-        cluster.kafka_version = earlier.KAFKA_VERSION
-        program = earlier.binary()
-        for node in cluster.nodes:
-            node.program = program
-        with cluster:
-            play(cluster, program)
+    for commit, kafka_version in earlier.KAFKA_VERSIONS.items():
+        with titled(commit), case("the cluster of the earlier version starts, and all was tried"):
+            cluster = Cluster((world.target,) * 3, ())
+            cluster.kafka_version = kafka_version
+            program = earlier.binary(commit)
+            for node in cluster.nodes:
+                node.program = program
+            with cluster:
+                play(cluster, program)
 
 
 def play(cluster: Cluster, old: str) -> None:
@@ -74,7 +75,7 @@ def roll(cluster: Cluster, load: Load, program: str | None, levels: dict[str, in
             node.program = program
             node.start()
             load.progress()
-        if not restarted:
+        if not restarted and cluster.kafka_version != kafka.NEWEST:
             with case("the levels are not raised while a node does not support them"):
                 done = processes.finish(command(cluster, ("feature", "set", "--release-version", NEWEST_RELEASE)))
                 true(done.returncode != 0, f"they were raised: {done.stdout}")

@@ -17,7 +17,7 @@ TOPICS = ("tiered", "diskless")
 
 def earlier_release() -> contextlib.AbstractContextManager[object]:
     """Nodes and commands that start in the block are those of `COMMIT`."""
-    return mock.patch.dict(os.environ, MILENA_BINARY=earlier.binary(COMMIT, "MILENA_OLD_BACKUP_BINARY"))
+    return mock.patch.dict(os.environ, MILENA_BINARY=earlier.binary(COMMIT))
 
 
 def fill(site: Site) -> None:
