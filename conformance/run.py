@@ -130,6 +130,8 @@ def run_again(name: str, world: World, first: Outcome) -> Outcome:
     passed = [title for title in first.passed if title not in failed] + lucky
     for title in lucky:
         print(f"FAILED ONCE, passed when it ran again: {title}", flush=True)
+    for title in (it for it in passed if it in second.failed):
+        print(f"FAILED ONCE, when it ran again beside a failed case: {title}", flush=True)
     # A failure can keep the first run from reaching later cases.
     reached = {*first.passed, *first.failed}
     new = lambda titles: [title for title in titles if title not in reached]

@@ -55,6 +55,8 @@ HELP = re.compile(r"(?ms)^Option(?: \(\* = required\))? +Description.*|^usage: .
 LOG_LINE = re.compile(r'(?m)^(?:\d{4}-\d\d-\d\dT|\d\d:\d\d:\d\d,\d{3} [A-Z]+ ).*\n|^Exception in thread "main" ')
 # Kafka prints Java's objects in this line of kafka-storage.
 BOOTSTRAP = re.compile(r"(?m)^Bootstrap metadata: .*\n")
+# With KIP-848, a member can get an empty assignment before the real one, depending on the moment.
+EMPTY_ASSIGNMENT = re.compile(r'(?m)^.*"name":"partitions_assigned","partitions":\[\]}\n')
 ID = re.compile(
     r"(?<![\w-])(?=[\w-]{0,21}[A-Z])(?=[\w-]{1,21}[A-Z0-9][a-z]*[A-Z0-9])(?=[\w-]{0,21}[a-z])[\w-]{21}[AQgw](?![\w-])"
 )
@@ -108,7 +110,7 @@ def unescaped(text: str) -> str:
 
 def comparable(result: Result, marks: set[str]) -> Result:
     """A result without what may differ."""
-    output = BOOTSTRAP.sub("", TRACE.sub("", result.output))
+    output = EMPTY_ASSIGNMENT.sub("", BOOTSTRAP.sub("", TRACE.sub("", result.output)))
     errors = HELP.sub("", LOG_LINE.sub("", result.errors))
     # A command prints the message and then the trace, or only the trace.
     is_told = lambda trace: errors[: trace.start()].endswith(f"{trace[1]}\n")

@@ -187,7 +187,7 @@ class Pair:
             [*map(repr, it.output.split("\n")), "errors:", *map(repr, it.errors.split("\n")), f"exit {it.exit}"]
             for it in (expected, found)
         )
-        lines = [each[:300] for each in difflib.unified_diff(*shown, n=0, lineterm="") if not each.startswith(("--", "++", "@@"))]
+        lines = [each[:300] for each in difflib.unified_diff(*shown, n=1, lineterm="") if not each.startswith(("--", "++", "@@"))]
         return "\n         ".join([f"       {line.text}", *lines[:12]])
 
 

@@ -1,4 +1,4 @@
-//! Builds the test programs, and learns from cargo how each is started: this program stands in as their runner.
+//! Builds the test programs, and learns from cargo how each is started: cargo calls this program as their runner.
 
 use std::ffi::OsString;
 use std::path::PathBuf;

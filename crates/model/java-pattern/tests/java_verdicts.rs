@@ -9,7 +9,7 @@ pub fn check_whole(options: Options, matches: impl Fn(&str, &str) -> Option<bool
     check(options, &["whole"], &matches);
 }
 
-/// The same for a user that searches in the text.
+/// Compares Java's verdicts with those of a user that searches in the text.
 pub fn check_part(options: Options, occurs: impl Fn(&str, &str) -> Option<bool>) {
     check(options, &["whole", "part"], &occurs);
 }

@@ -97,17 +97,15 @@ pub(crate) async fn settle(simulation: &Rc<Simulation>) {
     simulation.trace.line("settling", &format!("stable after {after} ms"));
     audit(simulation).await;
     for group in consumer_groups(simulation) {
-        if keeps_a_visitor(&mut connection, &group).await == Ok(true) {
-            simulation.fail(Violation::new(
-                "groups_become_stable",
-                format!("{group} keeps a member that has left"),
-            ));
+        if let Ok(Some(fault)) = visit(&mut connection, &group).await {
+            simulation.fail(Violation::new("groups_become_stable", format!("{group} {fault}")));
         }
     }
 }
 
-/// The members of the run left in earlier lives, and their sessions have ended since. This one leaves now.
-async fn keeps_a_visitor(connection: &mut Connection, group: &str) -> Result<bool, Lost> {
+/// The members of the run left in earlier lives, and their sessions have ended since. This one leaves now. Returns what
+/// the group has done wrong.
+async fn visit(connection: &mut Connection, group: &str) -> Result<Option<String>, Lost> {
     let leave = ConsumerGroupHeartbeatRequest {
         group_id: group.to_owned(),
         member_id: "visitor".to_owned(),
@@ -121,11 +119,15 @@ async fn keeps_a_visitor(connection: &mut Connection, group: &str) -> Result<boo
         topic_partitions: Some(Vec::new()),
         ..leave.clone()
     };
-    connection.call(&join, 1).await?;
+    let joined = connection.call(&join, 1).await?;
+    if joined.member_epoch <= 0 {
+        return Ok(Some(format!("refuses a further member: {:?}", joined.error_code)));
+    }
     connection.call(&leave, 1).await?;
     let describe = ConsumerGroupDescribeRequest { group_ids: vec![group.to_owned()], ..Default::default() };
     let described = connection.call(&describe, 0).await?;
-    Ok(described.groups.iter().flat_map(|group| &group.members).any(|it| it.member_id == leave.member_id))
+    let mut members = described.groups.iter().flat_map(|group| &group.members);
+    Ok(members.any(|it| it.member_id == leave.member_id).then(|| "keeps a member that has left".to_owned()))
 }
 
 async fn is_stable(
