@@ -23,8 +23,10 @@ use crate::documents::pages;
 use crate::documents::transcript::{self, Step};
 use crate::polling::pause;
 
-/// A time limit for slow machines; a successful test does not need it.
+/// How long a command may print nothing, or not yet what the page shows; a successful test does not need it.
 const TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a script may go on printing. Its commands share the cores with the nodes of all other pages.
+const SCRIPT_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The last line of a script that ended well; what it has left in the background may still print.
 const SCRIPT_ENDED: &str = "(the script ended well)";
@@ -278,7 +280,7 @@ impl Running {
             if is_enough(&self.printed) {
                 return (None, self.printed.clone());
             }
-            match self.lines.recv_timeout(TIMEOUT.saturating_sub(begun.elapsed())) {
+            match self.lines.recv_timeout(SCRIPT_TIMEOUT.saturating_sub(begun.elapsed()).min(TIMEOUT)) {
                 Ok(line) => self.printed.push_str(&line),
                 Err(RecvTimeoutError::Timeout) => return (None, self.printed.clone()),
                 // All of its processes have closed the output.
