@@ -1,6 +1,7 @@
 //! The static programs.
 //!
-//! Both are built in one directory and with the same flags, so that the worker reuses the crates of `milena`.
+//! Both are built in one directory and with the same flags, so that the worker reuses those crates of `milena` whose features the
+//! libraries of Iceberg do not change.
 
 use std::path::PathBuf;
 use std::process::Command;

@@ -43,7 +43,8 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("tiering", 2, &["types", "protocol", "config", "replication"]),
     ("diskless", 2, &["types", "config", "metadata", "security"]),
     ("backup", 2, &["types", "protocol", "config", "metadata", "replication", "tiering"]),
-    ("topology", 2, &["types"]),
+    ("typed-json", 2, &["json-reader"]),
+    ("topology", 2, &["types", "typed-json"]),
     ("boxed", 3, &[]),
     ("io", 3, &["types", "boxed"]),
     ("net", 3, &["types", "protocol", "metrics", "security", "quota", "io", "kerberos", "kerberos-login"]),
@@ -140,7 +141,11 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
     ("streams", 6, &["types", "record", "protocol", "metrics", "topology", "io", "state-store", "client"]),
     ("streams-registry", 6, &["types", "schemas", "topology", "io", "registry-client"]),
     ("milena-streams", 6, &["topology", "client", "streams", "streams-registry"]),
-    ("registry-client", 6, &["types", "schemas", "security", "io", "net", "web", "oauth", "client"]),
+    (
+        "registry-client",
+        6,
+        &["types", "schemas", "typed-json", "security", "io", "net", "web", "oauth", "client"],
+    ),
     (
         "node",
         6,

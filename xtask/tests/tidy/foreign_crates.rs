@@ -37,15 +37,7 @@ const BANNED: &[(&str, &[&str], &str)] = &[
     (
         "rand",
         // No simulation runs these.
-        &[
-            "apache-avro",
-            "iceberg",
-            "mysql_async",
-            "object_store",
-            "postgres-protocol",
-            "proptest",
-            "shared-features",
-        ],
+        &["apache-avro", "iceberg", "object_store", "postgres-protocol", "proptest", "shared-features"],
         "randomness comes through io::Entropy, so that a seed replays a run",
     ),
 ];
