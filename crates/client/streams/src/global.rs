@@ -1,5 +1,6 @@
 //! The thread that fills the global stores. Workers start when it has reached the ends that their topics had.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use client::ClientError;
@@ -13,6 +14,7 @@ use crate::error::StreamsError;
 use crate::fetched::Fetched;
 use crate::metrics::log_drop;
 use crate::rules::bounded::PartitionOffsets;
+use crate::rules::contact::Contact;
 use crate::shared::{Phase, Shared, TICK, pause_until};
 use crate::state::Freshness;
 
@@ -21,13 +23,14 @@ struct Globals<'a> {
     consumer: Consumer,
     keyspace: Arc<dyn Keyspace>,
     freshness: Freshness,
+    contacts: BTreeMap<TopicPartition, Contact>,
     /// The topic of each store, the number of its partitions that are read, and its task.
     stores: Vec<(TopicName, usize, GlobalTask)>,
     /// The ends that are not yet reached.
     to_load: PartitionOffsets,
 }
 
-/// Runs until the instance stops. If a position is out of range, it fails, and the next start loads the store anew.
+/// Runs until the instance stops. If a position is out of range or too old, it fails, and the next start loads the store anew.
 pub(crate) fn run(shared: &Shared) -> Result<(), StreamsError> {
     let consumer = shared.settings.clients.consumer("global-consumer", None, IsolationLevel::ReadCommitted);
     let keyspace = shared.states.database().global_keyspace()?;
@@ -37,6 +40,7 @@ pub(crate) fn run(shared: &Shared) -> Result<(), StreamsError> {
         consumer,
         keyspace,
         freshness,
+        contacts: BTreeMap::new(),
         stores: Vec::new(),
         to_load: PartitionOffsets::new(),
     };
@@ -69,10 +73,29 @@ impl Globals<'_> {
         }
         for (partition, extent) in extents {
             let position = task.position(partition.partition)?.unwrap_or(extent.start);
-            read(&self.consumer, &partition, position)?;
+            read(&self.consumer, &mut self.contacts, &partition, position)?;
             self.to_load.extend((position < extent.end).then_some((partition, extent.end)));
         }
         self.stores.push((name.clone(), topic.partitions.len(), task));
+        Ok(())
+    }
+
+    /// Fails if a store may have missed tombstones. It cannot be rebuilt while tasks read it.
+    async fn check_gap(&mut self, partition: &TopicPartition) -> Result<(), StreamsError> {
+        let admin = &self.shared.admin;
+        if self.freshness.finds_tombstones_in(admin, &partition.topic).await {
+            return Ok(());
+        }
+        let extent =
+            cluster::patiently(self.shared.settings.task_timeout, || cluster::extent(admin, partition))
+                .await?;
+        for (.., task) in self.stores.iter_mut().filter(|(topic, ..)| *topic == partition.topic) {
+            if task.position(partition.partition)?.is_some_and(|position| position < extent.end) {
+                return Err(StreamsError::Topics(format!(
+                    "{partition} was not read for longer than its delete.retention.ms; start again, which rebuilds its global store"
+                )));
+            }
+        }
         Ok(())
     }
 
@@ -82,14 +105,24 @@ impl Globals<'_> {
             shared.states.serve_global(self.keyspace.clone());
             shared.enter(Phase::Running);
         }
-        if self.consumer.assignment().iter().all(|partition| self.consumer.readable_lag(partition) == Some(0))
-        {
-            self.freshness.renew()?;
-        }
         let due_ms = self.stores.iter().filter_map(|(.., task)| task.next_punctuation_ms()).min();
         let pause = due_ms.map_or(TICK, |due_ms| pause_until(due_ms, now_ms));
         let polled = shared.block_until(Phase::Stopping, timeout(pause, self.consumer.poll()));
         let (mut polled, now_ms) = (polled.and_then(Result::ok).transpose()?, io::Clock::System.now_ms());
+        let mut is_complete = true;
+        let mut resumed = Vec::new();
+        for (partition, contact) in &mut self.contacts {
+            let lag = self.consumer.readable_lag(partition);
+            let is_connected = lag.is_some() || polled.as_ref().is_some_and(|it| it.partition == *partition);
+            resumed.extend((is_connected && contact.resumes(now_ms)).then(|| partition.clone()));
+            is_complete &= lag == Some(0);
+        }
+        for partition in resumed {
+            let Some(checked) = shared.block_until(Phase::Stopping, self.check_gap(&partition)) else {
+                return Ok(());
+            };
+            checked?;
+        }
         for (topic, partitions, task) in &mut self.stores {
             if let Some(records) = polled.take_if(|records| records.partition.topic == *topic) {
                 self.to_load
@@ -105,9 +138,17 @@ impl Globals<'_> {
             task.commit()?;
             while shared.admin.client().known_topic(topic).is_some_and(|it| it.partitions.len() > *partitions)
             {
-                read(&self.consumer, &TopicPartition::new(topic.clone(), *partitions as i32), Offset(0))?;
+                read(
+                    &self.consumer,
+                    &mut self.contacts,
+                    &TopicPartition::new(topic.clone(), *partitions as i32),
+                    Offset(0),
+                )?;
                 *partitions += 1;
             }
+        }
+        if is_complete {
+            self.freshness.renew(now_ms)?;
         }
         let mut drops = shared.global_drops.lock();
         drops.clear();
@@ -118,8 +159,14 @@ impl Globals<'_> {
     }
 }
 
-fn read(consumer: &Consumer, partition: &TopicPartition, position: Offset) -> Result<(), ClientError> {
-    consumer.assign(consumer.assignment().into_iter().chain([partition.clone()]))?;
+fn read(
+    consumer: &Consumer,
+    contacts: &mut BTreeMap<TopicPartition, Contact>,
+    partition: &TopicPartition,
+    position: Offset,
+) -> Result<(), ClientError> {
+    contacts.insert(partition.clone(), Contact { at_ms: io::Clock::System.now_ms() });
+    consumer.assign(contacts.keys().cloned())?;
     consumer.seek(partition, position)
 }
 

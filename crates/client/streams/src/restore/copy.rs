@@ -13,6 +13,7 @@ use super::{Limits, Restored};
 use crate::cluster;
 use crate::error::{Fault, StreamsError};
 use crate::fetched::Fetched;
+use crate::rules::contact::Contact;
 use crate::shared::Shared;
 use crate::state::{Freshness, Lease};
 
@@ -26,6 +27,7 @@ pub(super) struct StateCopy {
 pub(super) struct StoreCopy {
     restorer: Restorer,
     source: Option<SourceCopy>,
+    contact: Contact,
     /// What the store has with its buffer, and without it.
     pub applied: Checkpoint,
     saved: Option<Checkpoint>,
@@ -38,6 +40,7 @@ impl StateCopy {
     /// Finds where each store continues, and wipes those that cannot.
     pub async fn open(shared: &Shared, id: TaskId, lease: Lease, limits: Limits) -> Result<Self, Fault> {
         let (mut stores, mut freshness) = (BTreeMap::new(), Freshness::of(lease.keyspace())?);
+        let now_ms = io::Clock::System.now_ms();
         for store in &shared.subtopology(id).stores {
             let Some(changelog) = &store.changelog else { continue };
             let partition = TopicPartition::new(changelog.name.clone(), id.partition);
@@ -69,11 +72,19 @@ impl StateCopy {
                 Checkpoint { topic_id: extent.topic_id, next_offset: position.unwrap_or(extent.start) };
             stores.insert(
                 partition,
-                StoreCopy { restorer, source, applied, saved, goal: extent.end, end: extent.end },
+                StoreCopy {
+                    restorer,
+                    source,
+                    contact: Contact { at_ms: now_ms },
+                    applied,
+                    saved,
+                    goal: extent.end,
+                    end: extent.end,
+                },
             );
         }
         if stores.values().all(|store| store.saved.is_none()) {
-            freshness.renew()?;
+            freshness.renew(now_ms)?;
         }
         let copy = Self { lease, freshness, limits, stores };
         copy.report(0);
@@ -89,6 +100,7 @@ impl StateCopy {
     ) -> Result<(), Fault> {
         let partition = records.partition.clone();
         let store = self.stores.get_mut(&partition).expect("the caller has found the changelog here");
+        store.keep_contact(&partition, io::Clock::System.now_ms())?;
         if store.source.is_none() {
             store.end = store.end.max(records.high_watermark);
         }
@@ -145,15 +157,25 @@ impl StateCopy {
         self.stores.values_mut().try_for_each(StoreCopy::save)
     }
 
-    /// Shows queries what a standby has read. Without a connection, it does not know what it lacks.
-    pub fn publish(&mut self, consumer: &Consumer) -> Result<(), StateError> {
+    /// Shows queries what a standby has read, once it has caught up. Without a connection, it does not know what it lacks.
+    pub fn publish(&mut self, consumer: &Consumer) -> Result<(), Fault> {
+        let now_ms = io::Clock::System.now_ms();
+        for (changelog, store) in &mut self.stores {
+            let is_at_limit = store.source.as_ref().is_some_and(|it| store.applied.next_offset >= it.limit);
+            if is_at_limit || consumer.readable_lag(changelog).is_some() {
+                store.keep_contact(changelog, now_ms)?;
+            }
+        }
+        if !self.has_caught_up() {
+            return Ok(());
+        }
         self.save()?;
         let is_complete = |(changelog, store): (&TopicPartition, &StoreCopy)| match &store.source {
             Some(source) => store.applied.next_offset >= source.limit,
             None => consumer.readable_lag(changelog) == Some(0),
         };
         if self.stores.iter().all(is_complete) {
-            self.freshness.renew()?;
+            self.freshness.renew(now_ms)?;
         }
         Ok(())
     }
@@ -175,6 +197,14 @@ impl StateCopy {
 }
 
 impl StoreCopy {
+    /// Fails after a long gap, so that [`StateCopy::open`] decides again whether the store can continue.
+    fn keep_contact(&mut self, changelog: &TopicPartition, now_ms: i64) -> Result<(), Fault> {
+        if self.contact.resumes(now_ms) {
+            return Err(Fault::Transient(format!("{changelog} was not read for a long time")));
+        }
+        Ok(())
+    }
+
     fn save(&mut self) -> Result<(), StateError> {
         if self.saved.replace(self.applied) == Some(self.applied) {
             Ok(())

@@ -141,9 +141,7 @@ impl Reader<'_> {
     }
 
     fn tick(&mut self) -> Result<(), Fault> {
-        for (_, copy) in self.copies.iter_mut().filter(|(_, copy)| copy.has_caught_up()) {
-            copy.publish(&self.consumer)?;
-        }
+        self.copies.iter_mut().try_for_each(|(_, copy)| copy.publish(&self.consumer))?;
         self.copies.iter_mut().try_for_each(|(_, copy)| copy.follow_limits(&self.consumer))?;
         self.next_tick = Instant::now() + TICK;
         Ok(())

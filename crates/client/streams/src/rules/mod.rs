@@ -5,6 +5,7 @@ pub(crate) mod bounded;
 pub(crate) mod budget;
 pub(crate) mod changelog_limits;
 pub(crate) mod commit;
+pub(crate) mod contact;
 pub(crate) mod holding;
 pub(crate) mod layout;
 pub(crate) mod lifecycle;

@@ -14,6 +14,7 @@ use crate::error::Fault;
 use crate::metrics::{TaskMetrics, Waiting};
 use crate::restore::Restored;
 use crate::rules::bounded::PartitionOffsets;
+use crate::rules::contact::Contact;
 use crate::rules::lifecycle::Role;
 use crate::rules::turn;
 use crate::shared::{RETRY, Shared, TICK, inner_topics, pause_until};
@@ -26,6 +27,9 @@ pub(super) struct Active {
     state: Option<Restored>,
     /// Whether an offset was reset, or a new topic was accepted. That is committed, so that a restart does not decide again.
     has_new_start: bool,
+    contact: Contact,
+    /// After a long gap, another instance may have had the task. Only a commit shows that none had.
+    may_be_fenced: bool,
     is_bounded: bool,
     wait: Option<Wait>,
     turn_records_max: usize,
@@ -102,6 +106,8 @@ impl Active {
             continuity,
             state,
             has_new_start,
+            contact: Contact { at_ms: io::Clock::System.now_ms() },
+            may_be_fenced: false,
             is_bounded: shared.outer_ends.is_some(),
             wait: None,
             turn_records_max: 1,
@@ -162,6 +168,7 @@ impl Active {
     ) -> Result<(), Fault> {
         // The flush of the caches may have begun async calls, so the task is not known to be drained.
         (self.has_new_start, self.wait) = (false, None);
+        self.may_be_fenced = false;
         let sources = super::limits::partitions(shared, self.task.id());
         self.task.committed(&mut |changelog| {
             let end = if sources.contains(changelog) {
@@ -191,7 +198,10 @@ impl Active {
 
     pub fn renew_freshness(&mut self) -> Result<(), Fault> {
         let is_connected = self.inputs.iter().any(|input| input.lag.is_some());
-        Ok(self.state.iter_mut().filter(|_| is_connected).try_for_each(|state| state.freshness.renew())?)
+        let now_ms = io::Clock::System.now_ms();
+        self.may_be_fenced |= is_connected && self.contact.resumes(now_ms);
+        let complete = self.state.as_mut().filter(|_| is_connected && !self.may_be_fenced);
+        Ok(complete.map_or(Ok(()), |state| state.freshness.renew(now_ms))?)
     }
 
     pub fn describe(&self, metrics: &mut TaskMetrics) {
