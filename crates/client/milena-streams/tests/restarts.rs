@@ -1,5 +1,6 @@
 //! State comes back from the disk, and else from the changelog.
 
+use client::admin::OffsetToCommit;
 use client::producer::{Producer, ProducerRecord};
 use milena_streams::*;
 
@@ -54,6 +55,29 @@ async fn the_state_of_a_deleted_changelog_is_given_up_only_on_request() -> Outco
     fixture.connect(word_count(), "one")?.set("allow.recreated.topics", true).run_to_end().in_time().await?;
     count_to(&fixture, "one", 1).await?;
     assert_eq!(fixture.results().await?, "a=1");
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_application_that_is_reset_to_its_start_or_its_end_begins_without_state() -> Outcome {
+    let fixture = Fixture::new().await?;
+    let app = Builder::new("app");
+    app.stream::<String, String>("lines")
+        .group_by_key()
+        .count("counts")
+        .map_values(|it| it.to_string())
+        .to("out");
+    let application = fixture.connect(app, "one")?;
+    for (expected, reset_to) in [("a=1", Some(1)), ("a=1", Some(0)), ("a=3", None)] {
+        fixture.send("lines", &["a"]).await?;
+        application.clone().run_to_end().in_time().await?;
+        assert_eq!(fixture.results().await?, expected);
+        let Some(offset) = reset_to.map(Offset) else { break };
+        let reset = OffsetToCommit { offset, leader_epoch: None, metadata: String::new() };
+        fixture.admin.alter_group_offsets("app", &[(TopicPartition::new("lines", 0), reset)].into()).await?;
+        fixture.admin.delete_topics(&["app-counts-changelog".into()]).await?;
+        fixture.create("app-counts-changelog", 2).await?;
+    }
     Ok(())
 }
 

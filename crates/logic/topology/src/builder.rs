@@ -43,8 +43,8 @@ impl Builder {
         self.on_error(Stage::Decoding, policy)
     }
 
-    /// Sets what happens if a `try_` operator or a processor returns an error. By default, the application stops. A panic
-    /// always stops it. Dead letters cost a copy of each input record.
+    /// Sets what happens if a `try_` operator or a processor returns an error. By default, the application stops.
+    /// Dead letters cost a copy of each input record.
     #[track_caller]
     pub fn on_processing_error(&self, policy: OnError) -> &Self {
         self.on_error(Stage::Processing, policy)
@@ -56,6 +56,24 @@ impl Builder {
     #[track_caller]
     pub fn on_producing_error(&self, policy: OnError) -> &Self {
         self.on_error(Stage::Producing, policy)
+    }
+
+    /// Sets what happens if a closure, a processor, an async call or the codec of a topic panics. By default, the application stops.
+    ///
+    /// With another policy, what the code has done before its panic stays, also in the fields of a processor. A panic in
+    /// `Processor::init` still stops the application. Dead letters cost a copy of each input record.
+    #[track_caller]
+    pub fn on_panic(&self, policy: OnError) -> &Self {
+        self.on_error(Stage::Panic, policy)
+    }
+
+    /// Sets what happens if a task cannot decode a row of a store. By default, the application stops.
+    ///
+    /// With another policy, the row counts as absent until it is written again, so **its aggregate begins anew**. After an incompatible
+    /// change of a type, that is true of all rows. Each read counts as a drop, and its dead letter has the stored bytes as its value.
+    #[track_caller]
+    pub fn on_undecodable_row(&self, policy: OnError) -> &Self {
+        self.on_error(Stage::State, policy)
     }
 
     #[track_caller]

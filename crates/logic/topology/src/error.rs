@@ -1,8 +1,9 @@
 //! What can go wrong in building and running a topology, and what happens then.
 
+use std::any::Any;
 use std::error::Error;
 use std::fmt;
-use std::panic::Location;
+use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 use std::sync::Arc;
 
 use types::{Offset, TopicPartition};
@@ -48,9 +49,9 @@ pub enum Stage {
     Producing,
     /// Reading a batch of input, or the metadata of an offset. The task always stops.
     Reading,
-    /// Reading or writing a store. The task always stops.
+    /// Reading or writing a store. Only a row that cannot be decoded has a policy.
     State,
-    /// Any code, which has panicked. The task always stops, because its work may be half done.
+    /// Any code, which has panicked. Its work may be half done.
     Panic,
 }
 
@@ -110,6 +111,17 @@ impl From<StateError> for TaskError {
     fn from(error: StateError) -> Self {
         Self::new(Stage::State, error)
     }
+}
+
+/// Runs code of the application. The error is the message of its panic.
+#[inline]
+pub(crate) fn caught<T>(work: impl FnOnce() -> T) -> Result<T, BoxError> {
+    catch_unwind(AssertUnwindSafe(work)).map_err(|panic| message(&*panic))
+}
+
+fn message(panic: &(dyn Any + Send)) -> BoxError {
+    let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
+    text.unwrap_or("the panic has no message").into()
 }
 
 /// Why a store cannot be read or written.

@@ -132,16 +132,49 @@ fn an_open_call_that_cannot_be_saved_is_given_up() -> Result<(), BoxError> {
 }
 
 #[test]
-fn suppress_also_refuses_the_update_that_has_the_refused_value_as_its_old_one() -> Result<(), BoxError> {
-    let app = Builder::new("app");
-    app.on_producing_error(OnError::Skip);
-    let rows = app.table(Store::with_codec("rows", Text), topic());
-    rows.suppress(Store::with_codec("held", Picky), Until::time_limit(SPAN)).to("out");
-    let mut driver = TestDriver::new(&app.build()?);
-    for (text, time) in [("a", 1), ("!", 2), ("b", 3), ("c", 99)] {
-        driver.send_at("in", "k".to_owned(), text.to_owned(), time)?;
-    }
-    assert_eq!(driver.dropped(DropReason::Failed(Stage::Producing)), 2);
-    assert_eq!(driver.read::<String, String>("out")?, [("k".into(), "c".into())]);
+fn a_refused_row_evicts_no_other() -> Result<(), BoxError> {
+    let program = |app: &Builder| {
+        let seen = app.lru_store(Store::with_codec("seen", Picky), 1);
+        input(app).process(&[&seen], move || Remember(seen)).to("out");
+    };
+    let mut driver = play(program, OnError::Skip, None)?;
+    driver.send("in", "other".to_owned(), "!".to_owned())?;
+    assert_eq!(driver.store::<String, String>("seen")?.all()?, [("k".into(), "c".into())]);
+    Ok(())
+}
+
+#[test]
+fn an_update_that_cannot_wait_for_a_time_limit_passes_with_the_right_old_value() -> Result<(), BoxError> {
+    let program = |app: &Builder| {
+        app.table(Store::with_codec("rows", Text), topic())
+            .suppress(Store::with_codec("held", Picky), Until::time_limit(SPAN))
+            .group_by("all", |_, text| (0, text))
+            .aggregate(
+                "steps",
+                String::new,
+                |_, new, all| format!("{all}+{new}"),
+                |_, old, all| format!("{all}-{old}"),
+            )
+            .to("out");
+    };
+    let driver = play(program, OnError::Skip, Some(("k", "!")))?;
+    assert_eq!(driver.dropped(DropReason::Failed(Stage::Producing)), 0);
+    assert_eq!(driver.store("steps")?.get(&0)?, Some("+a-a+!-!+b-b+!-!+c".to_owned()));
+    Ok(())
+}
+
+#[test]
+fn a_final_result_has_the_update_after_a_refused_one() -> Result<(), BoxError> {
+    let program = |app: &Builder| {
+        let windows = input(app).group_by_key().window(Tumbling::of(SPAN));
+        let last = windows.reduce(Store::with_codec("last", Text), |_, next| next.clone());
+        last.suppress(Store::with_codec("held", Picky), Until::window_closes())
+            .to_stream()
+            .select_key(|window, _| window.start)
+            .to("out");
+    };
+    let mut driver = play(program, OnError::DeadLetter("dead".into()), Some(("k", "!")))?;
+    assert_eq!(driver.read::<String, String>("dead")?.len(), 2);
+    assert_eq!(driver.read::<i64, String>("out")?, [(0, "b".into())]);
     Ok(())
 }

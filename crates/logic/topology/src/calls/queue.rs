@@ -7,9 +7,9 @@ use std::rc::Rc;
 use super::attempts::{Attempts, Phase};
 use super::options::Calls;
 use super::saved::Saved;
-use super::typed::{Call, Decode};
+use super::typed::{Call, Decode, Skipped};
 use crate::engine::{Context, Current, Hooks, Wiring};
-use crate::error::{Flow, Line, Stage};
+use crate::error::{Flow, Line, Stage, caught};
 use crate::graph::StoreId;
 
 /// While calls run, the task is asked to poll this often. A gap of twice as long means that it was blocked, as by a slow broker.
@@ -79,9 +79,12 @@ impl Queue {
         while index < self.calls.open_max
             && let Some(Entry { attempts, current, .. }) = entries.get_mut(index)
         {
-            if attempts.is_due(cx.now_ms) {
-                // A panic then names the record.
-                cx.with(current.clone(), |cx| attempts.advance(&self.calls, cx.now_ms));
+            if attempts.is_due(cx.now_ms)
+                && let Err(cause) = caught(|| attempts.advance(&self.calls, cx.now_ms))
+            {
+                cx.with(current.clone(), |cx| cx.fail(Stage::Panic, None, cause))?;
+                attempts.call = Box::new(Skipped);
+                attempts.phase = Phase::Succeeded;
             }
             if index == 0 && attempts.deadline_ms().is_none() {
                 self.finish(cx, entries.pop_front().expect("it has just been polled"))?;
@@ -108,7 +111,9 @@ impl Hooks for Queue {
     fn start(&self, cx: &mut Context<'_>) -> Flow {
         let Some(decoder) = self.decoder.take() else { return Ok(()) };
         self.saved.borrow_mut().load(cx, |cx, number, record| {
-            decoder.clone().decode(cx, record).map(|call| self.append(cx, call, Some(number)))
+            let call = cx.unless_skipped(|cx| decoder.clone().decode(cx, record))?;
+            self.append(cx, call.unwrap_or_else(|| Box::new(Skipped)), Some(number));
+            Ok(())
         })?;
         self.advance(cx, 0)
     }
@@ -150,7 +155,9 @@ impl Hooks for Queue {
         saved.prepare_commit();
         let mut entries = self.entries.borrow_mut();
         for entry in entries.iter_mut().filter(|entry| entry.number.is_none()) {
-            entry.number = cx.with(entry.current.clone(), |cx| saved.save(cx, &*entry.attempts.call)).ok();
+            entry.number = cx
+                .with(entry.current.clone(), |cx| cx.catch(|cx| saved.save(cx, &*entry.attempts.call)))
+                .ok();
             cx.alive()?;
         }
         // The policy has skipped the calls that the store has refused.

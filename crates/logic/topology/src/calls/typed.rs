@@ -7,7 +7,7 @@ use std::task::{self, Poll, Waker, ready};
 
 use crate::codec::Part;
 use crate::engine::{Context, Next};
-use crate::error::{BoxError, Flow};
+use crate::error::{BoxError, Flow, Halt};
 use crate::store::TypedStore;
 
 type Attempt<W> = Pin<Box<dyn Future<Output = Result<W, BoxError>>>>;
@@ -36,6 +36,25 @@ pub(super) trait Call {
     fn encode(&self, cx: &mut Context<'_>) -> Flow<[Option<Vec<u8>>; 2]>;
 }
 
+/// Keeps the place of a call that a policy has skipped, because saved calls have to finish in their order.
+pub(super) struct Skipped;
+
+impl Call for Skipped {
+    fn poll(&mut self, _: &Waker) -> Poll<Result<(), BoxError>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn end_attempt(&mut self) {}
+
+    fn forward(self: Box<Self>, _: &mut Context<'_>) -> Flow {
+        Ok(())
+    }
+
+    fn encode(&self, _: &mut Context<'_>) -> Flow<[Option<Vec<u8>>; 2]> {
+        Err(Halt)
+    }
+}
+
 /// The reverse of [`Call::encode`].
 pub(super) trait Decode {
     fn decode(self: Rc<Self>, cx: &mut Context<'_>, record: [Option<&[u8]>; 2]) -> Flow<Box<dyn Call>>;
@@ -56,8 +75,9 @@ impl<K: 'static, V: 'static, W: 'static> Caller<K, V, W> {
 
 impl<K: 'static, V: 'static, W: 'static> Decode for Caller<K, V, W> {
     fn decode(self: Rc<Self>, cx: &mut Context<'_>, [key, value]: [Option<&[u8]>; 2]) -> Flow<Box<dyn Call>> {
-        let key = cx.code(self.store.id, Part::Key, |place| self.store.key.read(key, place))?;
-        let value = cx.code(self.store.id, Part::Value, |place| self.store.value.read(value, place))?;
+        let key = cx.decode(self.store.id, Part::Key, key, |place| self.store.key.read(key, place))?;
+        let value =
+            cx.decode(self.store.id, Part::Value, value, |place| self.store.value.read(value, place))?;
         Ok(self.call(key, value))
     }
 }

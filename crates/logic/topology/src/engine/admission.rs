@@ -16,18 +16,19 @@ impl Context<'_> {
         if !self.task.skips_refused_rows {
             return self.halt(stage, cause);
         }
-        // If the dead letter fails, the task keeps that error.
-        let _ = self.fail(Stage::Producing, None, cause);
+        if !self.task.is_tentative {
+            // If the dead letter fails, the task keeps that error.
+            let _ = self.fail(Stage::Producing, None, cause);
+        }
         Halt
     }
 
-    /// Runs work that a refused row may end. Fails only if the task has stopped.
-    #[inline]
-    pub(crate) fn contain(&mut self, work: impl FnOnce(&mut Self) -> Flow) -> Flow {
-        match work(self) {
-            Ok(()) => Ok(()),
-            Err(Halt) => self.alive(),
-        }
+    /// Whether a store takes what `write` gives it. A refusal counts as no drop, because the operator has another way.
+    pub(crate) fn is_taken(&mut self, write: impl FnOnce(&mut Self) -> Flow) -> Flow<bool> {
+        self.task.is_tentative = true;
+        let written = self.unless_skipped(write);
+        self.task.is_tentative = false;
+        Ok(written?.is_some())
     }
 
     /// Refuses a changelog record that would stop the task later. A task that stops in any case needs no check.

@@ -5,6 +5,7 @@
 
 mod admission;
 mod cache;
+mod containment;
 mod current;
 mod drops;
 mod failures;
@@ -87,6 +88,10 @@ pub(crate) struct Shared {
     pub drops_reported_ms: BTreeMap<DropReason, i64>,
     /// Whether the policy for producing errors lets the task continue without a row that a store cannot take.
     pub skips_refused_rows: bool,
+    /// The same for the policy for panics.
+    pub skips_panics: bool,
+    /// Whether writes are within [`Context::is_taken`].
+    pub is_tentative: bool,
     /// The first error that has stopped the task.
     pub failure: Option<TaskError>,
     /// Whether anything has happened since the last commit.
@@ -103,6 +108,11 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
+    /// Whether the task can continue after an operator has ended halfway.
+    pub fn survives_halts(&self) -> bool {
+        self.skips_refused_rows || self.skips_panics
+    }
+
     /// As in Java, the size 0 removes the caches. An empty cache would still omit the tombstones of rows that do not exist.
     pub fn has_cache(&self, store: &StoreNode) -> bool {
         store.is_cached && self.settings.cache_bytes_max > 0

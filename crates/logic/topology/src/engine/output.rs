@@ -39,7 +39,7 @@ pub trait Output {
 pub enum SendError {
     /// Only this record is affected, for example because it is too large. Sinks follow their policy.
     Refused(BoxError),
-    /// The task must stop. The error becomes [`TaskError::cause`].
+    /// The task must stop. The error becomes [`TaskError::cause`](crate::TaskError::cause).
     Fatal(BoxError),
 }
 

@@ -235,7 +235,7 @@ impl Context<'_> {
             dirty.current.timestamp = time.unwrap_or(dirty.current.timestamp);
             self.with(dirty.current, |cx| {
                 cx.log(id, &RawRecord::new(Some(&key), new, cx.timestamp()))?;
-                listener.as_ref().map_or(Ok(()), |listener| listener(cx, &key, new, old))
+                listener.as_ref().map_or(Ok(()), |listener| cx.contain(|cx| listener(cx, &key, new, old)))
             })?;
         }
         Ok(())

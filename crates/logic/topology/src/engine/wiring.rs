@@ -180,7 +180,14 @@ impl<'a> Wiring<'a> {
 
     pub fn next<K: 'static, V: 'static>(&self) -> Next<K, V> {
         let fork = self.graph.nodes[self.node].fork.as_ref().and_then(|fork| fork.downcast_ref().copied());
-        Next { children: self.children(), fork }
+        let mut children = self.children::<Handler<K, V>>();
+        if self.task.skips_panics {
+            for child in &mut children {
+                let inner = child.clone();
+                *child = Rc::new(move |cx, key, value| cx.contain(|cx| inner(cx, key, value)));
+            }
+        }
+        Next { children, fork }
     }
 
     /// Subscribes this node to the events of the task.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::Graph;
 use crate::codec::CodecError;
-use crate::error::{OnError, Stage};
+use crate::error::{OnError, Stage, caught};
 use crate::record::RawRecord;
 use crate::state::admit_key;
 
@@ -35,7 +35,8 @@ impl SourceRows {
     /// # Errors
     /// If a codec answers "wait", or if it fails and its policy is to stop.
     pub fn row(&mut self, record: &mut RawRecord<'_>) -> Result<Option<RawRecord<'_>>, CodecError> {
-        match (self.convert)(record, self.time, &mut self.buffers) {
+        let converted = caught(|| (self.convert)(record, self.time, &mut self.buffers));
+        match converted.map_err(|cause| (Stage::Panic, CodecError::Invalid(cause))).flatten() {
             Ok(row) if admit_key(&row).is_err() && self.skips.contains(&Stage::Producing) => {
                 self.skipped += 1;
                 Ok(None)

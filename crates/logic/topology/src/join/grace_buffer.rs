@@ -63,7 +63,9 @@ impl GraceBuffer {
         stored.clear();
         cx.read(self.store, entry, stored)?;
         let (key, (held, context)) = (cx.check(key_of(entry))?, cx.check(Held::decode(stored))?);
-        cx.with(context.current(), |cx| (self.release)(cx, key, held.new.unwrap_or_default()))?;
+        cx.with(context.current(), |cx| {
+            cx.contain(|cx| (self.release)(cx, key, held.new.unwrap_or_default()))
+        })?;
         self.queue.remove(entry);
         cx.forget(self.store, entry, cx.now_ms)
     }

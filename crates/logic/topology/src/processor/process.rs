@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::context::{Forward, ProcessorContext};
 use super::{FixedKey, Processor};
 use crate::engine::{Context, Hooks, Timer, handler};
-use crate::error::{BoxError, Flow, Line, Stage};
+use crate::error::{BoxError, Flow, Line, Stage, caught};
 use crate::graph::NodeId;
 use crate::record::Record;
 use crate::store::AnyStore;
@@ -171,12 +171,12 @@ impl<K, V, R: Processor<K, V>> Host<K, V, R> {
         let cx =
             &mut ProcessorContext { cx: cx.reborrow(), next: &self.next, node: self.node, line: self.line };
         let mut slot = self.processor.borrow_mut();
-        let is_new = slot.is_none();
-        let processor = slot.get_or_insert_with(&*self.make);
-        if is_new {
-            processor.init(cx).map_err(|cause| cx.halt(Stage::Processing, cause))?;
+        if slot.is_none() {
+            caught(|| slot.insert((self.make)()).init(cx))
+                .map_err(|cause| cx.halt(Stage::Panic, cause))?
+                .map_err(|cause| cx.halt(Stage::Processing, cause))?;
         }
-        match work(processor, cx) {
+        match work(slot.as_mut().expect("the processor has just been made"), cx) {
             Ok(()) => cx.alive(),
             Err(cause) => cx.fail(Stage::Processing, Some(self.line), cause),
         }

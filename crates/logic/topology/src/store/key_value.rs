@@ -60,8 +60,8 @@ impl Builder {
 
 /// The handle of a store whose values have timestamps: Java's `KeyValueStore` and `TimestampedKeyValueStore`.
 ///
-/// Each task has its own content. The methods stop the task if the storage fails, or a row cannot be decoded. A row that is refused,
-/// as for a null key, follows [`Builder::on_producing_error`].
+/// Each task has its own content. The methods stop the task if the storage fails. A row that is refused, as for a null key,
+/// follows [`Builder::on_producing_error`], and one that cannot be decoded follows [`Builder::on_undecodable_row`].
 pub struct KeyValueStore<K, V> {
     id: StoreId,
     keys_max: Option<usize>,
@@ -145,6 +145,11 @@ impl<K: 'static, V: 'static> KeyValueStore<K, V> {
     fn write(&self, cx: &mut Context<'_>, key: &K, value: Option<&V>, timestamp: i64) -> Flow {
         if self.is_of_table {
             return Err(cx.halt(Stage::State, "the store of a table can only be read here".into()));
+        }
+        // A row that is skipped must evict no other. Otherwise, the changelog has the eviction first.
+        if cx.task.survives_halts() {
+            self.typed(cx)?.put(cx, key, value, timestamp)?;
+            return self.note_use(cx, key, value);
         }
         self.note_use(cx, key, value)?;
         self.typed(cx)?.put(cx, key, value, timestamp)

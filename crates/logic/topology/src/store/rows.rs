@@ -31,18 +31,18 @@ impl<K: 'static, V: 'static> Rows<K, V> {
         self
     }
 
-    /// The next row with its time. Stops the task if the storage or a codec fails.
+    /// The next row with its time. It fails as the methods of its store do.
     pub fn next(&mut self, cx: &mut Context<'_>) -> Result<Option<Record<K, V>>, Halt> {
         let store = TypedStore::<K, V>::of(cx, self.id)?;
-        let Some((key, stored)) = cx.local(self.id, |local| self.cursor.next(local))? else {
-            return Ok(None);
-        };
-        let stored = cx.check(split_timestamp(&stored))?;
-        Ok(Some(Record::new(
-            store.decode_key(cx, &key)?,
-            store.decode_value(cx, stored.value)?,
-            stored.timestamp,
-        )))
+        while let Some((key, stored)) = cx.local(self.id, |local| self.cursor.next(local))? {
+            let stored = cx.check(split_timestamp(&stored))?;
+            if let Some(key) = cx.unless_skipped(|cx| store.decode_key(cx, &key))?
+                && let Some(value) = store.decode_optional(cx, Some(stored.value))?
+            {
+                return Ok(Some(Record::new(key, value, stored.timestamp)));
+            }
+        }
+        Ok(None)
     }
 }
 

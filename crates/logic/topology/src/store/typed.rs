@@ -1,14 +1,16 @@
 //! A store of any kind with its codecs.
 
+use std::rc::Rc;
+
 use crate::codec::{CodecError, Part, Place, SharedCodec};
-use crate::engine::Context;
-use crate::error::{Flow, Halt, Stage, StateError};
+use crate::engine::{Context, Current};
+use crate::error::{BoxError, Flow, Halt, Stage, StateError, caught};
 use crate::graph::{StoreId, StoreNode};
 use crate::record::{Headers, RawRecord, Timestamped};
 
 type Decode<'a, V> = &'a dyn Fn(&mut Context<'_>, &[u8]) -> Flow<V>;
 
-/// Reads and writes a store by the keys of its changelog. A stored row that cannot be decoded stops the task.
+/// Reads and writes a store by the keys of its changelog.
 pub(crate) struct TypedStore<K, V> {
     pub id: StoreId,
     pub key: SharedCodec<K>,
@@ -30,7 +32,7 @@ impl<K: 'static, V: 'static> TypedStore<K, V> {
         )
     }
 
-    /// A null key has no value.
+    /// A null key has no value, and neither has a row that the policy skips as undecodable.
     pub fn get(&self, cx: &mut Context<'_>, key: &K) -> Flow<Option<Timestamped<V>>> {
         self.get_with(cx, key, &|cx, bytes| self.decode_value(cx, bytes))
     }
@@ -48,7 +50,7 @@ impl<K: 'static, V: 'static> TypedStore<K, V> {
         cx.with_buffers(|cx, key_bytes, bytes| {
             self.encode_key(cx, key, key_bytes)?;
             let Some(timestamp) = cx.read(self.id, key_bytes, bytes)? else { return Ok(None) };
-            Ok(Some(Timestamped { value: decode(cx, bytes)?, timestamp }))
+            cx.unless_skipped(|cx| Ok(Timestamped { value: decode(cx, bytes)?, timestamp }))
         })
     }
 
@@ -79,11 +81,16 @@ impl<K: 'static, V: 'static> TypedStore<K, V> {
     }
 
     pub fn decode_key(&self, cx: &mut Context<'_>, bytes: &[u8]) -> Flow<K> {
-        cx.code(self.id, Part::Key, |place| self.key.decode(bytes, place))
+        cx.decode(self.id, Part::Key, Some(bytes), |place| self.key.decode(bytes, place))
     }
 
     pub fn decode_value(&self, cx: &mut Context<'_>, bytes: &[u8]) -> Flow<V> {
-        cx.code(self.id, Part::Value, |place| self.value.decode(bytes, place))
+        cx.decode(self.id, Part::Value, Some(bytes), |place| self.value.decode(bytes, place))
+    }
+
+    /// As [`Self::decode_value`], but a skipped value is an absent one.
+    pub fn decode_optional(&self, cx: &mut Context<'_>, bytes: Option<&[u8]>) -> Flow<Option<V>> {
+        bytes.map_or(Ok(None), |bytes| cx.unless_skipped(|cx| self.decode_value(cx, bytes)))
     }
 }
 
@@ -92,18 +99,35 @@ pub(crate) fn null_key() -> CodecError {
 }
 
 impl Context<'_> {
-    /// Calls a codec for a store, and waits for it if necessary.
-    pub(crate) fn code<T>(
+    /// Calls a codec for these bytes of a store, and waits for it if necessary. It also fails if the policy skips the row.
+    pub(crate) fn decode<T>(
         &mut self,
         id: StoreId,
         part: Part,
+        bytes: Option<&[u8]>,
         mut call: impl FnMut(&mut Place<'_>) -> Result<T, CodecError>,
     ) -> Flow<T> {
-        let result = self.graph.stores[id.0].code(part, |place| self.output.patiently(|| call(place)));
-        self.check(result)
+        match caught(|| self.graph.stores[id.0].code(part, |place| self.output.patiently(|| call(place)))) {
+            Ok(Err(error)) if is_about_row(&error) => Err(self.skip_row(Stage::State, error.into(), bytes)),
+            Ok(result) => self.check(result),
+            Err(cause) => Err(self.skip_row(Stage::Panic, cause, bytes)),
+        }
     }
 
-    /// As [`Self::code`], but a key or a value that does not fit the codec is a refused row.
+    /// Unless undecodable rows may be skipped, the task stops in `stage`.
+    #[cold]
+    fn skip_row(&mut self, stage: Stage, cause: BoxError, bytes: Option<&[u8]>) -> Halt {
+        if !self.graph.skips(Stage::State) {
+            return self.halt(stage, cause);
+        }
+        let source = Some(Rc::new((&RawRecord::new(None, bytes, self.now_ms)).into()));
+        // If the dead letter fails, the task keeps that error.
+        let _ = self
+            .with(Current { source, ..self.task.current.clone() }, |cx| cx.fail(Stage::State, None, cause));
+        Halt
+    }
+
+    /// The reverse of [`Self::decode`]. A key or a value that does not fit the codec is a refused row.
     pub(crate) fn encode<T>(
         &mut self,
         id: StoreId,
@@ -116,15 +140,16 @@ impl Context<'_> {
 
     #[cold]
     fn encoding_failed(&mut self, error: StateError) -> Halt {
-        match &error {
-            StateError::Codec { cause, .. }
-                if matches!(cause.downcast_ref(), Some(CodecError::Invalid(_))) =>
-            {
-                self.refuse(Stage::State, error.into())
-            }
-            _ => self.halt(Stage::State, error.into()),
+        if is_about_row(&error) {
+            self.refuse(Stage::State, error.into())
+        } else {
+            self.halt(Stage::State, error.into())
         }
     }
+}
+
+fn is_about_row(error: &StateError) -> bool {
+    matches!(error, StateError::Codec { cause, .. } if matches!(cause.downcast_ref(), Some(CodecError::Invalid(_))))
 }
 
 impl StoreNode {

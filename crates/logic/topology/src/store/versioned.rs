@@ -106,7 +106,8 @@ impl<K: 'static, V: 'static> VersionedStore<K, V> {
             let found = cx
                 .local(self.id, |local| self.layout.versions(local, bytes, timestamp..=timestamp, 1))?
                 .pop();
-            found.map(|version| version.decode(|value| store.decode_value(cx, value))).transpose()
+            let Some(version) = found else { return Ok(None) };
+            cx.unless_skipped(|cx| version.decode(|value| store.decode_value(cx, value)))
         })
     }
 
@@ -133,9 +134,8 @@ impl<K: 'static, V: 'static> TypedStore<K, V> {
         cx.with_buffers(|cx, key_bytes, bytes| {
             self.encode_key(cx, key, key_bytes)?;
             let found = cx.local(self.id, |local| layout.as_of(local, key_bytes, time, bytes))?;
-            found
-                .map(|timestamp| Ok(Timestamped { value: self.decode_value(cx, bytes)?, timestamp }))
-                .transpose()
+            let Some(timestamp) = found else { return Ok(None) };
+            cx.unless_skipped(|cx| Ok(Timestamped { value: self.decode_value(cx, bytes)?, timestamp }))
         })
     }
 

@@ -46,7 +46,11 @@ pub(super) struct Buffer {
 }
 
 impl Buffer {
-    /// Takes an update, and emits what is due. A key that is already held keeps its time and its prior value.
+    pub fn has(&self, cx: &mut Context<'_>, key: &[u8]) -> Flow<bool> {
+        cx.with_buffers(|cx, value, _| Ok(cx.read(self.waiting.id, key, value)?.is_some()))
+    }
+
+    /// Takes an update. A key that is already held keeps its time and its prior value.
     pub fn hold(&self, cx: &mut Context<'_>, key: &[u8], update: Held<'_>) -> Flow {
         cx.with_buffers(|cx, before, after| {
             let mut held = update;
@@ -66,12 +70,12 @@ impl Buffer {
             }
             self.count(key, after, usize::saturating_add);
             self.waiting.set(cx, key, Some(after))
-        })?;
-        self.advance(cx)?;
-        self.enforce_limit(cx)
+        })
     }
 
-    fn enforce_limit(&self, cx: &mut Context<'_>) -> Flow {
+    /// Emits the keys that have waited long enough, and enforces the limit.
+    pub fn emit_due(&self, cx: &mut Context<'_>) -> Flow {
+        self.advance(cx)?;
         if self.limit != Size::UNLIMITED && self.size.get().is_none() {
             self.size.set(Some(Size::default()));
             self.waiting.visit(cx, &mut |key, value| {
@@ -94,17 +98,24 @@ impl Buffer {
         Ok(())
     }
 
-    /// Emits the oldest key with the context of its last update. Returns `false` if no time is at most `time_max`.
+    /// Emits the oldest key. Returns `false` if no time is at most `time_max`.
     fn emit_first(&self, cx: &mut Context<'_>, time_max: i64) -> Flow<bool> {
-        cx.with_buffers(|cx, key, value| {
+        cx.with_buffers(|cx, key, _| {
             if !self.waiting.first(cx, time_max, key)? {
                 return Ok(false);
             }
+            self.emit_key(cx, key).map(|()| true)
+        })
+    }
+
+    /// Emits a held key with the context of its last update.
+    pub fn emit_key(&self, cx: &mut Context<'_>, key: &[u8]) -> Flow {
+        cx.with_buffers(|cx, value, _| {
             cx.read(self.waiting.id, key, value)?;
             let (held, context) = cx.check(Held::decode(value))?;
             cx.with(context.current(), |cx| cx.contain(|cx| (self.emit)(cx, key, &held)))?;
             self.count(key, value, usize::saturating_sub);
-            self.waiting.set(cx, key, None).map(|()| true)
+            self.waiting.set(cx, key, None)
         })
     }
 

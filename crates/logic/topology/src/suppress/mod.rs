@@ -59,13 +59,14 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
         let table =
             Self::add(plan, "suppress", &[parent], key, Lineage::Derived(parent), move |wiring, writer| {
                 let (store, release) = (typed.clone(), until.release.clone());
+                let writer = Rc::new(writer);
                 let buffer = Rc::new(Buffer {
                     waiting: Waiting::new(store.id),
                     headers: buffer::changelog_headers(),
                     wait_ms: wait_ms.expect("a topology has no mistakes"),
                     limit: until.limit,
                     emits_early: until.emits_early,
-                    emit: emitter(store.clone(), writer, &release),
+                    emit: emitter(store.clone(), writer.clone(), &release),
                     time: wiring.times.cell(&time),
                     size: Cell::new(None),
                 });
@@ -73,14 +74,29 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
                 handler(move |cx, key: K, change: Change<V>| {
                     let time =
                         if let Release::WindowCloses { end } = release { end(&key) } else { cx.timestamp() };
-                    cx.with_buffers(|cx, old, new| {
-                        let (old, new) =
-                            (encode(cx, &store, change.old, old)?, encode(cx, &store, change.new, new)?);
-                        cx.with_buffers(|cx, bytes, _| {
-                            store.encode_key(cx, &key, bytes)?;
-                            buffer.hold(cx, bytes, Held { prior: old, old, new, time })
-                        })
-                    })
+                    cx.with_buffers(|cx, bytes, _| {
+                        store.encode_key(cx, &key, bytes)?;
+                        let hold = |cx: &mut Context<'_>, before| {
+                            cx.with_buffers(|cx, old, new| {
+                                let old = encode(cx, &store, before, old)?;
+                                let new = encode(cx, &store, change.new.as_ref(), new)?;
+                                buffer.hold(cx, bytes, Held { prior: old, old, new, time })
+                            })
+                        };
+                        match release {
+                            _ if cx.is_taken(|cx| hold(cx, change.old.as_ref()))? => Ok(()),
+                            // No operator has seen the old value of an open window.
+                            Release::WindowCloses { .. } => cx.contain(|cx| hold(cx, None)),
+                            // Without this update, an aggregate would later subtract a value that it has not added.
+                            Release::TimeLimit { .. } => {
+                                if buffer.has(cx, bytes)? {
+                                    buffer.emit_key(cx, bytes)?;
+                                }
+                                cx.contain(|cx| writer.write(cx, key, change, cx.timestamp()))
+                            }
+                        }
+                    })?;
+                    buffer.emit_due(cx)
                 })
             });
         plan.graph().send_old(parent);
@@ -123,15 +139,15 @@ fn closes_after_ms(graph: &Graph, table: NodeId) -> Option<i64> {
 fn encode<'a, K: 'static, V: 'static>(
     cx: &mut Context<'_>,
     store: &TypedStore<K, V>,
-    value: Option<V>,
+    value: Option<&V>,
     out: &'a mut Vec<u8>,
 ) -> Flow<Option<&'a [u8]>> {
-    Ok(value.map_or(Ok(false), |value| store.encode_value(cx, &value, out))?.then_some(out))
+    Ok(value.map_or(Ok(false), |value| store.encode_value(cx, value, out))?.then_some(out))
 }
 
 fn emitter<K: 'static, V: Item>(
     store: Arc<TypedStore<K, V>>,
-    writer: TableWriter<K, V>,
+    writer: Rc<TableWriter<K, V>>,
     release: &Release<K>,
 ) -> Emit {
     let omits_tombstones = matches!(release, Release::WindowCloses { .. });
@@ -140,9 +156,9 @@ fn emitter<K: 'static, V: Item>(
             return Ok(());
         }
         let key = store.decode_key(cx, key)?;
-        let mut decode = |bytes: Option<&[u8]>| bytes.map(|bytes| store.decode_value(cx, bytes)).transpose();
+        let new = held.new.map(|bytes| store.decode_value(cx, bytes)).transpose()?;
         // The following operators have never seen `held.old`, so an aggregate must not subtract it.
-        let change = Change::new(decode(held.new)?, decode(held.prior.filter(|_| writer.needs_old()))?);
+        let change = Change::new(new, store.decode_optional(cx, held.prior.filter(|_| writer.needs_old()))?);
         writer.write(cx, key, change, cx.timestamp())
     })
 }
@@ -161,7 +177,9 @@ fn last_emitted<K: 'static, V: 'static>(store: Arc<TypedStore<K, V>>, parent: Lo
                     return parent(cx, key);
                 }
                 let Some(prior) = cx.check(Held::decode(bytes))?.0.prior else { return Ok(None) };
-                Ok(Some(Timestamped { value: store.decode_value(cx, prior)?, timestamp: NO_TIME }))
+                cx.unless_skipped(|cx| {
+                    Ok(Timestamped { value: store.decode_value(cx, prior)?, timestamp: NO_TIME })
+                })
             })
         })
     })

@@ -76,7 +76,7 @@ pub(super) fn wire<K: 'static, V: Item>(wiring: &mut Wiring<'_>) {
     let rows = store.id;
     let delete: Delete = Box::new(move |cx, key| {
         let key = store.decode_key(cx, key)?;
-        cx.contain(|cx| writer.write(cx, key, Change::new(None, None), cx.timestamp()))
+        writer.write(cx, key, Change::new(None, None), cx.timestamp())
     });
     Rc::new(Expiry { rows, times: Waiting::new(times), lifetime_ms, delete }).subscribe(wiring);
 }
@@ -119,7 +119,7 @@ impl Hooks for Expiry {
                     }
                     (Some(time), _) => {
                         self.times.set(cx, key, None)?;
-                        cx.at(time + self.lifetime_ms, |cx| (self.delete)(cx, key))?;
+                        cx.at(time + self.lifetime_ms, |cx| cx.contain(|cx| (self.delete)(cx, key)))?;
                     }
                     (None, _) => self.times.set(cx, key, None)?,
                 }

@@ -34,7 +34,7 @@ impl<K: 'static, V: Item> TableWriter<K, V> {
                 }
                 let key = store.decode_key(cx, key)?;
                 let new = new.map(|new| store.decode_value(cx, new)).transpose()?;
-                let old = old.filter(|_| sends_old).map(|old| store.decode_value(cx, old)).transpose()?;
+                let old = store.decode_optional(cx, old.filter(|_| sends_old))?;
                 next.forward(cx, key, Change::new(new, old))
             }));
         }

@@ -8,7 +8,7 @@ use types::{Offset, TopicPartition};
 use super::metadata::Stamp;
 use crate::codec::CodecError;
 use crate::engine::{Context, Current, DropReason, NO_TIME, Origin, Source};
-use crate::error::{BoxError, Flow, OnError, Stage};
+use crate::error::{BoxError, Flow, OnError, Stage, caught};
 use crate::graph::Graph;
 use crate::record::{OwnedRecord, RawRecord};
 
@@ -81,7 +81,9 @@ impl Input {
             topic: Rc::from(&*partition.topic),
             partition,
             source,
-            keeps_source: has_dead_letters(Stage::Processing) || has_dead_letters(Stage::Producing),
+            keeps_source: [Stage::Processing, Stage::Producing, Stage::Panic]
+                .into_iter()
+                .any(has_dead_letters),
             batches: VecDeque::new(),
             undecoded: None,
             codec_reason: String::new(),
@@ -138,7 +140,9 @@ impl Input {
             let origin =
                 Some(Origin { topic: self.topic.clone(), partition: self.partition.partition, offset });
             cx.task.current = Current { origin, ..Current::default() };
-            match self.source.decode(&mut record, self.time) {
+            let decoded = caught(|| self.source.decode(&mut record, self.time));
+            let stage = if decoded.is_ok() { Stage::Decoding } else { Stage::Panic };
+            match decoded.map_err(CodecError::Invalid).flatten() {
                 Ok(timestamp) if let Some(cause) = cx.objection_to_time(timestamp) => {
                     cx.task.current.source = Some(Rc::new((&record).into()));
                     cx.fail(Stage::Producing, None, cause)?;
@@ -160,7 +164,7 @@ impl Input {
                 }
                 Err(CodecError::Invalid(cause)) => {
                     cx.task.current.source = Some(Rc::new((&record).into()));
-                    cx.fail(Stage::Decoding, None, cause)?;
+                    cx.fail(stage, None, cause)?;
                 }
             }
             cx.task.needs_commit = true;

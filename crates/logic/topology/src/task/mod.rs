@@ -10,9 +10,7 @@ mod metadata;
 mod patterns;
 mod process;
 
-use std::any::Any;
 use std::collections::BTreeMap;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -29,7 +27,7 @@ use types::{Offset, TopicPartition};
 use crate::engine::{
     Context, Current, DropReason, Hooks, NO_TIME, Output, Shared, Stores, TaskId, TaskSettings, Times, Wiring,
 };
-use crate::error::{BoxError, Flow, Stage, TaskError};
+use crate::error::{Flow, Stage, TaskError, caught};
 use crate::graph::{Graph, NodeId};
 use crate::state::Keyspace;
 use crate::topology::Topology;
@@ -90,6 +88,7 @@ impl Task {
         let stores = Stores::new(&graph, &graph.stores_of(nodes), keyspace);
         let mut shared = Shared { id, settings, stores, stream_time: NO_TIME, ..Shared::default() };
         shared.skips_refused_rows = graph.skips(Stage::Producing);
+        shared.skips_panics = graph.skips(Stage::Panic);
         let wiring = Wiring::new(&graph, &mut shared, &topology.factories, nodes);
         let input = |node: &NodeId| {
             let partition =
@@ -168,12 +167,12 @@ impl Task {
     pub fn close(self) -> Result<(), TaskError> {
         let mut result = Ok(());
         for (_, hooks) in &self.operators.hooks {
-            result = result.and(catch_unwind(AssertUnwindSafe(|| hooks.close())));
+            result = result.and(caught(|| hooks.close()));
         }
-        result.map_err(|panic| TaskError::new(Stage::Panic, message(&*panic)))
+        result.map_err(|cause| TaskError::new(Stage::Panic, cause))
     }
 
-    /// Runs operators, after starting them if necessary. No broken state is seen after a panic, because the task stays failed.
+    /// Runs operators, after starting them if necessary. After a panic that no operator has contained, the task stays failed.
     fn run<T>(
         &mut self,
         output: &mut dyn Output,
@@ -184,13 +183,13 @@ impl Task {
         self.shared.current = Current::at(self.shared.stream_time.max(0));
         let cx = &mut Context { graph: &self.graph, task: &mut self.shared, output, now_ms };
         let operators = &mut self.operators;
-        let result = catch_unwind(AssertUnwindSafe(|| {
+        let result = caught(|| {
             if !std::mem::replace(&mut operators.is_started, true) {
                 operators.hooks.iter().try_for_each(|(_, hooks)| hooks.start(cx))?;
             }
             work(operators, cx)
-        }));
-        let result = result.unwrap_or_else(|panic| Err(cx.halt(Stage::Panic, message(&*panic))));
+        });
+        let result = result.unwrap_or_else(|cause| Err(cx.halt(Stage::Panic, cause)));
         self.alive()?;
         Ok(result.expect("a halt leaves its cause in the task"))
     }
@@ -198,9 +197,4 @@ impl Task {
     fn alive(&self) -> Result<(), TaskError> {
         self.shared.failure.clone().map_or(Ok(()), Err)
     }
-}
-
-fn message(panic: &(dyn Any + Send)) -> BoxError {
-    let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-    text.unwrap_or("the panic has no message").into()
 }

@@ -123,7 +123,7 @@ impl Operators {
             self.hooks
                 .iter()
                 .filter(|(node, _)| *node == owner)
-                .try_for_each(|(_, hooks)| hooks.punctuate(cx, timer))?;
+                .try_for_each(|(_, hooks)| cx.contain(|cx| hooks.punctuate(cx, timer)))?;
         }
         Ok(())
     }

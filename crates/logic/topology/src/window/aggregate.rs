@@ -73,7 +73,7 @@ impl<W: WindowKey, A: Item> Totals<W, A> {
         let open_from = self.observe(cx, cx.timestamp())?;
         let mut arrival =
             Arrival { totals: self, key, addend, open_from, is_taken: false, has_missed: false };
-        let added = match self.shape.kind {
+        let added = cx.catch(|cx| match self.shape.kind {
             Kind::Hopping { size, advance } => arrival.add_to_hopping(cx, size, advance),
             Kind::Unlimited { start } => arrival.add_to_unlimited(cx, start),
             Kind::Custom { size } => {
@@ -81,8 +81,8 @@ impl<W: WindowKey, A: Item> Totals<W, A> {
             }
             Kind::Sliding { size } => arrival.add_to_sliding(cx, size),
             Kind::Sessions { gap } => arrival.add_to_session(cx, gap, merge.expect("sessions can be merged")),
-        };
-        // A refused row has moved the time, too, and the closed windows expire at the next commit.
+        });
+        // A skipped record has moved the time, too, and the closed windows expire at the next commit.
         cx.alive()?;
         self.emit_closed(cx)?;
         added?;

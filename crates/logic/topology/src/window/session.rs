@@ -43,11 +43,11 @@ impl<W: WindowKey, A: Item> Arrival<'_, W, A> {
         }
         cx.with(current, |cx| {
             let mut deleted = Vec::new();
-            if self.merge(cx, &near, (start, end), merge, &mut deleted).is_ok() {
+            if cx.catch(|cx| self.merge(cx, &near, (start, end), merge, &mut deleted)).is_ok() {
                 return Ok(());
             }
             cx.alive()?;
-            // The store has refused the merged session, so its parts return.
+            // A policy has skipped the merged session, so its parts return.
             deleted.into_iter().try_for_each(|((start, end), total)| {
                 self.key.set_bounds(start, end);
                 self.put(cx, Some(total.value), total.timestamp)
@@ -68,8 +68,7 @@ impl<W: WindowKey, A: Item> Arrival<'_, W, A> {
         for session in near.iter().rev() {
             self.key.set_bounds(session.0, session.1);
             if let Some(next) = self.get(cx)? {
-                deleted
-                    .extend((cx.task.skips_refused_rows && start != end).then(|| (*session, next.clone())));
+                deleted.extend((cx.task.survives_halts() && start != end).then(|| (*session, next.clone())));
                 total = Some(merge(self.key.inner(), total, next.value));
             }
             if start != end {

@@ -39,14 +39,16 @@ impl<W: WindowKey, V: 'static> WindowRows<W, V> {
         self
     }
 
-    /// The next row with the time of its value. Stops the task if the storage or a codec fails.
+    /// The next row with the time of its value. It fails as the methods of its store do.
     pub fn next(&mut self, cx: &mut Context<'_>) -> Result<Option<Record<W, V>>, Halt> {
         let store = TypedStore::<W, V>::of(cx, self.id)?;
         while let Some(row) = cx.local(self.id, |local| self.cursor.next(local))? {
-            let key = store.decode_key(cx, &row.key)?;
-            if key.bounds().0 <= self.start_max {
-                let Timestamped { value, timestamp } = cx.check(split_timestamp(&row.stored))?;
-                return Ok(Some(Record::new(key, store.decode_value(cx, value)?, timestamp)));
+            let Timestamped { value, timestamp } = cx.check(split_timestamp(&row.stored))?;
+            if let Some(key) = cx.unless_skipped(|cx| store.decode_key(cx, &row.key))?
+                && key.bounds().0 <= self.start_max
+                && let Some(value) = store.decode_optional(cx, Some(value))?
+            {
+                return Ok(Some(Record::new(key, value, timestamp)));
             }
         }
         Ok(None)

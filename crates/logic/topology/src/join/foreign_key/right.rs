@@ -110,7 +110,7 @@ impl<F: Clone + 'static, W: Item> Right<F, W> {
                 row = Some(self.encode(cx, &new)?);
             }
             let stored = cx.check(split_timestamp(&stored))?.value;
-            let subscription = self.store.decode_value(cx, stored)?;
+            let Some(subscription) = self.store.decode_optional(cx, Some(stored))? else { continue };
             answer(cx, subscription, row.clone(), next)?;
         }
         Ok(())

@@ -62,11 +62,11 @@ impl Matcher {
             if let Some(unmatched) = self.unmatched_of(other) {
                 unmatched.remove(cx, other, key, partner_time)?;
             }
-            cx.at(time.max(partner_time), |cx| emit(cx, Some(partner)))
+            cx.at(time.max(partner_time), |cx| cx.contain(|cx| emit(cx, Some(partner))))
         })?;
         match self.unmatched_of(side).filter(|_| !is_matched) {
             // As in Java, a record that arrives after the end of its window gets no grace period.
-            Some(_) if *times.end() < self.time.get() => emit(cx, None),
+            Some(_) if *times.end() < self.time.get() => cx.contain(|cx| emit(cx, None)),
             Some(unmatched) => unmatched.add(cx, side, key, value),
             None => Ok(()),
         }

@@ -72,7 +72,9 @@ impl<K: Clone + 'static, V: Item, P> Stream<K, V, P> {
                 }
                 let time = cx.timestamp();
                 let emit = |cx: &mut Context<'_>, partner_time: i64, left: &V, right: &V| {
-                    cx.at(time.max(partner_time), |cx| next.forward(cx, key.clone(), join(&key, left, right)))
+                    cx.at(time.max(partner_time), |cx| {
+                        cx.contain(|cx| next.forward(cx, key.clone(), join(&key, left, right)))
+                    })
                 };
                 cx.with_buffers(|cx, key_bytes, bytes| {
                     store.encode_key(cx, &key, key_bytes)?;
@@ -86,8 +88,8 @@ impl<K: Clone + 'static, V: Item, P> Stream<K, V, P> {
                         key_bytes,
                         window.partners(Side::Left, time),
                         &mut |cx, partner_time, partner| {
-                            let partner = store.decode_value(cx, partner)?;
-                            emit(cx, partner_time, &value, &partner)
+                            let partner = store.decode_optional(cx, Some(partner))?;
+                            partner.map_or(Ok(()), |partner| emit(cx, partner_time, &value, &partner))
                         },
                     )?;
                     // The record takes the place among its partners that it will have in the store.
@@ -97,8 +99,8 @@ impl<K: Clone + 'static, V: Item, P> Stream<K, V, P> {
                         if partner_time > time && std::mem::take(&mut owes_itself) {
                             emit(cx, time, &value, &value)?;
                         }
-                        let partner = store.decode_value(cx, partner)?;
-                        emit(cx, partner_time, &partner, &value)
+                        let partner = store.decode_optional(cx, Some(partner))?;
+                        partner.map_or(Ok(()), |partner| emit(cx, partner_time, &partner, &value))
                     })?;
                     if owes_itself {
                         emit(cx, time, &value, &value)?;

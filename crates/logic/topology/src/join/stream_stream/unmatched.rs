@@ -83,7 +83,7 @@ impl Unmatched {
             put_key(logged, time, side, key);
             cx.read(self.store, logged, list)?;
             cx.check(values_of(list))?
-                .try_for_each(|value| cx.at(time, |cx| (self.release)(cx, side, key, value)))
+                .try_for_each(|value| cx.at(time, |cx| cx.contain(|cx| (self.release)(cx, side, key, value))))
         })?;
         self.remove(cx, side, key, time)
     }
