@@ -45,8 +45,8 @@ pub(super) async fn log_in(options: &Options) -> Result<Packets, Error> {
     sockopt::set_socket_keepalive(&socket, true).map_err(Fault::temporary)?;
     sockopt::set_tcp_keepidle(&socket, IDLE_TIME_BEFORE_PROBES).map_err(Fault::temporary)?;
     let mut packets = Packets::new(Box::new(socket), 0);
-    let Greeting { offers_tls, method, mut nonce } =
-        greeting(&packets.read().await?).ok_or_else(malformed)?;
+    let Greeting { offers_tls, method, nonce } =
+        greeting(&packets.read_in_login().await?).ok_or_else(malformed)?;
     if !offers_tls && options.needs_tls {
         return Err(Fault::lasting("the server has no TLS", TLS_REMEDY).into());
     }
@@ -66,29 +66,44 @@ pub(super) async fn log_in(options: &Options) -> Result<Packets, Error> {
     answer.extend([user.as_bytes(), &[0, first_proof.len() as u8], &first_proof].concat());
     answer.extend(database.as_deref().into_iter().chain([method]).flat_map(|name| name.bytes().chain([0])));
 
-    let whole_password = [password, &[0]].concat();
-    loop {
-        packets.send(&answer).await?;
-        answer = match &packets.read().await?[..] {
-            [0, ..] => return Ok(packets),
-            // The user has another method.
-            [0xfe, request @ ..] => {
-                let mut request = Reader(request);
-                let method = request.name().unwrap_or_default();
-                nonce = request.bytes(NONCE_BYTES).unwrap_or_default().into();
-                proof(method, password, &nonce)?
-            }
-            // The server's cache confirms the proof.
-            [1, 3] => return packets.read().await.map(|_| packets),
-            // The cache lacks the password. Without TLS, the client asks for the server's key.
-            [1, 4] if tls.is_some() => whole_password.clone(),
-            [1, 4] => vec![2],
-            [1, key @ ..] => encrypt(&xor(&whole_password, &nonce), key).ok_or_else(|| {
-                Fault::lasting("the server's key cannot encrypt the password", "connect with TLS")
-            })?,
-            _ => return Err(malformed()),
-        };
+    packets.send(&answer).await?;
+    finish(&mut packets, Greeting { offers_tls: tls.is_some(), method, nonce }, password).await?;
+    Ok(packets)
+}
+
+/// Follows the first proof up to the server's OK. Each step can come once, and only [`CACHING`] may ask for the password itself.
+async fn finish(packets: &mut Packets, agreed: Greeting, password: &[u8]) -> Result<(), Error> {
+    let Greeting { offers_tls, method, mut nonce } = agreed;
+    let mut is_caching = method == CACHING;
+    let mut reply = packets.read_in_login().await?;
+    // The user has another method.
+    if let [0xfe, request @ ..] = &reply[..] {
+        let mut request = Reader(request);
+        let method = request.name().unwrap_or_default();
+        is_caching = method == CACHING;
+        nonce = request.bytes(NONCE_BYTES).unwrap_or_default().into();
+        packets.send(&proof(method, password, &nonce)?).await?;
+        reply = packets.read_in_login().await?;
     }
+    let whole_password = [password, &[0]].concat();
+    match reply[..] {
+        [0, ..] => return Ok(()),
+        // The server's cache confirms the proof.
+        [1, 3] if is_caching => {}
+        // The cache lacks the password. Without TLS, the client asks for the server's key.
+        [1, 4] if is_caching && offers_tls => packets.send(&whole_password).await?,
+        [1, 4] if is_caching => {
+            packets.send(&[2]).await?;
+            let reply = packets.read_in_login().await?;
+            let key = reply.strip_prefix(&[1]).ok_or_else(malformed)?;
+            let secret = encrypt(&xor(&whole_password, &nonce), key).ok_or_else(|| {
+                Fault::lasting("the server's key cannot encrypt the password", "connect with TLS")
+            })?;
+            packets.send(&secret).await?;
+        }
+        _ => return Err(malformed()),
+    }
+    packets.read_in_login().await?.starts_with(&[0]).then_some(()).ok_or_else(malformed)
 }
 
 fn greeting(message: &[u8]) -> Option<Greeting> {
@@ -115,6 +130,9 @@ fn proof(method: &str, password: &[u8], nonce: &[u8]) -> Result<Vec<u8>, Fault> 
             return Err(Fault::lasting(cause, format!("correct the user, or give it {CACHING} or {NATIVE}")));
         }
     };
+    if nonce.len() != NONCE_BYTES {
+        return Err(malformed().into());
+    }
     if password.is_empty() {
         return Ok(Vec::new());
     }
@@ -133,4 +151,36 @@ fn encrypt(secret: &[u8], pem: &[u8]) -> Option<Vec<u8>> {
     let key = OaepPublicEncryptingKey::new(key).ok()?;
     let mut room = vec![0; key.ciphertext_size()];
     key.encrypt(&OAEP_SHA1_MGF1SHA1, secret, &mut room, None).ok().map(|encrypted| encrypted.to_vec())
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_server_gets_only_what_its_method_needs() {
+        let password = io::Entropy::from_system().unwrap().bytes16();
+        let switch = [&[0xfe], CACHING.as_bytes(), &[0; 22]].concat();
+        // Each reply has the number of its packet. The client sends a proof in 36 bytes, and the password in 21.
+        for (method, replies, is_ok, sent_bytes) in [
+            (NATIVE, vec![(0, &switch[..]), (2, &[1, 4]), (4, &[0])], true, 36 + 21),
+            (NATIVE, vec![(0, &switch[..]), (2, &switch)], false, 36),
+            (NATIVE, vec![(0, &switch[..30])], false, 0),
+            (NATIVE, vec![(0, &[1, 4][..])], false, 0),
+            (CACHING, vec![(0, &[1, 3][..]), (1, &[0])], true, 0),
+            (CACHING, vec![(0, &[1, 3][..]), (1, &[2])], false, 0),
+        ] {
+            let (near, mut far) = tokio::io::duplex(1024);
+            for (number, reply) in &replies {
+                far.write_all(&[&[reply.len() as u8, 0, 0, *number], *reply].concat()).await.unwrap();
+            }
+            far.shutdown().await.unwrap();
+            let agreed = Greeting { offers_tls: true, method, nonce: vec![1; NONCE_BYTES] };
+            let end = finish(&mut Packets::new(Box::new(near), 0), agreed, &password).await;
+            let sent = far.read_to_end(&mut Vec::new()).await.unwrap();
+            assert_eq!((end.is_ok(), sent), (is_ok, sent_bytes), "{replies:?}");
+        }
+    }
 }

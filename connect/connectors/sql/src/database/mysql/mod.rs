@@ -113,7 +113,7 @@ impl Link {
             self.shape.push(column(Reader(&self.packets.read().await?)).ok_or_else(malformed)?);
         }
         self.next = Next::Row;
-        self.packets.read().await.map(drop)
+        matches!(self.packets.read().await?[..], [0xfe, _, _, _, _]).then_some(()).ok_or_else(malformed)
     }
 
     fn row(&self, mut fields: Reader<'_>) -> Option<Row> {
@@ -123,7 +123,8 @@ impl Link {
             };
             Some(cell(&mut fields)?.filter(|text| !is_null(text)).map(Vec::from))
         };
-        self.shape.iter().map(next).collect()
+        let row: Row = self.shape.iter().map(next).collect::<Option<_>>()?;
+        fields.0.is_empty().then_some(row)
     }
 
     /// Reads the end of a statement without a result, and returns the status of the session.

@@ -3,6 +3,7 @@
 use std::pin::Pin;
 use std::task::{Context, Waker};
 
+use connector::Fault;
 use net::client::Stream;
 use postgres_connection::Reader;
 use tokio::io::{AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
@@ -14,6 +15,7 @@ use crate::database::answers::Error;
 const PACKET_BYTES_MAX: usize = 0xff_ffff;
 /// The server's own limit.
 pub(super) const MESSAGE_BYTES_MAX: usize = 1 << 30;
+const LOGIN_MESSAGE_BYTES_MAX: usize = 64 << 10;
 const READ_BYTES: usize = 64 << 10;
 
 pub(super) struct Packets {
@@ -34,19 +36,35 @@ impl Packets {
 
     /// The next message, or the error that it reports.
     pub(super) async fn read(&mut self) -> Result<Vec<u8>, Error> {
+        self.read_up_to(MESSAGE_BYTES_MAX).await
+    }
+
+    /// As [`Self::read`], from a peer that may be no database at all.
+    pub(super) async fn read_in_login(&mut self) -> Result<Vec<u8>, Error> {
+        self.read_up_to(LOGIN_MESSAGE_BYTES_MAX).await
+    }
+
+    async fn read_up_to(&mut self, bytes_max: usize) -> Result<Vec<u8>, Error> {
         let mut message = Vec::new();
         loop {
             let header = self.stream.read_u32_le().await.map_err(of_socket)?;
             let length = header as usize & PACKET_BYTES_MAX;
             let start = message.len();
-            if start + length > MESSAGE_BYTES_MAX {
+            if start + length > bytes_max {
                 return Err(malformed());
             }
-            self.sequence = header.to_le_bytes()[3].wrapping_add(1);
             message.resize(start + length, 0);
             self.stream.read_exact(&mut message[start..]).await.map_err(of_socket)?;
+            // A server that ends a session sends its error outside any exchange.
+            if let [0xff, body @ ..] = &message[..] {
+                return Err(of_server(body));
+            }
+            if header.to_le_bytes()[3] != self.sequence {
+                return Err(Fault::temporary("a packet is out of order").into());
+            }
+            self.sequence = self.sequence.wrapping_add(1);
             if length < PACKET_BYTES_MAX {
-                return if let [0xff, body @ ..] = &message[..] { Err(of_server(body)) } else { Ok(message) };
+                return Ok(message);
             }
         }
     }
@@ -111,6 +129,21 @@ mod tests {
         for (length, sequence) in [(0, 1), (PACKET_BYTES_MAX, 3), (PACKET_BYTES_MAX + 1, 5)] {
             near.send(&vec![7; length]).await.unwrap();
             assert_eq!((far.read().await.unwrap().len(), far.sequence), (length, sequence));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_stray_packet_or_another_protocol_is_no_answer() {
+        for (bytes, cause) in [
+            (&b"\x01\0\0\x05\0"[..], "out of order"),
+            (b"\x03\0\0\x05\xff\xbf\x0f", "4031"),
+            (b"SSH-2.0", "protocol"),
+        ] {
+            let (near, mut far) = tokio::io::duplex(64);
+            far.write_all(bytes).await.unwrap();
+            drop(far);
+            let error = Packets::new(Box::new(near), 0).read_in_login().await.unwrap_err();
+            assert!(Fault::from(error).cause.contains(cause), "{cause}");
         }
     }
 
