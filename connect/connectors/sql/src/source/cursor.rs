@@ -103,19 +103,7 @@ impl Cursor {
                 format!("{time} < {}", moment(self.zone.earliest_local(end)))
             }
         }));
-        conditions.extend(match (&self.time, from.time.map(moment), &self.count, from.count) {
-            (Some(time), Some(at), Some(count), Some(last)) => {
-                Some(format!("{time} >= {at} AND ({time} > {at} OR {count} > {last})"))
-            }
-            (Some(time), Some(at), Some(_), None) => Some(format!("{time} >= {at}")),
-            (Some(time), Some(at), None, _) => Some(format!("{time} > {at}")),
-            // A zero date counts as null.
-            (Some(time), None, ..) if self.dialect == Dialect::MySql => {
-                Some(format!("{time} >= '0001-01-01'"))
-            }
-            (None, _, Some(count), Some(last)) => Some(format!("{count} > {last}")),
-            _ => None,
-        });
+        conditions.extend(self.is_behind(from));
         self.select(&conditions.join(" AND "))
     }
 
@@ -146,6 +134,30 @@ impl Cursor {
             .filter(|_| self.dialect == Dialect::MySql)
             .map(|time| format!("{time} < '0001-01-01'"));
         format!("SELECT count(*) FROM {} q WHERE {}", self.relation, join(nulls.chain(zeros), " OR "))
+    }
+
+    /// The query for the number of rows behind `from`, up to and with `to`.
+    pub(super) fn count_between(&self, from: Position, to: Position) -> Option<String> {
+        let mut conditions = vec![format!("NOT ({})", self.is_behind(to)?)];
+        conditions.extend(self.is_behind(from));
+        conditions.extend(self.count.iter().map(|count| format!("{count} IS NOT NULL")));
+        Some(format!("SELECT count(*) FROM {} q WHERE {}", self.relation, conditions.join(" AND ")))
+    }
+
+    fn is_behind(&self, from: Position) -> Option<String> {
+        match (&self.time, from.time.map(|time| self.moment(time)), &self.count, from.count) {
+            (Some(time), Some(at), Some(count), Some(last)) => {
+                Some(format!("{time} >= {at} AND ({time} > {at} OR {count} > {last})"))
+            }
+            (Some(time), Some(at), Some(_), None) => Some(format!("{time} >= {at}")),
+            (Some(time), Some(at), None, _) => Some(format!("{time} > {at}")),
+            // A zero date counts as null.
+            (Some(time), None, ..) if self.dialect == Dialect::MySql => {
+                Some(format!("{time} >= '0001-01-01'"))
+            }
+            (None, _, Some(count), Some(last)) => Some(format!("{count} > {last}")),
+            _ => None,
+        }
     }
 
     fn is_tie(&self, at: Position) -> Option<String> {

@@ -11,6 +11,7 @@ use super::continuity::Survey;
 use super::cursor::Cursor;
 use super::place::{Place, Position, Witness};
 use super::records::Records;
+use super::recount::Recount;
 use super::rules::Rules;
 use super::tables;
 use crate::database::{Row, Session};
@@ -34,6 +35,7 @@ pub(super) struct Feed {
     /// Behind the rows that are sent.
     place: Place,
     next_census: Instant,
+    pub(super) recount: Recount,
     notices: Notices,
 }
 
@@ -65,6 +67,7 @@ impl Feed {
             has_begun: false,
             place: Place::default(),
             next_census: Instant::now(),
+            recount: Recount::new(Position::default()),
             rules,
             table,
             partition,
@@ -114,6 +117,7 @@ impl Feed {
         let position = Position { time, count: self.rules.initial_count };
         self.place = self.stored.take().unwrap_or(Place { position, ..Place::default() });
         self.place.position.time = self.place.position.time.map(|time| cursor.zone.local(time));
+        self.recount = Recount::new(self.place.position);
         self.has_begun = true;
         // Without an offset, a restart would begin at a later present. Without the checks, their members leave the offset.
         if initial_ms == Some(-1) || !self.rules.checks_continuity && self.place.position != position {
@@ -143,6 +147,14 @@ impl Feed {
                 ),
             }
             self.next_census = Instant::now() + CENSUS_INTERVAL;
+        }
+        if repeats || place.position != self.place.position {
+            self.recount = Recount::new(place.position);
+        } else if let Some(span) = self.recount.take_due(place.position)
+            && let Some(query) = cursor.count_between(span.from, span.to)
+        {
+            let missed = session.count(&query).await?.unsigned_abs().saturating_sub(span.sent_rows);
+            self.notices.dropped("a row was committed after a later row was read", missed, self.subject());
         }
         if std::mem::replace(&mut self.place, place) != self.place && self.place.ties.is_some() {
             outlet.send(self.batch(Vec::new(), cursor)).await;
@@ -185,6 +197,7 @@ impl Feed {
             let record = self.records.of(&last.row)?;
             size_bytes += record.value.value.size_bytes();
             records.push(record);
+            self.recount.sent_rows += u64::from(rows == Rows::New);
         }
         if !records.is_empty() {
             self.advance(&last);

@@ -1,4 +1,4 @@
-//! Polls of a file of SQLite. Each poll is that of a new task, so all that a feed knows has to be in its offset.
+//! Polls of a file of SQLite. Most polls are those of a new task, so all that a feed knows has to be in its offset.
 
 use std::sync::Arc;
 
@@ -45,8 +45,15 @@ impl Site {
 
     /// The ids of a poll after these statements.
     async fn after(&mut self, statements: &str) -> Result<String, Fault> {
+        self.poll(&mut self.feed(), statements).await
+    }
+
+    fn feed(&self) -> Feed {
+        Feed::new(self.rules.clone(), vec!["t".into()], &self.offsets, self.notices.clone()).unwrap()
+    }
+
+    async fn poll(&mut self, feed: &mut Feed, statements: &str) -> Result<String, Fault> {
         self.session.transact(statements).await.unwrap();
-        let mut feed = Feed::new(self.rules.clone(), vec!["t".into()], &self.offsets, self.notices.clone())?;
         let (mut outlet, mut batches, _durable) = Outlet::new();
         let session = &mut self.session;
         let mut ids = String::new();
@@ -135,4 +142,18 @@ async fn rows_that_no_poll_finds_give_a_warning() {
     site.play(&[("", "23"), ("DROP TABLE t; CREATE TABLE t AS SELECT 1 id, NULL at", "")]).await;
     let lines = site.notices.lines().concat();
     assert!(lines.contains("1 have no timestamp") && lines.contains("may have been replaced"), "{lines}");
+}
+
+#[tokio::test]
+async fn a_row_that_comes_too_late_is_counted_once() {
+    for mode in ["mode=incrementing", "mode=timestamp", "mode=timestamp+incrementing"] {
+        let mut site = Site::new(mode, "").await;
+        let mut feed = site.feed();
+        let late = "INSERT INTO t (id, at) VALUES (1, '2019-01-01'), (4, '2021-01-01')";
+        for (statements, ids) in [("", "23"), (late, "4"), ("", ""), ("", ""), ("", "")] {
+            assert_eq!(site.poll(&mut feed, statements).await.unwrap(), ids);
+            feed.recount.due = tokio::time::Instant::now();
+        }
+        assert_eq!(site.notices.dropped_count(), 1, "{mode}");
+    }
 }

@@ -8,6 +8,7 @@ mod feed_test;
 mod keys;
 mod place;
 mod records;
+mod recount;
 mod rules;
 mod tables;
 mod task;
