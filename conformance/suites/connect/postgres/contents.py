@@ -18,6 +18,8 @@ FORMS = ["event ( row )", "( event ) row", "row event ( row )", "row ( event ) r
 def play(stage: Stage) -> None:
     hard_values(stage)
     nulls(stage)
+    shifted(stage)
+    omissions(stage)
     unsorted(stage)
     if stage.version() >= 14:
         messages(stage)
@@ -67,6 +69,25 @@ def nulls(stage: Stage) -> None:
         stage.story("depot", 2)
         row = {"id": 1, "n": None, "seen": None}
         equal([(each["before"], each["after"]) for each in stage.events("depot")], [(None, row), (row, row | {"n": 0})], "rows")
+
+
+def shifted(stage: Stage) -> None:
+    stage.sql("""create table ranks (id int primary key deferrable, item text);
+        alter table ranks replica identity full; insert into ranks values (1, 'a'), (2, 'b')""")
+    with case("a shift of deferrable keys deletes only the key that becomes free"), stage.following("ranks", filtered("ranks")):
+        stage.story("ranks", 2)
+        stage.sql("update ranks set id = id + 1")
+        equal(stage.story("ranks", 5), "r1 r2 d1 c2 c3", "the events")
+
+
+def omissions(stage: Stage) -> None:
+    stage.sql("create table typos (id int primary key, item text, flags varbit); insert into typos values (1)")
+    lists = {"table.include.list": "public.typos,typos", "column.exclude.list": "public.typos.item,typos.flags"}
+    with case("idle patterns and lost facts have notices"), stage.following("typos", filtered("typos") | lists):
+        stage.story("typos", 1)
+        stage.sql("truncate typos")
+        for text in ("match nothing: typos, typos.flags;", "leading zeros", "TRUNCATE (last: public.typos)"):
+            stage.await_notice("typos", text)
 
 
 def unsorted(stage: Stage) -> None:

@@ -37,6 +37,8 @@ pub(crate) struct Column {
     pub(crate) default: String,
     /// The place in the key.
     pub(crate) key_rank: Option<usize>,
+    /// Whether the column is in a `DEFERRABLE` key, which rows can share within a transaction.
+    pub(crate) is_deferrable: bool,
     /// Whether the old rows of the stream lack the column, because the replica identity does.
     pub(crate) is_outside_identity: bool,
 }
@@ -75,6 +77,7 @@ impl Relation {
             column.is_required = column.key_rank.is_some();
             let now = if has_same_places { present.get(at) } else { namesake(present, column) };
             let Some(now) = now else { continue };
+            column.is_deferrable = now.is_deferrable;
             if now.name == column.name {
                 column.is_required |= now.is_required;
                 column.default.clone_from(&now.default);

@@ -43,6 +43,19 @@ pub(crate) async fn tables(connection: &mut Connection, options: &Options) -> Re
     Ok(tables.into_iter().map(|(_, table)| table).collect())
 }
 
+/// `schema.table.column` for all columns of the tables.
+pub(super) async fn column_paths(
+    connection: &mut Connection,
+    tables: &[Listed],
+) -> Result<Vec<String>, Fault> {
+    let oids = Vec::from_iter(tables.iter().map(|table| table.oid.to_string())).join(",");
+    let sql = format!(
+        "SELECT concat_ws('.', nspname, relname, attname) FROM pg_attribute JOIN pg_class c ON c.oid = attrelid \
+         JOIN pg_namespace n ON n.oid = relnamespace WHERE attrelid = ANY ('{{{oids}}}') AND attnum > 0 AND NOT attisdropped"
+    );
+    Ok(connection.query::<1>(&sql).await?.into_flattened())
+}
+
 pub(crate) async fn describe(
     connection: &mut Connection,
     table: &Listed,
@@ -77,14 +90,15 @@ pub(crate) async fn complete(
 /// Without a primary key, the key is a unique index on plain columns.
 async fn columns(connection: &mut Connection, table: Oid) -> Result<Vec<Column>, Fault> {
     let sql = format!(
-        "SELECT attname, atttypid, atttypmod, attnotnull, pg_get_expr(adbin, adrelid), array_position(( \
-            SELECT (indkey::int2[])[0:indnkeyatts - 1] FROM pg_index JOIN pg_class c ON c.oid = indexrelid \
+        "SELECT attname, atttypid, atttypmod, attnotnull, pg_get_expr(adbin, adrelid), array_position(places, attnum), attgenerated, \
+            attnum = ANY (places) AND NOT indimmediate \
+         FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum) LEFT JOIN ( \
+            SELECT (indkey::int2[])[0:indnkeyatts - 1] AS places, indimmediate FROM pg_index JOIN pg_class c ON c.oid = indexrelid \
             WHERE indrelid = {table} AND indisunique AND indisvalid AND indexprs IS NULL AND indpred IS NULL \
-            ORDER BY NOT indisprimary, NOT indisreplident, relname LIMIT 1), attnum), attgenerated \
-         FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum) \
+            ORDER BY NOT indisprimary, NOT indisreplident, relname LIMIT 1) k ON true \
          WHERE attrelid = {table} AND attnum > 0 AND NOT attisdropped ORDER BY attnum"
     );
-    let column = |[name, type_oid, modifier, is_required, default, rank, generated]: [String; 7]| {
+    let column = |[name, type_oid, modifier, is_required, default, rank, generated, defers]: [String; 8]| {
         Ok(Column {
             name: name.into(),
             type_oid: number(&type_oid)?,
@@ -93,6 +107,7 @@ async fn columns(connection: &mut Connection, table: Oid) -> Result<Vec<Column>,
             is_generated: !generated.is_empty(),
             default,
             key_rank: rank.parse().ok(),
+            is_deferrable: defers == "t",
             ..Column::default()
         })
     };

@@ -37,6 +37,11 @@ impl Watch {
             None => notices.clear(subject),
         };
         let tables = catalog::tables(connection, options).await?;
+        show(
+            "patterns that match nothing",
+            some_of(unmatched(connection, options, &tables).await?),
+            "a pattern must match all of schema.table or schema.table.column",
+        );
         let coverage = Coverage::ask(connection, options, version, &tables).await?;
         for name in coverage.left_since(&self.coverage) {
             notices.warn(
@@ -69,4 +74,22 @@ impl Watch {
         self.paused_until = Some(Instant::now() + begun.elapsed() * PAUSE_FACTOR);
         Ok(())
     }
+}
+
+/// A mistake in a pattern, or a new name, would leave a table out or show a secret column.
+async fn unmatched<'a>(
+    connection: &mut Connection,
+    options: &'a Options,
+    tables: &[catalog::Listed],
+) -> Result<Vec<&'a str>, Fault> {
+    let names = Vec::from_iter(tables.iter().map(|table| table.name.to_string()));
+    let mut texts = options.tables.included.unmatched(&names).await?;
+    let lists = options.column_lists();
+    if !lists.is_empty() {
+        let paths = catalog::column_paths(connection, tables).await?;
+        for list in lists {
+            texts.extend(list.unmatched(&paths).await?);
+        }
+    }
+    Ok(texts)
 }

@@ -148,3 +148,24 @@ fn a_part_of_a_key_is_no_key() {
     assert!(events.take()[0].key.value.is_null());
     assert_eq!(notices.lines().len(), 1);
 }
+
+#[test]
+fn a_row_that_leaves_a_deferrable_key_does_not_delete_its_successor() {
+    // The row at 1 moves to 2, and then a row moves from 2 to 3.
+    for (xid, price, expected, warnings) in [(1, "20", "dcc", 0), (1, "10", "dcdc", 1), (2, "10", "dcdc", 0)]
+    {
+        let notices = Notices::default();
+        let (mut events, mut table) = altered(&[], &notices, |relation| {
+            relation.columns[0].is_deferrable = true;
+            relation.columns[1].is_outside_identity = false;
+        });
+        for (xid, ids, price) in [(1, ["1", "2"], "10"), (xid, ["2", "3"], price)] {
+            let [old, new] = ids.map(|id| [Text(id), Text(price)]);
+            events.source.xid = Some(xid);
+            events.change(&mut table, Operation::Update, Some(&old), Some(&new)).unwrap();
+        }
+        let found =
+            String::from_iter(events.take().iter().filter_map(|record| record.value.field("op")?.as_str()));
+        assert_eq!((found.as_str(), notices.lines().len()), (expected, warnings));
+    }
+}

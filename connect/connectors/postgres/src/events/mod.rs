@@ -4,6 +4,7 @@
 mod events_test;
 mod layout;
 mod member;
+mod occupants;
 mod rows;
 mod schemas;
 mod source;

@@ -55,8 +55,11 @@ impl Events {
             }
             (Operation::Update, ..) => self.event(table, "u", old, new)?,
             (Operation::Insert, ..) => self.event(table, "c", None, new)?,
-            (Operation::Delete, ..) => self.event(table, "d", old, None)?,
+            (Operation::Delete, ..) => return self.delete(table, old, None),
         };
+        if let (Some(occupants), Some(new)) = (&mut table.occupants, new) {
+            occupants.enter(self.source.xid, new);
+        }
         if !self.options.skips_unchanged || event.before != event.after || !table.has_whole_old_rows() {
             self.emit(table, event);
         }
@@ -72,14 +75,29 @@ impl Events {
     ) -> Result<(), Fault> {
         if old.is_some_and(|old| table.changes_key(old, new)) {
             let header = Header { name: "__debezium.newkey".into(), data: table.key(new, &self.options)? };
-            let event = self.event(table, "d", old, None)?;
-            self.emit(table, Event { other_key: Some(header), ..event });
+            self.delete(table, old, Some(header))?;
         }
         Ok(())
     }
 
     pub(crate) fn truncate(&mut self, table: &Table) {
         self.emit(table, Event { operation: "t", ..Event::default() });
+    }
+
+    fn delete(
+        &mut self,
+        table: &mut Table,
+        old: Option<Row<'_>>,
+        other_key: Option<Header>,
+    ) -> Result<(), Fault> {
+        if let (Some(occupants), Some(old)) = (&mut table.occupants, old)
+            && occupants.leave(self.source.xid, old)
+        {
+            return Ok(());
+        }
+        let event = self.event(table, "d", old, None)?;
+        self.emit(table, Event { other_key, ..event });
+        Ok(())
     }
 
     fn event(

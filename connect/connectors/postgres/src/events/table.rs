@@ -5,6 +5,7 @@ use connector::{Fault, Notices};
 
 use super::layout;
 use super::member::Member;
+use super::occupants::Occupants;
 use crate::relation::{Cell, Relation};
 use crate::settings::Options;
 
@@ -14,6 +15,7 @@ pub(crate) struct Table {
     pub(super) name: String,
     pub(super) topic: Text,
     pub(super) envelope: Schema,
+    pub(super) occupants: Option<Occupants>,
     key_schema: Schema,
     key: Vec<Member>,
     value: Vec<Member>,
@@ -28,6 +30,8 @@ impl Table {
             topic: layout::topic(&relation, options),
             key_schema: layout::structure(&relation, &key, "Key", options)?,
             envelope: layout::envelope(&relation, &value, options)?,
+            // Without its updates, a changed row would pass for another one.
+            occupants: Occupants::of(&relation, &key, notices).filter(|_| !options.skips("u")),
             relation,
             key,
             value,

@@ -6,9 +6,9 @@ use connector::Fault;
 
 const PATTERNS_MAX: usize = 10_000;
 
-/// Patterns that ignore case.
+/// Patterns that ignore case, each with its text.
 #[derive(Default)]
-pub(crate) struct Patterns(Vec<Pattern>);
+pub(crate) struct Patterns(Vec<(Pattern, String)>);
 
 /// A pair of keys `….include.list` and `….exclude.list`.
 #[derive(Default)]
@@ -23,7 +23,9 @@ impl FromSetting for Patterns {
             return Err(format!("has more than {PATTERNS_MAX} entries"));
         }
         entries(text)
-            .map(|entry| Pattern::from_setting(&format!("(?i){entry}")))
+            .map(|entry| {
+                Pattern::from_setting(&format!("(?i){entry}")).map(|pattern| (pattern, entry.into()))
+            })
             .collect::<Result<_, _>>()
             .map(Self)
     }
@@ -32,11 +34,8 @@ impl FromSetting for Patterns {
 impl Patterns {
     /// The number of the first pattern that matches.
     pub(crate) fn position(&self, name: &str) -> Result<Option<usize>, Fault> {
-        for (at, pattern) in self.0.iter().enumerate() {
-            if pattern
-                .matches(name)
-                .map_err(|error| Fault::lasting(error, "simplify the lists of patterns"))?
-            {
+        for (at, (pattern, _)) in self.0.iter().enumerate() {
+            if is_match(pattern, name)? {
                 return Ok(Some(at));
             }
         }
@@ -46,6 +45,29 @@ impl Patterns {
     pub(crate) fn matches(&self, name: &str) -> Result<bool, Fault> {
         Ok(self.position(name)?.is_some())
     }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The texts of the patterns that match none of the names.
+    pub(crate) async fn unmatched(&self, names: &[String]) -> Result<Vec<&str>, Fault> {
+        let mut texts = Vec::new();
+        'patterns: for (pattern, text) in &self.0 {
+            for name in names {
+                tokio::task::coop::consume_budget().await;
+                if is_match(pattern, name)? {
+                    continue 'patterns;
+                }
+            }
+            texts.push(text.as_str());
+        }
+        Ok(texts)
+    }
+}
+
+fn is_match(pattern: &Pattern, name: &str) -> Result<bool, Fault> {
+    pattern.matches(name).map_err(|error| Fault::lasting(error, "simplify the lists of patterns"))
 }
 
 impl Filter {
@@ -60,7 +82,7 @@ impl Filter {
     }
 
     pub(crate) fn allows(&self, name: &str) -> Result<bool, Fault> {
-        Ok((self.included.0.is_empty() || self.included.matches(name)?) && !self.excluded.matches(name)?)
+        Ok((self.included.is_empty() || self.included.matches(name)?) && !self.excluded.matches(name)?)
     }
 }
 

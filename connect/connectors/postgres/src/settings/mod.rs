@@ -157,6 +157,12 @@ impl Options {
             && self.tables.allows(&name.to_string())?)
     }
 
+    /// The lists that name columns, without the empty ones.
+    pub(crate) fn column_lists(&self) -> Vec<&Patterns> {
+        let lists = [&self.columns.included, &self.columns.excluded, &self.key_columns].into_iter();
+        lists.chain(self.edits.iter().map(|(list, _)| list)).filter(|list| !list.is_empty()).collect()
+    }
+
     pub(crate) fn skips(&self, operation: &str) -> bool {
         self.skipped.iter().any(|skipped| skipped == operation)
     }

@@ -96,6 +96,13 @@ impl Decoder {
                 for oid in oids {
                     let Some(table) = self.tables.get(&oid) else { continue };
                     let count = capture.events.count();
+                    if capture.options.skips("t") {
+                        capture.notices.dropped(
+                            "skipped.operations leaves out a TRUNCATE",
+                            1,
+                            &table.relation.name,
+                        );
+                    }
                     capture.events.truncate(table);
                     self.pass(capture, self.mark.followed_by(lsn), "TRUNCATE", count)?;
                 }
