@@ -170,7 +170,7 @@ fn a_transform_keeps_the_values_that_it_only_moves() {
 }
 
 #[test]
-fn a_payload_is_expanded_only_if_its_numbers_keep_their_values() {
+fn a_payload_is_expanded_only_if_its_integers_keep_their_values() {
     let mut apply = transform("EventRouter table.expand.json.payload=true");
     for (json, expanded) in [
         ("1234567890123456789", Some(Value::Int64(1_234_567_890_123_456_789))),
@@ -178,7 +178,7 @@ fn a_payload_is_expanded_only_if_its_numbers_keep_their_values() {
         ("[1,0.5]", Some(Value::Array(vec![1.0.into(), 0.5.into()]))),
         ("12345678901234567891", None),
         ("100000000000000000000", None),
-        ("1.123456789012345678", None),
+        ("0.10000000000000001", Some(0.1.into())),
         ("1e400", None),
         ("[9007199254740993,0.5]", None),
         (r#"[0.5,"NaN"]"#, None),
@@ -188,6 +188,18 @@ fn a_payload_is_expanded_only_if_its_numbers_keep_their_values() {
         assert_eq!(verdict.warning.is_some(), expanded.is_none(), "{json}");
         assert_eq!(result.value, expanded.map_or(payload.into(), |it| Value::Struct(vec![it])));
     }
+}
+
+#[test]
+fn a_setting_lets_an_expansion_round_no_number_or_all() {
+    let expand = |rounding: &str, payload: &str| {
+        let mut apply =
+            transform(&format!("EventRouter table.expand.json.payload=true milena.rounding={rounding}"));
+        apply(event("c", outbox_row(string(payload)))).1.value
+    };
+    assert_eq!(expand("none", "[0.10]"), Value::Array(vec![0.1.into()]));
+    assert_eq!(expand("none", "[0.10000000000000001]"), "[0.10000000000000001]".into());
+    assert_eq!(expand("all", "[100000000000000000001]"), Value::Array(vec![1e20.into()]));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use connect_model::converters::JsonFormat;
-use connect_model::settings::{Problems, Settings};
+use connect_model::settings::{Problems, Rounding, Settings};
 use connect_model::{Data, DataError, Nulls, Schema, SchemaCache, Text, Type};
 use registry_client::{
     Encoded, Encoder, JsonStyle, Part, RegistryClient, RegistryError, SchemaChoice, SchemaId, SchemaSource,
@@ -62,6 +62,7 @@ impl RegistryConverter {
             language,
             nulls: if is_on("ignore.default.for.nullables") { Nulls::Keep } else { Nulls::Replace },
             drops_unknown: is_on("ignore.unknown.fields"),
+            rounding: settings.get(Rounding::KEY)?,
             has_labels: is_on("connect.meta.data"),
             marks_optional: is_on("optional.for.nullables"),
         };

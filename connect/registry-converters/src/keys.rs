@@ -1,6 +1,6 @@
 //! The three classes and their settings.
 
-use connect_model::settings::{Key, Plugin};
+use connect_model::settings::{Key, Plugin, Rounding};
 
 use crate::converter::RegistryConverter;
 use crate::shape::Language;
@@ -29,6 +29,7 @@ macro_rules! keys {
             Key::class("value.subject.name.strategy", "The strategy for the subjects of values.").default("TopicNameStrategy"),
             Key::boolean("ignore.default.for.nullables", "Whether null is written as null, and not as the default.").default("false"),
             Key::boolean("ignore.unknown.fields", "Whether a field that the registered schema lacks is dropped. Otherwise the record is bad.").default("false"),
+            Rounding::key("The values that a registered schema of another type may change: `approximate` are floats. Others are bad records.").default("none"),
             Key::boolean("schemas.enable", "For files that once named `JsonConverter`. A record here always has a schema."),
             Key::int("http.connect.timeout.ms", "How long a connection to the registry may take.").default("5000"),
             Key::int("http.read.timeout.ms", "How long its answer may take.").default("30000"),

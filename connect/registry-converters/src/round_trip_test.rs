@@ -1,6 +1,7 @@
 //! Values through the real codecs, without a registry. The suite `connect-worker` compares with Confluent's Python client.
 
 use connect_model::converters::JsonFormat;
+use connect_model::settings::Rounding;
 use connect_model::{Decimal, Field, Logical, Map, Nulls, Schema, Type, Value};
 use registry_client::{JsonStyle, SchemaId};
 use schemas::payload::Payload;
@@ -11,7 +12,14 @@ use crate::shape::{Language, Rules};
 use crate::{reading, writing};
 
 pub(crate) fn rules(language: Language) -> Rules {
-    Rules { language, nulls: Nulls::Replace, drops_unknown: false, has_labels: true, marks_optional: true }
+    Rules {
+        language,
+        nulls: Nulls::Replace,
+        drops_unknown: false,
+        rounding: Rounding::None,
+        has_labels: true,
+        marks_optional: true,
+    }
 }
 
 pub(crate) fn through_bytes(language: Language, text: &str, json: &str) -> String {

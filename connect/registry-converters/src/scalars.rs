@@ -3,6 +3,7 @@
 use std::str::FromStr;
 
 use connect_model::java::float_text;
+use connect_model::settings::Rounding;
 use connect_model::{Data, Decimal, Logical, Schema, Type, Value};
 use schemas::json::Json;
 use types::calendar::{Date, DateTime};
@@ -10,7 +11,7 @@ use types::{base64, rfc3339};
 
 use crate::shape::{Language, object};
 
-/// `None` for a value with parts, and for one that `schema` would change.
+/// `None` for a value with parts, and for a decimal that would lose digits in `schema`.
 pub(crate) fn to_json(language: Language, schema: &Schema, value: &Value) -> Option<Json> {
     let numbers =
         |members: &[(&str, i64)]| object(members.iter().map(|&(name, number)| (name, number.into())));
@@ -26,9 +27,6 @@ pub(crate) fn to_json(language: Language, schema: &Schema, value: &Value) -> Opt
                 ("scale", i64::from(number.scale()).into()),
             ]),
         });
-    }
-    if value.kind() != Some(schema.kind()) && is_changed(value, schema.kind()) {
-        return None;
     }
     Some(match (value, language) {
         (Value::Boolean(truth), _) => Json::Bool(*truth),
@@ -63,16 +61,45 @@ pub(crate) fn to_json(language: Language, schema: &Schema, value: &Value) -> Opt
     })
 }
 
-/// Whether a registered schema of another type would take the value as a different one.
-fn is_changed(value: &Value, registered: Type) -> bool {
-    if !matches!(registered, Type::Float32 | Type::Float64) {
-        return matches!(value, Value::Bytes(_));
+/// Whether a registered schema of another type would change the value more than `rounding` allows. `own` is the value's schema.
+pub(crate) fn is_changed(
+    value: &Value,
+    own: Option<&Schema>,
+    registered: &Schema,
+    rounding: Rounding,
+) -> bool {
+    match (value, registered.kind()) {
+        _ if rounding == Rounding::All => false,
+        (Value::Float32(_), _) | (Value::Float64(_), Type::Float64) | (Value::Bytes(_), Type::Bytes) => false,
+        (Value::Bytes(_), _) => true,
+        (&Value::Float64(double), Type::Float32) => {
+            let float = double as f32;
+            let is_allowed =
+                f64::from(float) == double || rounding == Rounding::Approximate && float.is_finite();
+            !is_allowed && loses_digits(value, Type::Float32)
+        }
+        (_, float @ (Type::Float32 | Type::Float64)) => loses_digits(value, float),
+        (Value::Int64(_), _) => counts_finer(own, registered),
+        _ => false,
+    }
+}
+
+/// Whether Debezium's microseconds or nanoseconds would be taken for milliseconds.
+fn counts_finer(own: Option<&Schema>, registered: &Schema) -> bool {
+    matches!(registered.logical(), Some(Logical::Time | Logical::Timestamp))
+        && own
+            .and_then(|schema| schema.name()?.strip_prefix("io.debezium.time."))
+            .is_some_and(|name| name.starts_with("Micro") || name.starts_with("Nano"))
+}
+
+fn loses_digits(value: &Value, float: Type) -> bool {
+    let bits = if float == Type::Float32 { f32::MANTISSA_DIGITS } else { f64::MANTISSA_DIGITS };
+    if value.as_i64().is_some_and(|integer| integer.unsigned_abs() <= 1 << bits) {
+        return false;
     }
     let digits = Data::schemaless(value.clone()).to_string();
-    let stored = match (registered, value) {
-        (_, Value::Float32(_)) => return false,
-        (_, &Value::Float64(double)) if f64::from(double as f32) == double => return false,
-        (Type::Float32, _) => digits.parse().map(float_text::<f32>),
+    let stored = match float {
+        Type::Float32 => digits.parse().map(float_text::<f32>),
         _ => digits.parse().map(float_text::<f64>),
     };
     let stored = stored.ok().and_then(|text| Decimal::parse(&text));

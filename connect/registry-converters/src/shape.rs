@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use connect_model::settings::Rounding;
 use connect_model::{DataError, Field, Nulls, Schema, Type};
 use schemas::SchemaType;
 use schemas::json::Json;
@@ -27,6 +28,7 @@ pub(crate) struct Rules {
     pub(crate) language: Language,
     pub(crate) nulls: Nulls,
     pub(crate) drops_unknown: bool,
+    pub(crate) rounding: Rounding,
     /// For Avro.
     pub(crate) has_labels: bool,
     /// For Protobuf.

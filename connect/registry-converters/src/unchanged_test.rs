@@ -1,5 +1,6 @@
 //! A value arrives unchanged, or is refused.
 
+use connect_model::settings::Rounding;
 use connect_model::{Decimal, Field, Logical, Nulls, Schema, Type, Value};
 use types::rfc3339;
 
@@ -11,11 +12,12 @@ use crate::{reading, writing};
 const LANGUAGES: [Language; 3] = [Language::Avro, Language::Json, Language::Protobuf];
 
 /// Writes values as the fields of one record, and reads them again.
-fn round_trip(language: Language, own: &Schema, registered: &Schema, values: &[Value]) -> Outcome<Value> {
+fn round_trip(rules: Rules, own: &Schema, registered: &Schema, values: &[Value]) -> Outcome<Value> {
     let row = |field: &Schema| {
         Schema::structure((0..values.len()).map(|at| Field::new(format!("c{at}"), field.clone())))
     };
-    let rules = Rules { nulls: Nulls::Keep, ..rules(language) };
+    let rules = Rules { nulls: Nulls::Keep, ..rules };
+    let language = rules.language;
     let text = text_of(rules, &row(registered)?)?.text;
     let shape = shape_of(language, &text, &[], &[])?;
     let json = writing::write(rules, &shape, Some(&row(own)?), &Value::Struct(values.into()))?;
@@ -28,7 +30,7 @@ fn check(language: Language, schema: impl Into<Schema>, values: impl IntoIterato
     let mut values: Vec<Value> = values.into_iter().map(Into::into).collect();
     for schema in [required.clone(), required.optional().with_default(values[0].clone())] {
         values.extend(schema.is_optional().then_some(Value::Null));
-        let read = round_trip(language, &schema, &schema, &values).unwrap();
+        let read = round_trip(rules(language), &schema, &schema, &values).unwrap();
         assert_eq!(format!("{read:?}"), format!("{:?}", Value::Struct(values.clone())), "{language:?}");
     }
 }
@@ -75,10 +77,29 @@ fn a_registered_schema_of_another_type_takes_only_what_it_keeps() {
             (Value::Float64(1e300), Type::Float32, None),
             (Value::Bytes("é".into()), Type::String, None),
         ] {
-            let read = round_trip(language, &value.kind().unwrap().into(), &registered.into(), &[value]);
+            let read =
+                round_trip(rules(language), &value.kind().unwrap().into(), &registered.into(), &[value]);
             assert_eq!(read.ok(), kept.map(|it| Value::Struct(vec![it])), "{language:?}");
         }
-        assert!(round_trip(language, &micros, &Logical::Timestamp.into(), &[Value::Int64(1)]).is_err());
+        assert!(
+            round_trip(rules(language), &micros, &Logical::Timestamp.into(), &[Value::Int64(1)]).is_err()
+        );
+    }
+}
+
+#[test]
+fn a_setting_lets_a_registered_schema_round() {
+    for language in LANGUAGES {
+        for (rounding, value, kept) in [
+            (Rounding::Approximate, Value::Float64(0.500_000_000_001), Some(0.5)),
+            (Rounding::Approximate, Value::Float64(1e300), None),
+            (Rounding::Approximate, Value::Int32(16_777_217), None),
+            (Rounding::All, Value::Int32(16_777_217), Some(16_777_216.0)),
+        ] {
+            let rules = Rules { rounding, ..rules(language) };
+            let read = round_trip(rules, &value.kind().unwrap().into(), &Type::Float32.into(), &[value]);
+            assert_eq!(read.ok(), kept.map(|it| Value::Struct(vec![Value::Float32(it)])), "{language:?}");
+        }
     }
 }
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use connect_model::converters::JsonFormat;
-use connect_model::{Data, Logical, Schema, Value};
+use connect_model::{Data, Schema, Value};
 use schemas::json::{Comments, Json};
 
-use crate::scalars::to_json;
+use crate::scalars::{is_changed, to_json};
 use crate::shape::{Form, Language, Member, Outcome, Rules, Shape, failed, object};
 
 /// `schema` is that of the value.
@@ -17,7 +17,12 @@ pub(crate) fn write(rules: Rules, shape: &Shape, schema: Option<&Schema>, value:
     let item = |shape, value| write(rules, shape, schema.and_then(Schema::items), value);
     Ok(match (&shape.form, value) {
         (_, Value::Null) => Json::Null,
-        (Form::Scalar, Value::Int64(_)) if counts_finer(schema, &shape.schema) => return Err(misfit()),
+        (Form::Scalar, _) if is_changed(value, schema, &shape.schema, rules.rounding) => {
+            let name = value.type_name();
+            return Err(failed(format!(
+                "the registered schema would change the {name}; see milena.rounding"
+            )));
+        }
         (Form::Fixed(size), _) if shape.schema.logical().is_some() => {
             let Some(Json::String(digits)) = to_json(rules.language, &shape.schema, value) else {
                 return Err(misfit());
@@ -54,14 +59,6 @@ pub(crate) fn write(rules: Rules, shape: &Shape, schema: Option<&Schema>, value:
         }
         _ => return Err(misfit()),
     })
-}
-
-/// Whether Debezium's microseconds or nanoseconds would be taken for milliseconds.
-fn counts_finer(own: Option<&Schema>, registered: &Schema) -> bool {
-    matches!(registered.logical(), Some(Logical::Time | Logical::Timestamp))
-        && own
-            .and_then(|schema| schema.name()?.strip_prefix("io.debezium.time."))
-            .is_some_and(|name| name.starts_with("Micro") || name.starts_with("Nano"))
 }
 
 type Fields<'a> = BTreeMap<&'a str, (Option<&'a Schema>, &'a Value)>;

@@ -18,6 +18,7 @@ mod plugin;
 mod problems;
 mod reading;
 mod reference;
+mod rounding;
 mod typed;
 
 pub use form::Form;
@@ -26,6 +27,7 @@ pub use plugin::{Plugin, names_class};
 pub use problems::{Problem, Problems};
 pub use reading::Settings;
 pub use reference::reference;
+pub use rounding::Rounding;
 pub use security::Secret;
 pub use typed::FromSetting;
 

@@ -18,6 +18,9 @@ pub(crate) fn report(layout: &Layout, SinkRecord { record, origin }: &SinkRecord
             let count = record.headers.len() - names.len();
             notices.dropped("headers before the last one of their name", count as u64, place);
         }
+        if matches!(format, Format::Parquet(parquet) if parquet.fine_times.take_cut()) {
+            notices.warn("milena.rounding", format_args!("times are cut to microseconds (last: {place})"));
+        }
         let unescaped = match view {
             View::Only(Part::Key) => &record.key,
             View::Only(Part::Value) => &record.value,

@@ -1,5 +1,6 @@
 //! Avro without a registry, for files that contain their schema.
 
+use connect_model::settings::Rounding;
 use connect_model::{DataError, Nulls, Schema, Value};
 use schemas::avro::JsonStyle;
 use schemas::{Codec, SchemaType};
@@ -23,7 +24,14 @@ impl AvroWriter {
     /// Avro cannot express the schema.
     pub fn new(schema: &Schema, has_labels: bool) -> Result<Self, DataError> {
         let (language, nulls) = (Language::Avro, Nulls::Keep);
-        let rules = Rules { language, nulls, drops_unknown: false, has_labels, marks_optional: false };
+        let rules = Rules {
+            language,
+            nulls,
+            drops_unknown: false,
+            rounding: Rounding::None,
+            has_labels,
+            marks_optional: false,
+        };
         let text = super::text(rules, schema)?;
         let codec = Codec::new(&SchemaType::Avro, &text, &[]).map_err(failed)?;
         Ok(Self { rules, schema: schema.clone(), shape: super::shape(&text, &[])?, text, codec })

@@ -3,7 +3,7 @@
 use crate::{Decimal, Value};
 
 /// A number with a fraction or an exponent is a float64 only if that keeps its value. `None` beyond the limits of a decimal.
-pub(crate) fn exact(text: &str) -> Option<Value> {
+pub(super) fn exact(text: &str) -> Option<Value> {
     let narrow = if is_integer(text) {
         text.parse().ok().map(Value::Int64)
     } else {
@@ -27,6 +27,6 @@ pub(crate) fn exact_double(text: &str) -> Option<f64> {
     (written == text || Decimal::parse(&written)?.has_value_of(&Decimal::parse(text)?)).then_some(double)
 }
 
-fn is_integer(text: &str) -> bool {
+pub(crate) fn is_integer(text: &str) -> bool {
     !text.contains(['.', 'e', 'E'])
 }

@@ -6,8 +6,8 @@ use super::NameAdjustment;
 use crate::converters::{JsonFormat, numbers};
 use crate::error::{Outcome, fail};
 use crate::json::{self, Json};
-use crate::settings::{Problems, Settings};
-use crate::{Data, Field, Schema, Text, Type, Value};
+use crate::settings::{Problems, Rounding, Settings};
+use crate::{Data, Field, Schema, Text, Type};
 
 /// The name of a struct repeats those of its parents.
 const NAME_BYTES_MAX: usize = 1024;
@@ -17,6 +17,7 @@ pub(super) struct Expansion {
     keeps_nulls: bool,
     keeps_empty_arrays: bool,
     names: NameAdjustment,
+    rounding: Rounding,
     /// The last schema. Its clones are found in the caches of later transforms and of the converter.
     last: Schema,
 }
@@ -28,6 +29,7 @@ impl Expansion {
             keeps_nulls: settings.text("table.json.payload.null.behavior") != Some("ignore"),
             keeps_empty_arrays: settings.text("table.json.payload.empty.array.behavior") != Some("ignore"),
             names: settings.get("field.name.adjustment.mode")?,
+            rounding: settings.get(Rounding::KEY)?,
             last: Type::Struct.into(),
         })
     }
@@ -61,7 +63,9 @@ impl Expansion {
             Some(Json::Number(_)) if present.clone().all(|number| number.number::<i64>().is_some()) => {
                 Some(Type::Int64.into())
             }
-            Some(Json::Number(_)) if present.all(|number| fits_double(number)) => Some(Type::Float64.into()),
+            Some(Json::Number(_)) if present.all(|number| fits_double(number, self.rounding)) => {
+                Some(Type::Float64.into())
+            }
             Some(Json::Number(_)) => return fail("no type keeps all of the numbers"),
             Some(Json::Array(_)) => self.array(name, samples, names)?,
             Some(Json::Object(_)) => Some(self.structure(name, samples, names)?),
@@ -111,10 +115,14 @@ impl Expansion {
 }
 
 /// A decimal is no way out for other numbers, because `JsonConverter` writes it as Base64 by default.
-fn fits_double(sample: &Json<'_>) -> bool {
-    let Json::Number(text) = sample else { return false };
-    match numbers::exact(text) {
-        Some(Value::Int64(_)) => numbers::exact_double(text).is_some(),
-        other => matches!(other, Some(Value::Float64(_))),
+fn fits_double(sample: &Json<'_>, rounding: Rounding) -> bool {
+    match (sample, rounding) {
+        (_, Rounding::All) => true,
+        (Json::Number(text), _) if numbers::is_integer(text) => {
+            text.parse::<i64>().is_ok() && numbers::exact_double(text).is_some()
+        }
+        (Json::Number(text), Rounding::Approximate) => text.parse().is_ok_and(f64::is_finite),
+        (Json::Number(text), Rounding::None) => numbers::exact_double(text).is_some(),
+        _ => false,
     }
 }

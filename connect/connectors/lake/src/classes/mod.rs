@@ -6,7 +6,7 @@ mod confluent;
 use std::sync::Arc;
 use std::time::Duration;
 
-use connect_model::settings::{Key, Problems, Settings};
+use connect_model::settings::{Key, Problems, Rounding, Settings};
 use connector::{Class, Connector, Context, Step, Task, TaskContext};
 use io::{Blocking, Clock};
 
@@ -46,6 +46,9 @@ const AVRO_CODEC: Key = Key::string("avro.codec", "The compression of Avro's blo
     .one_of(&["null", "deflate", "snappy", "zstandard"])
     .default("null");
 const OWN_KEYS: &[Key] = &[
+    Rounding::key(
+        "With `none`, a time that Parquet's microseconds would cut is a bad record. Otherwise the status warns.",
+    ),
     Key::long(
         "milena.buffer.bytes",
         "The uncompressed rows that a task holds. Above it, the files of its largest partition end.",

@@ -10,7 +10,7 @@ use connect_model::{Data, DataError, Schema, Type, Value};
 pub(crate) use self::avro::Avro;
 pub(crate) use self::compression::Compression;
 pub(crate) use self::lines::Lines;
-pub(crate) use self::parquet::Parquet;
+pub(crate) use self::parquet::{FineTimes, Parquet};
 
 #[derive(Clone)]
 pub(crate) enum Format {

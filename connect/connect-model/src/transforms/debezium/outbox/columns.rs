@@ -1,7 +1,7 @@
 //! The settings of `EventRouter`, and where a table has the columns that they name.
 
 use crate::error::{Outcome, fail};
-use crate::settings::{FromSetting, Key, NULLS, Problems, Settings};
+use crate::settings::{FromSetting, Key, NULLS, Problems, Rounding, Settings};
 use crate::transforms::NameAdjustment;
 use crate::{Data, Nulls, Schema, Text, Value};
 
@@ -32,6 +32,9 @@ pub(in crate::transforms) const KEYS: &[Key] = &[
     Key::string("table.json.payload.empty.array.behavior", "What an empty array in that JSON becomes.")
         .default("ignore")
         .one_of(&["ignore", "optional_string"]),
+    Rounding::key(
+        "The numbers in that JSON that a float64 may round: `approximate` are fractions. With others, the payload stays a string.",
+    ),
     NameAdjustment::key("field.name.adjustment.mode"),
     Key::string("route.by.field", "The column that selects the topic.").default("aggregatetype"),
     Key::string("route.topic.regex", "A regular expression for that column.").default("(?<routedByValue>.*)"),

@@ -1,11 +1,11 @@
 //! Aiven's keys for the names and the content of files.
 
 use connect_model::Text;
-use connect_model::settings::{Key, Problems, Settings};
+use connect_model::settings::{Key, Problems, Rounding, Settings};
 
 use super::template;
 use crate::classes::{AVRO_CODEC, DEBEZIUM, SCHEDULE, TOMBSTONES, backoff, common_limits, limit};
-use crate::formats::{Avro, Compression, Format, Lines, Parquet};
+use crate::formats::{Avro, Compression, FineTimes, Format, Lines, Parquet};
 use crate::layout::{Layout, Limits, Output};
 use crate::naming::{Piece, Template};
 use crate::times::{HOUR_MS, TimeSource};
@@ -119,8 +119,17 @@ fn content(settings: &Settings) -> Result<(View, Format), Problems> {
             Format::Avro(Avro { codec: settings.get(AVRO_CODEC.name)?, compression, has_labels: true }),
         ),
         Some("parquet") => {
+            let fine_times = FineTimes::new(settings.get(Rounding::KEY)?);
             let knows_debezium = settings.get(DEBEZIUM.name)?;
-            (typed, Format::Parquet(Parquet { codec: compression, knows_debezium, column: parts[0].name() }))
+            (
+                typed,
+                Format::Parquet(Parquet {
+                    codec: compression,
+                    knows_debezium,
+                    fine_times,
+                    column: parts[0].name(),
+                }),
+            )
         }
         _ => {
             let encodes_value = settings.text("format.output.fields.value.encoding") == Some("base64");

@@ -1,12 +1,12 @@
 //! Confluent's keys for the names and the content of files.
 
 use connect_model::converters::{Decimals, JsonFormat};
-use connect_model::settings::{Key, Problems, Settings};
+use connect_model::settings::{Key, Problems, Rounding, Settings};
 use connect_model::{Nulls, Text};
 
 use super::{class_in, partitioner, unsupported};
 use crate::classes::{AVRO_CODEC, DEBEZIUM, TIME_MS_MAX, TOMBSTONES, common_limits, limit};
-use crate::formats::{Avro, Compression, Format, Lines, Parquet};
+use crate::formats::{Avro, Compression, FineTimes, Format, Lines, Parquet};
 use crate::layout::{Layout, Limits, Output};
 use crate::naming::{Piece, Template};
 use crate::times::TimeSource;
@@ -165,8 +165,13 @@ fn format(
         "ParquetFormat" => {
             let codec: Compression = settings.get("parquet.codec")?;
             let infix = if matches!(codec, Compression::Zstd) { ".zstd" } else { codec.extension() };
-            let parquet =
-                Parquet { codec, knows_debezium: settings.get(DEBEZIUM.name)?, column: part.name() };
+            let fine_times = FineTimes::new(settings.get(Rounding::KEY)?);
+            let parquet = Parquet {
+                codec,
+                knows_debezium: settings.get(DEBEZIUM.name)?,
+                fine_times,
+                column: part.name(),
+            };
             (Format::Parquet(parquet), format!("{infix}.parquet"))
         }
         _ => return Err(unsupported(key)),

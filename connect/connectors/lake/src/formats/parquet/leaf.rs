@@ -8,6 +8,7 @@ use parquet::basic::{LogicalType, Type as Physical};
 use parquet::schema::types::{PrimitiveTypeBuilder, Type as Node};
 use types::rfc3339;
 
+use super::FineTimes;
 use super::column::put_array;
 
 /// The most digits that Spark and DuckDB read exactly.
@@ -76,7 +77,12 @@ impl Leaf {
     }
 
     /// Packs a value that has the leaf's schema, and is not null.
-    pub(super) fn encode(&self, value: &Value, out: &mut Vec<u8>) -> Result<(), DataError> {
+    pub(super) fn encode(
+        &self,
+        value: &Value,
+        fine_times: &FineTimes,
+        out: &mut Vec<u8>,
+    ) -> Result<(), DataError> {
         let misfit = || {
             DataError::new(format!("the {} does not fit the type of its Parquet column", value.type_name()))
         };
@@ -89,8 +95,11 @@ impl Leaf {
             (Value::Float32(number), _) => out.put_f32(*number),
             (Value::Float64(number), _) => out.put_f64(*number),
             (Value::String(text), Some(LogicalType::Timestamp { .. })) => {
-                let reason = "this is no time in whole microseconds; milena.parquet.debezium.types=false keeps the string";
-                out.put_i64(microseconds(text).ok_or_else(|| DataError::new(reason))?)
+                let time = microseconds(text).ok_or_else(misfit)?;
+                if is_finer(text) {
+                    fine_times.cut()?;
+                }
+                out.put_i64(time);
             }
             (Value::String(text), _) => put_array(text.as_bytes(), out),
             (Value::Bytes(bytes), _) => put_array(bytes, out),
@@ -128,13 +137,17 @@ fn microseconds(text: &str) -> Option<i64> {
         _ => {
             let (year, rest) = text.split_at(1 + text.get(1..)?.find('-')?);
             let years = i64::from(year.parse::<i32>().ok()?) - 2000;
-            let time = rfc3339::instant(&format!("{}{rest}", 2000 + years.rem_euclid(400)))
-                .filter(|time| time.is_exact && time.nanos % 1000 == 0)?;
+            let time = rfc3339::instant(&format!("{}{rest}", 2000 + years.rem_euclid(400)))?;
             (time.seconds + years.div_euclid(400) * CYCLE_SECONDS)
                 .checked_mul(1_000_000)?
                 .checked_add(time.nanos / 1000)
         }
     }
+}
+
+fn is_finer(time: &str) -> bool {
+    let fraction = time.split_once('.').unwrap_or_default().1;
+    fraction.bytes().take_while(u8::is_ascii_digit).skip(6).any(|digit| digit != b'0')
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Parquet files with one row group. `tree` splits a row into columns, `leaf` has their types, and `column` holds their values.
 
 mod column;
+mod fine_times;
 mod leaf;
 mod tree;
 #[cfg(test)]
@@ -15,14 +16,16 @@ use parquet::file::writer::SerializedFileWriter;
 use parquet::schema::types::{Type as Node, TypePtr};
 
 use self::column::{Column, Levels};
+pub(crate) use self::fine_times::FineTimes;
 use self::tree::{Builder, Tree};
 use super::{Compression, Writer};
 
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(crate) struct Parquet {
     pub(crate) codec: Compression,
     /// Whether Debezium's names of schemas become logical types.
     pub(crate) knows_debezium: bool,
+    pub(crate) fine_times: FineTimes,
     /// The name of the only column, if a row is not a struct.
     pub(crate) column: &'static str,
 }
@@ -36,8 +39,8 @@ pub(super) struct ParquetFile {
 }
 
 impl Parquet {
-    pub(super) fn file(self, schema: Schema) -> Result<ParquetFile, DataError> {
-        let mut builder = Builder { knows_debezium: self.knows_debezium, columns: Vec::new() };
+    pub(super) fn file(&self, schema: Schema) -> Result<ParquetFile, DataError> {
+        let mut builder = Builder { format: self, columns: Vec::new() };
         let is_row = schema.kind() == Type::Struct;
         if is_row && schema.fields().is_empty() {
             return Err(DataError::new("Parquet needs at least one field"));

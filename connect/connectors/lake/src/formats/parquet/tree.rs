@@ -6,9 +6,9 @@ use connect_model::{DataError, Schema, Value};
 use parquet::basic::{LogicalType, Repetition};
 use parquet::schema::types::{Type as Node, TypePtr};
 
-use super::built;
 use super::column::{Column, Levels};
 use super::leaf::Leaf;
+use super::{FineTimes, Parquet, built};
 
 pub(super) struct Tree {
     schema: Schema,
@@ -16,18 +16,19 @@ pub(super) struct Tree {
     columns: Range<usize>,
     /// `None` for a struct, a list or a map.
     leaf: Option<Leaf>,
+    fine_times: FineTimes,
     /// The fields, the element, or the key and the value.
     parts: Vec<Tree>,
     /// The lists and maps above it.
     depth: i16,
 }
 
-pub(super) struct Builder {
-    pub(super) knows_debezium: bool,
+pub(super) struct Builder<'a> {
+    pub(super) format: &'a Parquet,
     pub(super) columns: Vec<Column>,
 }
 
-impl Builder {
+impl Builder<'_> {
     pub(super) fn field(
         &mut self,
         name: &str,
@@ -47,7 +48,7 @@ impl Builder {
         let repeated = |logical, inner, fields| {
             group(name, repetition, Some(logical), vec![group(inner, Repetition::REPEATED, None, fields)?])
         };
-        let (first, leaf) = (self.columns.len(), Leaf::of(schema, self.knows_debezium));
+        let (first, leaf) = (self.columns.len(), Leaf::of(schema, self.format.knows_debezium));
         let (parts, node) = match (&leaf, schema.keys(), schema.items()) {
             (Some(leaf), ..) => {
                 self.columns.push(Column::default());
@@ -69,7 +70,17 @@ impl Builder {
                 (trees, group(name, repetition, None, nodes)?)
             }
         };
-        Ok((Tree { schema: schema.clone(), columns: first..self.columns.len(), leaf, parts, depth }, node))
+        Ok((
+            Tree {
+                schema: schema.clone(),
+                columns: first..self.columns.len(),
+                leaf,
+                fine_times: self.format.fine_times.clone(),
+                parts,
+                depth,
+            },
+            node,
+        ))
     }
 }
 
@@ -91,7 +102,7 @@ impl Tree {
         };
         match (&self.leaf, value) {
             (Some(leaf), _) if !value.is_null() => {
-                leaf.encode(value, columns[self.columns.start].push(levels))?
+                leaf.encode(value, &self.fine_times, columns[self.columns.start].push(levels))?
             }
             (_, Value::Struct(values)) => {
                 for ((part, field), value) in self.parts.iter().zip(self.schema.fields()).zip(values) {

@@ -1,16 +1,21 @@
 //! Hard values, as the reader of the library finds them in a file.
 
 use bytes::Bytes;
+use connect_model::settings::Rounding;
 use connect_model::{Data, Decimal, Logical, Schema, Type, Value};
 use parquet::file::reader::{FileReader, SerializedFileReader};
 use parquet::record::Field as Cell;
 
-use super::{Compression, Parquet, Writer};
+use super::{Compression, FineTimes, Parquet, Writer};
 
 /// `None` if the value is refused.
 fn stored(schema: impl Into<Schema>, value: Value) -> Option<Cell> {
+    stored_with(FineTimes::new(Rounding::None), schema, value)
+}
+
+fn stored_with(fine_times: FineTimes, schema: impl Into<Schema>, value: Value) -> Option<Cell> {
     let schema = schema.into().optional();
-    let format = Parquet { codec: Compression::None, knows_debezium: true, column: "value" };
+    let format = Parquet { codec: Compression::None, knows_debezium: true, fine_times, column: "value" };
     let mut file = Box::new(format.file(schema.clone()).unwrap());
     file.push(&Data::new(schema, value)).ok()?;
     let reader = SerializedFileReader::new(Bytes::from(file.finish().unwrap())).unwrap();
@@ -53,11 +58,15 @@ fn a_decimal_keeps_its_digits_or_is_refused() {
 }
 
 #[test]
-fn a_zoned_timestamp_keeps_its_digits_or_is_refused() {
+fn a_zoned_timestamp_is_cut_only_with_leave_and_never_in_silence() {
     for text in hard_values::instants() {
         let time = types::rfc3339::instant(&text).unwrap();
-        let exact = (time.nanos % 1000 == 0).then_some(time.seconds * 1_000_000 + time.nanos / 1000);
+        let is_fine = time.nanos % 1000 != 0;
+        let cell = Some(Cell::TimestampMicros(time.seconds * 1_000_000 + time.nanos / 1000));
         let schema = Schema::from(Type::String).named("io.debezium.time.ZonedTimestamp");
-        assert_eq!(stored(schema, text.as_str().into()), exact.map(Cell::TimestampMicros), "{text}");
+        let lenient = FineTimes::new(Rounding::Approximate);
+        assert_eq!(stored_with(lenient.clone(), schema.clone(), text.as_str().into()), cell, "{text}");
+        assert_eq!(lenient.take_cut(), is_fine, "{text}");
+        assert_eq!(stored(schema, text.as_str().into()), cell.filter(|_| !is_fine), "{text}");
     }
 }

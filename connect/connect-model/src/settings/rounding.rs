@@ -1,0 +1,35 @@
+//! The setting `milena.rounding`, for targets whose types have fewer digits than a value.
+
+use super::{FromSetting, Key};
+
+/// The values that may lose digits. Each variant allows more than the one before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Rounding {
+    /// No value.
+    None,
+    /// Floats and times.
+    Approximate,
+    /// Also integers and decimals.
+    All,
+}
+
+impl Rounding {
+    /// The name of the setting.
+    pub const KEY: &str = "milena.rounding";
+
+    /// The definition of the setting, with the default `approximate`.
+    pub const fn key(doc: &'static str) -> Key {
+        Key::string(Self::KEY, doc).one_of(&["none", "approximate", "all"]).default("approximate")
+    }
+}
+
+impl FromSetting for Rounding {
+    fn from_setting(text: &str) -> Result<Self, String> {
+        match text {
+            "none" => Ok(Self::None),
+            "approximate" => Ok(Self::Approximate),
+            "all" => Ok(Self::All),
+            _ => Err("must be none, approximate or all".into()),
+        }
+    }
+}
