@@ -7,7 +7,7 @@ from harness import processes
 from harness.checks import case, equal, search
 from harness.security.certificates import Authority, openssl
 from harness.services.mosquitto import Mosquitto
-from suites.connect.sinks.pipe import JSON, TOLERANT, Bench, committed, of_page
+from suites.connect.sinks.pipe import JSON, TOLERANT, Bench, Pipe, committed, of_page
 
 
 def base(server: Mosquitto) -> dict[str, str]:
@@ -34,16 +34,33 @@ def play(bench: Bench) -> None:
 
 
 def refusals(bench: Bench) -> None:
+    probing = {"mqtt.probe.topic": "probe"}
     with (
-        case("a message at which the server closes each connection is named, and with tolerance it is a bad record"),
+        case("a message at which the server closes each connection is named, and with a probe it is a bad record"),
         Mosquitto({"max_packet_size": 500}) as server,
-        bench.pipe("closing", base(server) | {"errors.tolerance": "none"}) as pipe,
+        bench.pipe("closing", base(server) | TOLERANT) as pipe,
     ):
         pipe.send(("a", 1), ("b", "x" * 1000), ("c", 2))
+        keeps_trying(pipe)
         pipe.waits("closing-0 at offset 1")
-        pipe.restart(TOLERANT)
+        pipe.restart(probing)
         pipe.deliver()
         equal(pipe.dead_keys(), ["b"], "the dead letters")
+
+    with (
+        case("a server that hangs up at every message makes no bad records"),
+        Mosquitto({"retain_available": "false"}) as server,
+        bench.pipe("hanging", base(server) | TOLERANT | probing | {"mqtt.retained.enabled": "true"}) as pipe,
+    ):
+        pipe.send(("a", 1), ("b", 2), ("c", 3))
+        keeps_trying(pipe)
+
+
+def keeps_trying(pipe: Pipe) -> None:
+    metric = rf'total_retries{{connector="{pipe.name}",task="0"}} (\d+)'
+    retries = lambda: int(search(metric, pipe.rest.ask("GET", "/metrics").body.decode())[1])
+    pipe.rest.wait_until(pipe.name, lambda: retries() >= 12, "more attempts than a bad record gets")
+    equal(pipe.dead_keys(), [], "the dead letters")
 
 
 def payloads(bench: Bench, server: Mosquitto) -> None:

@@ -86,6 +86,10 @@ pub(crate) static SINK: Class = Class {
         class: "io.confluent.connect.mqtt.MqttSinkConnector",
         summary: "Publishes each value [under the topic of its record](connect-mqtt.md#the-sink), at least once.",
         keys: keys![
+            Key::string(
+                "mqtt.probe.topic",
+                "A topic for empty messages. If the server takes them, but hangs up at a record, that record is bad. Without it, the task keeps trying."
+            ),
             Key::boolean(
                 "mqtt.retained.enabled",
                 "Whether the server keeps the last message of a topic for new subscribers."
@@ -160,7 +164,9 @@ impl Connector for Mqtt {
                 Direction::Source(options) => {
                     Task::Source(Box::new(MqttSource::open(&server, options.clone(), task).await?))
                 }
-                Direction::Sink(options) => Task::Sink(Box::new(MqttSink::open(server, *options).await?)),
+                Direction::Sink(options) => {
+                    Task::Sink(Box::new(MqttSink::open(server, options.clone()).await?))
+                }
             })
         })
     }

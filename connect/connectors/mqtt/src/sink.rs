@@ -2,7 +2,8 @@
 //!
 //! Its sessions are clean. In a kept session, the server could take a new message with QoS 2 for the copy of an old one.
 //!
-//! A server can refuse a message only by closing the connection. So the messages of such a window are repeated one by one.
+//! A server can refuse a message only by closing the connection. So the messages of such a window are repeated one by one. A server
+//! can also answer pings and hang up at all messages, so a record is blamed only if the same connections have taken a probe.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -27,16 +28,16 @@ use crate::server::{Server, qos};
 const WINDOW_BYTES: usize = 1 << 20;
 /// After this time, `put` lets the worker commit or rebalance.
 const PUT_TIME: Duration = Duration::from_millis(200);
-/// A message counts as refused when so many sound connections in a row have ended at it.
+/// A message counts as refused when so many connections in a row have ended at it.
 const CLOSINGS_MAX: u32 = 5;
+const PROBE_TOPIC: &str = "mqtt.probe.topic";
 
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(crate) struct SinkOptions {
     qos: QoS,
     retains: bool,
     window: u16,
-    /// Whether a refused message is a bad record. Without tolerance, waiting is better than a failure by mistake.
-    is_tolerant: bool,
+    probe_topic: Option<String>,
 }
 
 pub(crate) struct MqttSink {
@@ -56,12 +57,11 @@ impl SinkOptions {
         // MQTT 3.1.1 cannot tell how many messages with QoS 2 a server holds, nor that it has dropped one.
         let usual_window = if qos == QoS::ExactlyOnce { 1 } else { 100 };
         let window = settings.optional("mqtt.max.in.flight")?.unwrap_or(usual_window);
-        Ok(Self {
-            qos,
-            retains: settings.get("mqtt.retained.enabled")?,
-            window,
-            is_tolerant: settings.text("errors.tolerance") == Some("all"),
-        })
+        let probe_topic: Option<String> = settings.optional(PROBE_TOPIC)?;
+        if probe_topic.as_ref().is_some_and(|topic| !is_topic(topic)) {
+            return Err(Problems::of(PROBE_TOPIC, "must be a topic without +, # and control characters"));
+        }
+        Ok(Self { qos, retains: settings.get("mqtt.retained.enabled")?, window, probe_topic })
     }
 }
 
@@ -119,19 +119,14 @@ impl MqttSink {
 
     /// The messages of the first records with packet ids from 1, or the error of the very first record.
     fn window(&self, records: &VecDeque<SinkRecord>) -> Result<Vec<Publish>, DataError> {
-        let SinkOptions { qos, retains, window, .. } = self.options;
-        let window = if self.suspects > 0 { 1 } else { window };
+        let window = if self.suspects > 0 { 1 } else { self.options.window };
         let mut messages = Vec::new();
         let mut size_bytes = 0;
         for (pkid, SinkRecord { record, .. }) in (1..=window).zip(records) {
             match payload(record, self.server.payload_bytes_max) {
                 Ok(payload) if size_bytes < WINDOW_BYTES => {
                     size_bytes += record.topic.len() + payload.len();
-                    messages.push(Publish {
-                        pkid,
-                        retain: retains,
-                        ..Publish::from_bytes(&*record.topic, qos, payload)
-                    });
+                    messages.push(self.message(pkid, &record.topic, payload));
                 }
                 Err(error) if messages.is_empty() => return Err(error),
                 _ => break,
@@ -140,7 +135,15 @@ impl MqttSink {
         Ok(messages)
     }
 
-    /// Publishes the first record on a connection that has just answered. Returns its error if it counts as refused.
+    fn message(&self, pkid: u16, topic: &str, payload: Bytes) -> Publish {
+        Publish {
+            pkid,
+            retain: self.options.retains,
+            ..Publish::from_bytes(topic, self.options.qos, payload)
+        }
+    }
+
+    /// Publishes the first record alone. Returns its error if it counts as refused.
     async fn publish_suspect(
         &mut self,
         message: &[Publish],
@@ -149,9 +152,12 @@ impl MqttSink {
         let origin = records[0].origin.clone();
         let closings =
             self.closings.take().filter(|last| Arc::ptr_eq(&last.0, &origin)).map_or(0, |last| last.1);
-        self.check_connection().await?;
-        if self.options.is_tolerant && closings >= CLOSINGS_MAX {
-            return Ok(Some(DataError::new("the MQTT server closes each connection at this message")));
+        if let Some(topic) = self.options.probe_topic.as_ref().filter(|_| closings > 0) {
+            let probe = [self.message(1, topic, Bytes::new())];
+            self.publish(&probe, &mut VecDeque::new()).await.map_err(|fault| fault.about(PROBE_TOPIC))?;
+            if closings >= CLOSINGS_MAX {
+                return Ok(Some(DataError::new("the MQTT server closes each connection at this message")));
+            }
         }
         if let Err(fault) = self.publish(message, records).await {
             self.closings = fault.has_code(CLOSED).then(|| (origin.clone(), closings.saturating_add(1)));
