@@ -39,18 +39,30 @@ def play(own: Node, other: Node, rest: Rest) -> None:
         await_notice("shop.carts: max.compaction.lag.ms is not copied")
         search("500123", plain.milena(own, "topic", "describe", "shop.carts", "-o", "json"))
 
-    with case("records that expire before they are copied fail the task, or are counted with auto.offset.reset"):
+    with case("records that expire before they are copied stop only their topic, or are counted with auto.offset.reset"):
         rest.change("shop", "stop")
         kcat.produce(other, "shop.ledger", [b"2", b"3"])
         plain.milena(other, "topic", "empty", "shop.ledger")
         kcat.produce(other, "shop.ledger", [b"4"])
         rest.call("PUT", path_of("shop", "resume"))
-        search("records are missing", rest.await_trace("shop", "FAILED"))
-        rest.stop_failed("shop")
+        await_notice("shop.ledger: it is no longer copied")
+        kcat.produce(other, "shop.carts", [b"2"])
+        equal(plain.values(own, "shop.carts", 2), ["1", "2"], "another topic")
+        rest.change("shop", "stop")
         rest.call("PATCH", path_of("shop", "config"), {"consumer.auto.offset.reset": "earliest"})
         rest.change("shop", "resume")
         equal(plain.values(own, "shop.ledger", 2), ["1", "4"], "the copy")
         await_notice("dropped 2: offsets that were deleted")
+
+    with case("a topic that is created again holds up no other"):
+        rest.change("shop", "stop")
+        plain.milena(other, "topic", "delete", "shop.refunds", "--yes")
+        kcat.produce(other, "shop.refunds", [b"first", b"second"])
+        rest.change("shop", "resume")
+        await_notice("shop.refunds was deleted and created again")
+        kcat.produce(other, "shop.carts", [b"3"])
+        equal(plain.values(own, "shop.carts", 3), ["1", "2", "3"], "another topic")
+        equal(plain.values(own, "shop.refunds", 1), ["1"], "the copy")
 
     with case("the status says so while the other cluster is away"):
         with other.away():

@@ -50,12 +50,13 @@ def play(apache: brokers.Node, node: brokers.Node) -> None:
             equal(plain.values(node, "kafka.news", 1), ["first"], "the copy")
             equal(mirror.settings_of(node, "kafka.news"), mirror.SETTINGS, "the settings")
 
-        with case("an offset that the other cluster does not have fails the task"):
+        with case("an offset that the other cluster does not have stops its topic"):
             worker.rest.change(NAME, "stop")
             partition = {"topic": "news", "partition": 0, "cluster": "kafka"}
             worker.rest.call("PATCH", path_of(NAME, "offsets"), {"offsets": [{"partition": partition, "offset": {"offset": 50}}]})
             worker.rest.call("PUT", path_of(NAME, "resume"))
-            search("(?s)news-0.*set its offsets", worker.rest.await_trace(NAME, "FAILED"))
+            worker.rest.wait_until(NAME, lambda: "news: it is no longer copied" in str(worker.rest.statuses(NAME)), "the notice")
+            search("news-0.*set its offsets", str(worker.rest.statuses(NAME)))
 
     with case("MirrorMaker goes on at our offsets, which have the id of the topic and the leader epoch"):
         equal(

@@ -5,10 +5,11 @@ use std::time::Duration;
 use client::NetworkClient;
 use client::admin::Admin;
 use client::producer::{HeaderRef, Producer, ProducerRecord};
-use connector::clients::create_missing;
+use connector::clients::{create_missing, is_about_record};
 use connector::{Fault, Origin};
+use types::ErrorCode;
 
-use super::running::Running;
+use super::running::{Running, SKIPPED};
 use crate::conversion::BadRecord;
 use crate::definition::SinkSettings;
 use crate::handle::Counter;
@@ -33,18 +34,22 @@ impl<'a> DeadLetters<'a> {
         Ok(Self { task, target, has_context_headers: settings.has_context_headers })
     }
 
-    /// Succeeds if the task may commit behind the record: it may skip the record, and the dead letter is acknowledged.
+    /// Succeeds if the task may commit behind the record: it may skip the record, and the dead letter is acknowledged or too large.
     pub(super) async fn report(&self, origin: &Origin, bad: &BadRecord) -> Result<(), Fault> {
         let place = format!("the record at offset {} of {}", origin.offset, origin.partition);
-        self.write(origin, bad).await.map_err(|fault| fault.about(format!("the dead letter for {place}")))?;
-        self.task.tolerate(bad, place, || {
+        let fate = self
+            .write(origin, bad)
+            .await
+            .map_err(|fault| fault.about(format!("the dead letter for {place}")))?;
+        self.task.tolerate(fate, bad, place, || {
             String::from_utf8_lossy(origin.value.as_deref().unwrap_or_default()).into()
         })
     }
 
-    async fn write(&self, origin: &Origin, bad: &BadRecord) -> Result<(), Fault> {
+    /// Returns the fate of the record. A letter that the topic refuses goes without its timestamp, or without the context.
+    async fn write(&self, origin: &Origin, bad: &BadRecord) -> Result<&'static str, Fault> {
         const EXCEPTION: &str = "org.apache.kafka.connect.errors.DataException";
-        let Some((topic, producer)) = &self.target else { return Ok(()) };
+        let Some((topic, producer)) = &self.target else { return Ok(SKIPPED) };
         let message = self.task.definition.secrets.hide_in(&bad.error.to_string());
         let context = [
             ("__connect.errors.topic", origin.partition.topic.to_string()),
@@ -68,20 +73,27 @@ impl<'a> DeadLetters<'a> {
                     .map(|(key, value)| HeaderRef { key: key.as_bytes(), value: Some(value.as_bytes()) }),
             );
         }
-        let (key, value) = (origin.key.as_deref(), origin.value.as_deref());
-        producer
-            .send(ProducerRecord {
-                topic,
-                partition: None,
-                timestamp: origin.timestamp_ms,
-                key,
-                value,
-                headers: &headers,
-            })
-            .await?
-            .wait()
-            .await?;
+        let mut letter = ProducerRecord {
+            topic,
+            partition: None,
+            timestamp: origin.timestamp_ms,
+            key: origin.key.as_deref(),
+            value: origin.value.as_deref(),
+            headers: &headers,
+        };
+        while let Err(error) = async { producer.send(letter).await?.wait().await }.await {
+            if error.code() == Some(ErrorCode::InvalidTimestamp) && letter.timestamp.is_some() {
+                letter.timestamp = None;
+            } else if !is_about_record(&error) {
+                return Err(error.into());
+            } else if letter.headers.len() > origin.headers.len() {
+                letter.headers = &headers[..origin.headers.len()];
+            } else {
+                // A letter without its value would be a tombstone when it is sent back.
+                return Ok("a bad record, too large for a dead letter");
+            }
+        }
         self.task.handle.add(Counter::DeadLetters, 1);
-        Ok(())
+        Ok("a bad record, kept as a dead letter")
     }
 }

@@ -1,19 +1,27 @@
 //! Finds records that Kafka would refuse, before they are sent. A refusal fails a whole batch or transaction, in each attempt.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+use std::time::Duration;
 
 use client::NetworkClient;
 use client::admin::{Admin, ConfigResource, ResourceType};
 use client::producer::{Compression, ProducerConfig, ProducerRecord};
 use connector::Fault;
+use io::Clock;
 use record::{BatchBuilder, HEADER_SIZE};
 
 use crate::settings::Clients;
+
+/// The time that a broker gets to learn of a new partition, such as one that a mirror has just added.
+const METADATA_DELAY: Duration = Duration::from_secs(3);
 
 pub(super) struct Refusals<'a> {
     producer: &'a ProducerConfig,
     admin: Admin,
     topics: BTreeMap<String, Limits>,
+    /// The topics that have had their [`METADATA_DELAY`].
+    awaited: BTreeSet<String>,
 }
 
 /// What a topic takes. Nothing is known if it does not exist yet, or if the producer may not describe it.
@@ -22,12 +30,19 @@ struct Limits {
     size_bytes: usize,
     needs_keys: bool,
     partitions: Option<usize>,
+    /// How far a timestamp may be ahead of the clock.
+    lead_ms: RangeInclusive<i64>,
 }
 
 impl<'a> Refusals<'a> {
     pub(super) fn new(clients: &'a Clients) -> Self {
         let (client, producer) = &clients.producer;
-        Self { producer, admin: Admin::new(NetworkClient::new(client.clone())), topics: BTreeMap::new() }
+        Self {
+            producer,
+            admin: Admin::new(NetworkClient::new(client.clone())),
+            topics: BTreeMap::new(),
+            awaited: BTreeSet::new(),
+        }
     }
 
     /// The reason for which the record would be refused, if that is certain.
@@ -47,7 +62,11 @@ impl<'a> Refusals<'a> {
             return Ok(None);
         }
         // A known limit may have been raised, and the first record may have created the topic.
-        let limits = self.describe(record.topic, least).await?;
+        let mut limits = self.describe(record.topic, least).await?;
+        if limits.missing_partition(record).is_some() && self.awaited.insert(record.topic.into()) {
+            tokio::time::sleep(METADATA_DELAY).await;
+            limits = self.describe(record.topic, least).await?;
+        }
         let reason = limits.breach(record, least);
         self.topics.insert(record.topic.into(), limits);
         Ok(reason)
@@ -58,7 +77,12 @@ impl<'a> Refusals<'a> {
         let configs = self.admin.describe_configs(&[ConfigResource::new(ResourceType::Topic, topic)]).await?;
         let entries = Vec::from_iter(configs.into_values().flatten().flatten());
         let setting = |key: &str| entries.iter().find(|entry| entry.name == key)?.value.as_deref();
+        let keeps_times = setting("message.timestamp.type") == Some("CreateTime");
+        let limit_ms =
+            |key| setting(key).filter(|_| keeps_times).and_then(|it| it.parse().ok()).unwrap_or(i64::MAX);
         Ok(Limits {
+            lead_ms: limit_ms("message.timestamp.before.max.ms").saturating_neg()
+                ..=limit_ms("message.timestamp.after.max.ms"),
             size_bytes: setting("max.message.bytes").and_then(|it| it.parse().ok()).unwrap_or(record_bytes),
             needs_keys: setting("cleanup.policy").is_some_and(|policy| policy.contains("compact")),
             partitions: described.into_values().flatten().next().map(|it| it.partitions.len()),
@@ -74,9 +98,21 @@ impl Limits {
         if self.needs_keys && record.key.is_none() {
             return Some("it has no key, and the topic is compacted".into());
         }
+        // -1 stands for no timestamp.
+        if let Some(time_ms) = record.timestamp.filter(|ms| *ms != -1)
+            && !self.lead_ms.contains(&time_ms.saturating_sub(Clock::System.now_ms()))
+        {
+            return Some(format!(
+                "its timestamp {time_ms} is beyond message.timestamp.*.max.ms of the topic"
+            ));
+        }
+        self.missing_partition(record).map(|partition| format!("the topic has no partition {partition}"))
+    }
+
+    fn missing_partition(&self, record: &ProducerRecord<'_>) -> Option<i32> {
         let partition = record.partition?.0;
         let count = self.partitions?;
         let exists = usize::try_from(partition).is_ok_and(|index| index < count);
-        (!exists).then(|| format!("the topic has no partition {partition}"))
+        (!exists).then_some(partition)
     }
 }

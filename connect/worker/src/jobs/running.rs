@@ -11,9 +11,12 @@ use connector::{Fault, Offsets, TaskContext};
 use tokio::time::{Instant, sleep};
 
 use crate::conversion::BadRecord;
-use crate::definition::{Definition, Direction};
+use crate::definition::Definition;
 use crate::handle::{Counter, Handle};
 use crate::worker::Worker;
+
+/// The usual `fate` for [`Running::tolerate`], under which the status counts a record.
+pub(super) const SKIPPED: &str = "a bad record, skipped by errors.tolerance";
 
 #[derive(Clone, Copy)]
 pub(super) struct Running<'a> {
@@ -52,6 +55,7 @@ impl<'a> Running<'a> {
     /// Counts and logs a bad record. Fails unless the task may skip it.
     pub(super) fn tolerate(
         &self,
+        fate: &'static str,
         bad: &BadRecord,
         place: impl Display,
         value: impl FnOnce() -> String,
@@ -69,13 +73,7 @@ impl<'a> Running<'a> {
             let remedy = "correct the converters, the transforms or the target, or skip such records with errors.tolerance=all";
             return Err(Fault::lasting(cause, remedy));
         }
-        let reason = match &self.definition.direction {
-            Direction::Sink(sink) if sink.dead_letter_topic.is_some() => {
-                "a bad record, kept as a dead letter"
-            }
-            _ => "a bad record, skipped by errors.tolerance",
-        };
-        self.handle.notices.dropped(reason, 1, hidden);
+        self.handle.notices.dropped(fate, 1, hidden);
         Ok(())
     }
 

@@ -10,7 +10,7 @@ use connector::Fault;
 use connector::clients::{create_missing, is_about_record};
 
 use super::refusals::Refusals;
-use super::running::{Attempts, Running};
+use super::running::{Attempts, Running, SKIPPED};
 use crate::conversion::{BadRecord, Conversion, Outgoing, Unconverted};
 use crate::definition::SourceSettings;
 use crate::handle::Counter;
@@ -65,11 +65,12 @@ impl<'a> Sender<'a> {
             };
             match outgoing {
                 Ok(outgoing) => converted.push(outgoing),
-                Err(bad) => {
-                    self.task.tolerate(&bad, format!("a record for {:.300}", record.topic), || {
-                        record.value.to_string()
-                    })?
-                }
+                Err(bad) => self.task.tolerate(
+                    SKIPPED,
+                    &bad,
+                    format!("a record for {:.300}", record.topic),
+                    || record.value.to_string(),
+                )?,
             }
             tokio::task::coop::consume_budget().await;
         }
@@ -100,6 +101,7 @@ impl<'a> Sender<'a> {
                 && let Some(cause) = refusals.reason(&record).await?
             {
                 self.task.tolerate(
+                    SKIPPED,
                     &unsendable(cause),
                     format!("a record for {}", record.topic),
                     String::new,
@@ -148,7 +150,7 @@ impl<'a> Sender<'a> {
         if !is_about_record(&error) || !self.task.definition.errors.tolerates {
             return Err(error.into());
         }
-        self.task.tolerate(&unsendable(error.to_string()), "a record", String::new)
+        self.task.tolerate(SKIPPED, &unsendable(error.to_string()), "a record", String::new)
     }
 }
 

@@ -1,6 +1,7 @@
 //! What a task skips or loses shows in its status.
 
 use client::admin::{Admin, NewTopic};
+use client::producer::{Producer, ProducerRecord};
 use client::{Offset, TopicPartition};
 use connect_model::Record;
 use connector::clients::create_missing;
@@ -48,10 +49,41 @@ async fn a_record_that_its_topic_refuses_holds_up_only_itself() {
         let keyless = Record { topic: "table".into(), ..record("no key") };
         let astray = Record { partition: Some(1), ..record("no partition") };
         let good = Record { topic: "table".into(), key: record("key").value, ..record("good") };
-        assert!(task.commit(vec![keyless, astray, good], 3).await);
+        let early = Record { timestamp_ms: Some(i64::MAX), value: record("early").value, ..good.clone() };
+        let good = Record { timestamp_ms: Some(1), ..good };
+        assert!(task.commit(vec![keyless, astray, early, good], 4).await);
         assert_eq!(cluster.values("table", 1).await, ["good"]);
-        cluster.notice("dropped 2: a bad record").await;
+        cluster.notice("dropped 3: a bad record").await;
     }
+}
+
+#[tokio::test]
+async fn a_dead_letter_that_is_too_old_or_too_large_does_not_stop_its_sink() {
+    let mut cluster = Cluster::start().await;
+    let limits = [("max.message.bytes", "2000"), ("message.timestamp.before.max.ms", "3600000")];
+    let configs = limits.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
+    let topic = NewTopic { name: "narrow".into(), configs, ..NewTopic::default() };
+    create_missing(&Admin::new(cluster.node.client("test")), &topic).await.unwrap();
+    let values = [3000, 1900, 1].map(|length| "x".repeat(length));
+    let producer = Producer::builder(cluster.node.bootstrap()).build().unwrap();
+    let timestamp = Some(io::Clock::System.now_ms() - 86_400_000);
+    for value in &values {
+        let old =
+            ProducerRecord { topic: TOPIC, timestamp, value: Some(value.as_bytes()), ..Default::default() };
+        producer.send(old).await.unwrap().wait().await.unwrap();
+    }
+    let letters = [
+        ("errors.deadletterqueue.topic.name", "narrow"),
+        ("errors.deadletterqueue.context.headers.enable", "true"),
+    ];
+    let worker = Worker::start(&cluster, &[]).await;
+    worker.configure(&[SINK, FILTER_AND_SKIP, &letters]).await;
+
+    for offset in 0..3 {
+        cluster.tasks.offer(offset).await.answer(Verdict::Reject("no such column"));
+    }
+    assert_eq!(cluster.values("narrow", 2).await, values[1..]);
+    assert!(cluster.notice("dropped 1: a bad record, too large").await.contains("offset 0 of orders-0"));
 }
 
 #[tokio::test]

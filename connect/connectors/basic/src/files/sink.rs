@@ -1,8 +1,9 @@
 //! Appends the value of each record to a file, as a line.
 
 use std::collections::VecDeque;
-use std::fs::File;
+use std::fs::{File, TryLockError};
 use std::io::Write;
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -71,8 +72,30 @@ impl Target {
             self.sync()?;
             self = Self::open(self.name.clone(), self.directories.clone())?;
         }
-        (&self.file).write_all(lines.as_bytes()).map_err(|error| unusable(&self.name, error))?;
+        let written = self.write(lines);
+        _ = self.file.unlock();
+        written.map_err(|error| unusable(&self.name, error))?;
         Ok(self)
+    }
+
+    /// First ends a line that a crash has torn; its record comes again. The running write of another task looks torn, too, so
+    /// writers hold a shared lock, where the file system has locks.
+    fn write(&self, lines: &str) -> std::io::Result<()> {
+        let is_alone = || !matches!(self.file.try_lock(), Err(TryLockError::WouldBlock));
+        if self.ends_within_line()? && is_alone() && self.ends_within_line()? {
+            (&self.file).write_all(b"\n")?;
+        } else {
+            _ = self.file.lock_shared();
+        }
+        (&self.file).write_all(lines.as_bytes())
+    }
+
+    /// False for a file that the worker may only write.
+    fn ends_within_line(&self) -> std::io::Result<bool> {
+        let Some(position) = self.file.metadata()?.len().checked_sub(1) else { return Ok(false) };
+        let mut last = [0];
+        let read = File::open(&self.path).and_then(|file| file.read_exact_at(&mut last, position));
+        Ok(read.is_ok() && last != *b"\n")
     }
 
     fn sync(&self) -> Result<(), Fault> {
@@ -113,14 +136,31 @@ mod tests {
 
     use super::*;
 
+    fn open(directory: &Path) -> Arc<Target> {
+        let directories =
+            Directories { roots: vec![directory.canonicalize().unwrap()], withheld: Vec::new() };
+        Target::open("out".into(), directories).unwrap()
+    }
+
+    #[test]
+    fn a_torn_line_is_ended_unless_its_writer_is_alive() {
+        let scratch = tempfile::tempdir().unwrap();
+        let path = scratch.path().join("out");
+        fs::write(&path, "tor").unwrap();
+        let target = open(scratch.path()).append("torn\n").unwrap().append("next\n").unwrap();
+        let mut other = create(&path).unwrap();
+        other.try_lock_shared().unwrap();
+        other.write_all(b"busy").unwrap();
+        target.append("").unwrap();
+        assert_eq!(fs::read_to_string(path).unwrap(), "tor\ntorn\nnext\nbusy");
+    }
+
     #[test]
     fn lines_follow_the_name_of_a_file_that_is_rotated_or_removed() {
         let scratch = tempfile::tempdir().unwrap();
         let path = |name| scratch.path().join(name);
         let read = |name| fs::read_to_string(path(name)).unwrap();
-        let directories =
-            Directories { roots: vec![scratch.path().canonicalize().unwrap()], withheld: Vec::new() };
-        let target = Target::open("out".into(), directories).unwrap().append("1").unwrap();
+        let target = open(scratch.path()).append("1").unwrap();
         fs::rename(path("out"), path("old")).unwrap();
         fs::write(path("out"), "").unwrap();
         let target = target.append("2").unwrap();

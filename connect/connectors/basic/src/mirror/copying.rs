@@ -12,6 +12,7 @@ use connect_model::{Data, Header, Map, Record, Schema, Text, Type, Value};
 use connector::{Batch, Fault, Notices, Outlet, Source, Step, TaskContext};
 use tokio::time::{Instant, sleep_until, timeout};
 
+use super::halt::Halt;
 use super::naming::Naming;
 use super::progress::Progress;
 use super::{ASSIGNED, Mirror};
@@ -80,7 +81,7 @@ impl Copier {
     }
 
     /// Returns about the memory of the added records.
-    fn add(&self, polled: &PartitionRecords, batch: &mut Batch) -> Result<usize, Fault> {
+    fn add(&self, polled: &PartitionRecords, batch: &mut Batch) -> Result<usize, Halt> {
         let (topic, mut size_bytes) = (Text::from(self.naming.copy_of(&polled.partition.topic)), 0);
         let mut data = |bytes: Option<&[u8]>| {
             size_bytes += size_of::<Record>() / 2 + bytes.map_or(0, <[u8]>::len);
@@ -121,8 +122,10 @@ impl Copier {
     }
 
     /// Notes that the consumer has read from `first` up to `next`, and counts what `auto.offset.reset` has skipped before that.
-    async fn pass(&mut self, partition: &TopicPartition, first: Offset, next: Offset) -> Result<(), Fault> {
-        let progress = Progress { topic_id: self.checked_id(partition)?, ..Progress::at(next) };
+    async fn pass(&mut self, partition: &TopicPartition, first: Offset, next: Offset) -> Result<(), Halt> {
+        let topic_id =
+            self.checked_id(partition).map_err(|fault| Halt::Topic(partition.topic.to_string(), fault))?;
+        let progress = Progress { topic_id, ..Progress::at(next) };
         let expected = self.progress.insert(partition.clone(), progress).map_or(first, |before| before.next);
         if first < expected {
             let text = format!("it has gone back from offset {expected} to {first}, so the copy can differ");
@@ -156,7 +159,23 @@ impl Copier {
         }
     }
 
-    async fn next_batch(&mut self) -> Result<Batch, Fault> {
+    /// Stops reading a topic, whose offsets stay. The task fails if it has no other.
+    fn set_aside(&self, topic: &str, fault: Fault) -> Result<(), Fault> {
+        // To the consumer, a new topic with fewer records looks like a log that was cut.
+        let mut own = self.progress.keys().filter(|partition| *partition.topic == *topic);
+        let fault = own.find_map(|partition| self.checked_id(partition).err()).unwrap_or(fault);
+        let mut others = self.consumer.assignment();
+        others.retain(|partition| *partition.topic != *topic);
+        if others.is_empty() {
+            return Err(fault);
+        }
+        let remedy = fault.remedy.unwrap_or_default();
+        self.notices.warn(topic, format!("it is no longer copied: {}; {remedy}", fault.cause));
+        Ok(self.consumer.assign(others)?)
+    }
+
+    /// Waits for progress. After [`Halt::Topic`], the records in `batch` and the partitions in `moved` still count.
+    async fn collect(&mut self, batch: &mut Batch, moved: &mut BTreeSet<TopicPartition>) -> Result<(), Halt> {
         let is_new = |partition: &TopicPartition, end| {
             end > self.progress.get(partition).map_or(Offset(0), |it| it.next)
         };
@@ -170,21 +189,26 @@ impl Copier {
             }
             self.next_check = Instant::now() + CHECK_INTERVAL;
         };
-        let mut moved = BTreeSet::new();
         for (partition, end) in ends {
             self.pass(&partition, end, end).await?;
             moved.insert(partition);
         }
-        let mut batch = Batch::default();
         let mut size_bytes = 0;
         while let Some(polled) = ready.take() {
             self.pass(&polled.partition, polled.position, polled.next_position).await?;
-            size_bytes += self.add(&polled, &mut batch)?;
+            size_bytes += self.add(&polled, batch)?;
             moved.insert(polled.partition);
             if size_bytes < BATCH_BYTES {
                 ready = timeout(Duration::ZERO, self.consumer.poll()).await.ok().transpose()?;
             }
         }
+        Ok(())
+    }
+
+    async fn next_batch(&mut self) -> Result<Batch, Fault> {
+        let mut batch = Batch::default();
+        let mut moved = BTreeSet::new();
+        let collected = self.collect(&mut batch, &mut moved).await;
         let positions = self.consumer.positions();
         for partition in &moved {
             let epoch = positions.get(partition).map_or(LeaderEpoch::NONE, |it| it.leader_epoch);
@@ -192,7 +216,11 @@ impl Copier {
                 .offsets
                 .set(self.key_of(partition), Some(Progress { epoch, ..self.progress[partition] }.offset()));
         }
-        Ok(batch)
+        match collected {
+            Ok(()) => Ok(batch),
+            Err(Halt::Topic(topic, fault)) => self.set_aside(&topic, fault).map(|()| batch),
+            Err(Halt::Task(fault)) => Err(fault),
+        }
     }
 }
 
@@ -200,14 +228,7 @@ impl Source for Copier {
     fn run<'a>(&'a mut self, outlet: &'a mut Outlet) -> Step<'a> {
         Box::pin(async move {
             loop {
-                // To the consumer, a new topic with fewer records looks like a log that was cut.
-                let batch = self.next_batch().await.map_err(|fault| {
-                    self.progress
-                        .keys()
-                        .find_map(|partition| self.checked_id(partition).err())
-                        .unwrap_or(fault)
-                })?;
-                outlet.send(batch).await;
+                outlet.send(self.next_batch().await?).await;
             }
         })
     }

@@ -12,7 +12,7 @@ pub(super) const KEYS: &[Key] = &[
     Key::string("source.cluster.", "Further settings of the clients for the other cluster, such as a login."),
     Key::string(
         "source.consumer.",
-        "Settings of the consumer. It reads committed records from the start. Without `auto.offset.reset`, the task fails if records \
+        "Settings of the consumer. It reads committed records from the start. Without `auto.offset.reset`, a topic stops if records \
          were deleted before they were copied; with it, the status counts their offsets.",
     ),
     Key::string("consumer.", "Settings of the consumer, which `source.consumer.*` overrides."),

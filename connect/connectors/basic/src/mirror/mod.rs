@@ -2,6 +2,7 @@
 
 mod configs;
 mod copying;
+mod halt;
 mod keys;
 mod naming;
 mod progress;
@@ -64,7 +65,7 @@ impl Mirror {
         };
         let (mut source, target) = (family("source.cluster."), family("target.cluster."));
         let own = [settings.family("consumer."), settings.family("source.consumer.")];
-        // With `none`, records that retention has deleted before they were copied fail the task.
+        // With `none`, records that retention has deleted before they were copied stop their topic.
         let defaults = [
             ("isolation.level", "read_committed"),
             ("auto.offset.reset", "none"),
