@@ -7,7 +7,7 @@ use crate::tree;
 
 /// Libraries whose features differ between the programs. With equal features, `milena` would link further libraries. Of our crates, only
 /// `cloud-storage` is above them.
-const BUILT_TWICE: [&str; 5] = ["half", "num-traits", "rand"];
+const BUILT_TWICE: [&str; 3] = ["half", "num-traits", "rand"];
 
 #[test]
 fn the_worker_reuses_the_libraries_of_milena() {
