@@ -124,7 +124,7 @@ impl Schema {
                 AvroSchema::parse(text, references, Strictness::Stored).ok()?.comparable_text()
             }
             SchemaType::Json => JsonSchema::canonical_of(text),
-            SchemaType::Protobuf => ProtobufSchema::canonical_of(text),
+            SchemaType::Protobuf => ProtobufSchema::comparable_text(text),
             SchemaType::Other(_) => None,
         }
     }

@@ -1,14 +1,18 @@
 //! How the fields and enums of a file behave: by its syntax, or by the options `features` of an edition.
 //!
 //! Confluent's Java clients cannot parse the statement `edition`. So a file of an edition is stored as Confluent's registry stores its
-//! descriptor: without a syntax, with the label `optional`, and with its features. If it sets no feature, it then is a file of proto2,
-//! which reads the same data.
+//! descriptor: without a syntax, with the label `optional`, and with its features. Only a feature tells such a text from proto2, so a file
+//! that sets none gets a mark: an option that repeats a default of the editions.
 
+use super::scalar::Scalar;
 use super::setting::{Setting, Value, flag};
-use super::tree::{Enum, Field, File, Label};
+use super::tree::{Enum, Field, File, Label, Message, Notation};
+use super::wire::WireType;
 
 /// The name of the option.
 pub(super) const FEATURES: &str = "features";
+/// The feature and the value of the mark.
+const MARK: (&str, &str) = ("enum_type", "OPEN");
 
 /// The features that matter for data.
 #[derive(Clone, Copy)]
@@ -75,4 +79,33 @@ pub(super) fn standard(option: &Setting) -> Vec<(String, Value)> {
     let mut members = option.whole_value().into_members();
     members.retain(|(name, _)| !name.starts_with('['));
     members
+}
+
+/// Marks a file of an edition, if its stored text would otherwise have the closed enums or the unpacked numbers of proto2.
+pub(super) fn marked(mut file: File) -> File {
+    if !file.has_features && differs_in_proto2(&file.body) {
+        let members = vec![(MARK.0.to_owned(), Value::Word(MARK.1.to_owned()))];
+        file.body.options.push(Setting::new(FEATURES, Value::Message(members)));
+        file.has_features = true;
+    }
+    file
+}
+
+/// The file for a look-up. The texts of Confluent's registry and of its Java clients lack the mark.
+pub(super) fn unmarked(mut file: File) -> File {
+    file.body.options.retain(|option| {
+        option.name != FEATURES
+            || !matches!(&option.whole_value().into_members()[..], [(name, Value::Word(word))] if (&**name, &**word) == MARK)
+    });
+    file
+}
+
+fn differs_in_proto2(message: &Message) -> bool {
+    let is_packed = |field: &Field| {
+        (field.notation, field.label) == (Notation::Plain, Some(Label::Repeated))
+            && Scalar::named(&field.type_name).is_some_and(|scalar| scalar.wire_type() != WireType::Sized)
+    };
+    !message.enums.is_empty()
+        || message.fields.iter().chain(message.extensions()).any(is_packed)
+        || message.nested().any(differs_in_proto2)
 }

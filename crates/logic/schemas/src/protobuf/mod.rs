@@ -1,7 +1,7 @@
 //! Protobuf schemas in proto2, proto3 and the editions, with the texts and verdicts of Confluent's registry.
 //!
 //! Texts differ where Confluent's would lose meaning: weak imports, escaped bytes, and a descriptor's groups and options such as `lazy`
-//! are kept. The normal form rounds no number, and keeps zero first in an enum of proto3. Groups are compared like messages. A new schema
+//! are kept. The normal form rounds no number, and keeps zero first in an open enum. Groups are compared like messages. A new schema
 //! must import the types that it uses, and must keep the rules in `checks`.
 //!
 //! The indexes of a payload count the statements `message` of the stored text, and so neither `map` nor `group`. Serializers
@@ -114,9 +114,10 @@ impl ProtobufSchema {
             message.messages.iter_mut().chain(&mut message.implied).for_each(drop_enums);
         }
         // The second part tells a normal form from the texts that only have that form, whose messages can have other indexes.
-        let mut layout = self.linked.file.clone();
+        let mut layout = features::unmarked(self.linked.file.clone());
         drop_enums(&mut layout.body);
-        self.normalized() + &printer::print(&layout, Extensions::Ignored)
+        let normal = features::unmarked(normal_form::normalize(&self.linked));
+        printer::print(&normal, Extensions::Printed) + &printer::print(&layout, Extensions::Ignored)
     }
 
     /// The text for `format=ignore_extensions`: without extensions and custom options.
@@ -188,9 +189,9 @@ impl ProtobufSchema {
         data::encode(&self.linked.pool, self.message(indexes)?, json, data)
     }
 
-    /// The canonical text, which does not depend on imports.
-    pub(crate) fn canonical_of(text: &str) -> Option<String> {
-        Some(printer::print(&files::read(text).ok()?, Extensions::Printed))
+    /// The canonical text without the mark of an edition. It does not depend on imports.
+    pub(crate) fn comparable_text(text: &str) -> Option<String> {
+        Some(printer::print(&features::unmarked(files::read(text).ok()?), Extensions::Printed))
     }
 
     /// The work that the length of the texts does not show: printing, and the built-in imports.

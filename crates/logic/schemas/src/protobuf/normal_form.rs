@@ -14,7 +14,11 @@ use super::tree::{Extend, Field, File, Label, Message, Notation, Span, Spans};
 
 pub(super) fn normalize(linked: &Linked) -> File {
     let mut file = linked.file.clone();
-    let scope = Scope { pool: &linked.pool, id: linked.package, is_proto3: file.is_proto3() };
+    let scope = Scope {
+        pool: &linked.pool,
+        id: linked.package,
+        keeps_zero_first: file.is_proto3() || file.has_features,
+    };
     if !file.is_proto3() {
         file.syntax.clear();
     }
@@ -35,7 +39,7 @@ pub(super) fn normalize(linked: &Linked) -> File {
 struct Scope<'a> {
     pool: &'a Pool,
     id: Id,
-    is_proto3: bool,
+    keeps_zero_first: bool,
 }
 
 impl Scope<'_> {
@@ -65,8 +69,8 @@ impl Scope<'_> {
             self.options(&mut each.options);
             self.spans(&mut each.reserved);
             each.constants.iter_mut().for_each(|constant| self.options(&mut constant.options));
-            // In proto3, zero must stay before negative numbers.
-            let rank = |constant: &Field| (self.is_proto3 && constant.number != 0, constant.number);
+            // In an open enum, zero must stay before negative numbers.
+            let rank = |constant: &Field| (self.keeps_zero_first && constant.number != 0, constant.number);
             each.constants
                 .cold_sort_by(|first, second| (rank(first), &first.name).cmp(&(rank(second), &second.name)));
         }

@@ -11,28 +11,34 @@ use crate::protobuf::tree::{
     Span, Spans,
 };
 use crate::protobuf::wire::{self, Item, all, last};
-use crate::protobuf::{Checked, escapes, parser};
+use crate::protobuf::{Checked, escapes, features, parser};
 
 type Read<T> = Result<T, &'static str>;
 /// The notation of a group before its message is found.
 const UNPLACED_GROUP: Notation = Notation::Group(usize::MAX);
 
 pub(in crate::protobuf) fn read(bytes: &[u8]) -> Checked<File> {
-    let file = wire::items(&[Item::sized(0, bytes)]).and_then(|items| file(&items)).map_err(|reason| {
-        SchemaError::invalid(
-            "schema",
-            &format!(
-                "the text is neither a .proto file nor a usable FileDescriptorProto in base64: {reason}"
-            ),
-        )
-    })?;
+    let mut file =
+        wire::items(&[Item::sized(0, bytes)]).and_then(|items| file(&items)).map_err(|reason| {
+            SchemaError::invalid(
+                "schema",
+                &format!(
+                    "the text is neither a .proto file nor a usable FileDescriptorProto in base64: {reason}"
+                ),
+            )
+        })?;
+    let is_edition = file.syntax == EDITIONS;
+    if is_edition {
+        file.syntax.clear();
+    }
     // The text is what gets stored, so the text must be valid.
-    parser::parse(&printer::print(&file, Extensions::Printed))
+    let file = parser::parse(&printer::print(&file, Extensions::Printed))?;
+    Ok(if is_edition { features::marked(file) } else { file })
 }
 
 fn file(items: &[Item<'_>]) -> Read<File> {
     let mut file = File {
-        syntax: Some(word(items, 12)?).filter(|syntax| syntax != EDITIONS).unwrap_or_default(),
+        syntax: word(items, 12)?,
         package: word(items, 2)?,
         services: each(items, 6, &service)?,
         ..File::default()

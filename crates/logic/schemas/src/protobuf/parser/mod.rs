@@ -4,8 +4,8 @@ mod messages;
 mod options;
 mod tokens;
 
-use super::Checked;
 use super::tree::{File, Import, Method, Service, Side};
+use super::{Checked, features};
 use tokens::Tokens;
 
 pub(super) fn parse(text: &str) -> Checked<File> {
@@ -19,7 +19,7 @@ pub(super) fn parse(text: &str) -> Checked<File> {
     loop {
         tokens.skip_visibility();
         match tokens.next {
-            "" => return Ok(File { has_features: tokens.has_features && file.syntax.is_empty(), ..file }),
+            "" => break,
             ";" => _ = tokens.take(),
             "package" if file.package.is_empty() => file.package = package(&mut tokens)?,
             "import" => file.imports.extend(import(&mut tokens)?),
@@ -28,6 +28,8 @@ pub(super) fn parse(text: &str) -> Checked<File> {
             _ => return Err(tokens.expected("message, enum, import, option, extend or service")),
         }
     }
+    file.has_features = tokens.has_features && file.syntax.is_empty();
+    Ok(if tokens.is_edition { features::marked(file) } else { file })
 }
 
 fn version(tokens: &mut Tokens<'_>, keyword: &str, [first, second]: [&str; 2]) -> Checked<String> {

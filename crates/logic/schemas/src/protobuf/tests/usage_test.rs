@@ -166,9 +166,41 @@ fn zero_and_false_are_printed_unless_a_field_can_be_absent() {
 #[test]
 fn an_edition_is_stored_in_the_grammar_of_proto2() {
     let text = "edition = '2024'; import option 'o.proto'; export message A { reserved b, c; int32 a = 1; local enum E { X = 0; } }";
-    let stored = "message A { reserved 'b', 'c'; optional int32 a = 1; enum E { X = 0; } }";
+    let stored = "option features = { enum_type: OPEN }; message A { reserved 'b', 'c'; optional int32 a = 1; enum E { X = 0; } }";
     assert_eq!(parsed(text).canonical(), parsed(stored).canonical());
     let text = "edition = '2023'; option features.(pb.go).api_level = API_OPAQUE; message A {}";
     assert!(parsed(&parsed(text).normalized()).canonical().contains("API_OPAQUE"));
     assert!(encoded(&parsed(EDITION.text), "{}").unwrap_err().contains("the required field 'id'"));
+}
+
+#[test]
+fn an_edition_without_features_keeps_its_open_enums_and_packed_numbers() {
+    for (body, json, data) in [
+        ("E e = 1; enum E { X = 0; }", r#"{"e":7}"#, &[8, 7][..]),
+        ("repeated int32 r = 1;", r#"{"r":[1,2]}"#, &[10, 2, 1, 2]),
+    ] {
+        let schema = parsed(&format!("edition = '2023'; message A {{ {body} }}"));
+        let proto2 = parsed(&format!("message A {{ {} }}", body.replace("E e", "optional E e")));
+        let descriptor =
+            [types::base64::decode(&proto2.serialized()).unwrap(), b"\x62\x08editions".to_vec()].concat();
+        for text in
+            [schema.canonical(), schema.normalized(), schema.serialized(), types::base64::encode(&descriptor)]
+        {
+            assert_eq!(encoded(&parsed(&text), json).unwrap(), data, "{text}");
+        }
+        assert_eq!(schema.comparable_normal_form(), proto2.comparable_normal_form());
+        assert_eq!(
+            crate::protobuf::ProtobufSchema::comparable_text(&schema.canonical()),
+            Some(proto2.canonical())
+        );
+    }
+    assert!(
+        !parsed("edition = '2023'; message A { map<int32, int32> m = 1; }").canonical().contains("features")
+    );
+}
+
+#[test]
+fn the_normal_form_of_an_edition_keeps_zero_as_the_default_of_an_enum() {
+    let normal = parsed("edition = '2023'; enum E { X = 0; Y = -1; }").normalized();
+    assert!(normal.contains("X = 0;\n  Y = -1;"), "{normal}");
 }
