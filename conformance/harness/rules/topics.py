@@ -91,6 +91,9 @@ class Topics:
 
     def read(self, topic: str, isolation: str = "read_committed") -> list[Record]:
         """All records. It waits for the transactions that are open now."""
+        return [record for _, record in self.read_with_offsets(topic, isolation)]
+
+    def read_with_offsets(self, topic: str, isolation: str = "read_committed") -> list[tuple[int, Record]]:
         settings = {"group.id": "reader", "enable.auto.commit": False, "enable.partition.eof": True, "fetch.wait.max.ms": 20}
         consumer = self.kafka.Consumer({**self.config, **settings, "isolation.level": isolation})
         ends, records, deadline = self.ends(topic), [], time.monotonic() + SECONDS
@@ -100,7 +103,7 @@ class Topics:
                 continue
             if not it.error():
                 headers = {name: value.decode() for name, value in it.headers() or []}
-                records.append(Record(it.value(), it.key(), headers, it.partition(), it.timestamp()[1]))
+                records.append((it.offset(), Record(it.value(), it.key(), headers, it.partition(), it.timestamp()[1])))
             elif it.error().code() == self.kafka.KafkaError._PARTITION_EOF and it.offset() >= ends.get(it.partition(), 0):
                 ends.pop(it.partition(), None)
         consumer.close()

@@ -23,7 +23,7 @@ pub(crate) fn rule(json: Value) -> Rule {
 }
 
 pub(crate) fn version(since: i64, rule: Rule) -> Version {
-    Version { since: mark(since), author: Default::default(), rule }
+    Version::new(mark(since), Default::default(), rule)
 }
 
 /// The bus `shop`. Each rule has its versions, and each version its first offset.

@@ -65,7 +65,15 @@ async fn save(call: &Call, archives: &Objects<'_>, archive: &Value, days: Option
     archive.filled("EventPattern").map(pattern).transpose()?;
     if let Some(days) = days {
         let bus = call.resource("event-bus", archive.text("EventSourceArn"))?;
-        call.session.lengthen_retention(bus, if days == 0 { -1 } else { days * DAY_MS }).await?;
+        match call.session.lengthen_retention(bus, if days == 0 { -1 } else { days * DAY_MS }).await {
+            Err(Error::Forbidden(reason)) => {
+                let help = kept_days(call, archive).await.map(|kept| {
+                    format!("; the archive needs a longer retention.ms, unless its RetentionDays is from 1 to {kept}")
+                });
+                return Err(Error::Forbidden(reason + &help.unwrap_or_default()).into());
+            }
+            lengthened => lengthened?,
+        }
     }
     let shown = listed(archive, &Ok(kept_days(call, archive).await?))?;
     archives.store(Some(archive)).await?;

@@ -76,7 +76,7 @@ def owners(operator: Any, ann: Any, bob: Any, bobs_bus: Bus, hook: Listener) -> 
         refused("AccessDenied", "another user", bob.delete_archive, ArchiveName="ann")
         operator.delete_archive(ArchiveName="ann")
     with case("only a user with AlterConfigs lengthens a retention"):
-        refused("AccessDenied", "AlterConfigs", ann.create_archive, ArchiveName="long", **source)
+        refused("AccessDenied", "RetentionDays is from 1 to 7", ann.create_archive, ArchiveName="long", **source)
         operator.create_archive(ArchiveName="long", RetentionDays=30, **source)
         ann.create_archive(ArchiveName="ann", RetentionDays=30, **source)
         refused("AccessDenied", "AlterConfigs", ann.update_archive, ArchiveName="ann", RetentionDays=31)

@@ -58,3 +58,16 @@ def stalled(bus: Scene) -> None:
         bus.await_report(lag=0, waiting=0, dead_letters=2)
     equal(sorted(it.json()["data"] for it in hook.deliveries), [1, 1, 2, 3, 3], "all requests")
     eventually(lambda: bus.call("GET")["router"]["trace"], None, "the trace afterwards")
+
+
+@scene("an event that the pattern of a replay cannot judge becomes a dead letter", is_alone=True, partitions=1)
+def undecodable(bus: Scene) -> None:
+    with REGISTRY.alone({}, "-b", bus.node.bootstrap):
+        records = [order("AVRO", "AVRO", 5), Record(struct.pack(">bib", 0, 9997, 1)), order("AVRO", "AVRO", 50)]
+        bus.topics.write(bus.name, records)
+        bus.await_idle()
+        bus.put_rule("all", bus.to())
+        bus.call("POST", "/replays", {"name": "again", "pattern": {"data": {"total": [50]}}})
+        equal(bus.await_replay("again")["events"], 2, "the events of the replay")
+        search("9997", bus.await_letters(1, rule="all")[0]["error"])
+        equal([it.value for it in bus.routed()], [records[2].value], "the records")

@@ -91,6 +91,27 @@ pub(crate) struct Version {
     pub since: Mark,
     pub author: Author,
     pub rule: Rule,
+    /// False in the records of 0.1.0, which percent-encoded every variable in a header.
+    #[serde(default)]
+    pub knows_encode_headers: bool,
+}
+
+impl Version {
+    pub fn new(since: Mark, author: Author, rule: Rule) -> Self {
+        Self { since, author, rule, knows_encode_headers: true }
+    }
+
+    /// Spells out what a record of 0.1.0 meant, because its receivers still decode their headers.
+    pub fn upgrade(&mut self) {
+        if self.knows_encode_headers {
+            return;
+        }
+        for (_, webhook) in self.rule.webhooks_mut() {
+            if webhook.headers.values().any(|text| text.contains('<')) {
+                webhook.encode_headers.get_or_insert(true);
+            }
+        }
+    }
 }
 
 #[derive(Clone, Serialize, Deserialize)]

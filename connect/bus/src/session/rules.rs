@@ -179,8 +179,8 @@ impl Session {
             if bus.rules.get(name).map_or("", |rule| &rule.entry.revision) != known {
                 return Err(Error::Raced);
             }
-            let (mut entry, version) =
-                (entry.clone(), Version { since: end.clone(), author: author.clone(), rule: rule.clone() });
+            let mut entry = entry.clone();
+            let version = Version::new(end.clone(), author.clone(), rule.clone());
             add_version(&mut entry, version, routed)?;
             check_limits(bus, name, &entry, &plan)?;
             Ok(records(bus, name, &entry, routed))

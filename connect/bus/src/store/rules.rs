@@ -128,7 +128,8 @@ impl BusState {
 }
 
 impl StoredRule {
-    pub fn new(bus: &str, name: &str, entry: RuleEntry) -> Outcome<Self> {
+    pub fn new(bus: &str, name: &str, mut entry: RuleEntry) -> Outcome<Self> {
+        entry.versions.iter_mut().for_each(Version::upgrade);
         let last = entry.versions.last().ok_or_else(|| Error::invalid("the rule has no version"))?;
         if entry.queues.keys().any(|target| last.rule.webhook(target).is_none()) {
             return Err(Error::invalid("the rule has a queue without a webhook"));
@@ -174,4 +175,29 @@ pub(super) fn set<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: Option<V>)
         Some(value) => map.insert(key, value),
         None => map.remove(&key),
     };
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::fixtures::{rule, version};
+
+    #[test]
+    fn a_webhook_of_the_first_release_still_encodes_the_variables_in_its_headers() {
+        let encodes = |record: &Value| {
+            let versions = vec![serde_json::from_value(record.clone()).unwrap()];
+            let stored = StoredRule::new("shop", "all", RuleEntry { versions, ..RuleEntry::default() });
+            stored.unwrap().current().rule.webhook("1").unwrap().encode_headers
+        };
+        for (header, expected) in [("<a>", Some(true)), ("fixed", None)] {
+            let webhook = json!({"url": "https://example.org/<a>", "headers": {"x-a": header}});
+            let target = json!({"id": "1", "webhook": webhook, "variables": {"a": "$.id"}});
+            let mut record = json!(version(0, rule(json!({"targets": [target]}))));
+            assert_eq!(encodes(&record), None);
+            record.as_object_mut().unwrap().remove("knows_encode_headers");
+            assert_eq!(encodes(&record), expected);
+        }
+    }
 }

@@ -159,8 +159,15 @@ fn of_target(answer: &mut Waits, target: &Json, subject: &str, rule: &str) {
     let own = format!("{rule} --target {}", text(target, "id"));
     let mended =
         format!("a 2xx for one of the next attempts; milena rule set {own} changes the URL or the login");
+    let is_topic = text(target, "queue").is_empty();
     let trouble = match text(target, "state") {
         "ok" if waiting(target) == 0 => None,
+        "ok" if is_topic => Some(("target.lags", "is behind", "the work of the router".to_owned())),
+        "down" if is_topic => Some((
+            "target.down",
+            "is down",
+            "a leader and enough replicas in sync for each partition of the topic".to_owned(),
+        )),
         "ok" => Some((
             "target.lags",
             "is behind",
@@ -208,4 +215,23 @@ fn add(answer: &mut Waits, code: &'static str, cause: &str, evidence: &[&str], f
         freed_by: line(freed_by),
         left_ms: None,
     });
+}
+
+#[cfg(test)]
+mod tests {
+    use schemas::json::Comments;
+
+    use super::*;
+
+    #[test]
+    fn a_topic_and_a_webhook_have_their_own_remedies() {
+        for (state, queue, remedy) in
+            [("down", "null", "a leader"), ("ok", "null", "the work"), ("down", r#""q""#, "a 2xx")]
+        {
+            let target = format!(r#"{{"id":"1","state":"{state}","queue":{queue},"lag":2}}"#);
+            let mut answer = Waits::default();
+            of_target(&mut answer, &Json::parse(&target, Comments::Refused).unwrap(), "target 1", "all");
+            assert!(answer.waits[0].freed_by.starts_with(remedy), "{target}");
+        }
+    }
 }
