@@ -22,11 +22,16 @@ async fn tasks_move_after_a_warm_up_and_a_standby_takes_over_without_a_restore()
 }
 
 async fn move_and_take_over(protocol: &str) -> Outcome {
-    let copies = [("group.streams.num.standby.replicas", "1"), ("group.streams.num.warmup.replicas", "2")];
+    let copies = [
+        ("group.streams.num.standby.replicas", "1"),
+        ("group.streams.num.warmup.replicas", "2"),
+        ("group.streams.acceptable.recovery.lag", "0"),
+    ];
     let fixture = Fixture::with(&copies).await?;
     let one = start(&fixture, protocol, "one").await?;
     fixture.send("lines", &["a d"]).await?;
-    until(&one, || ["a", "d"].map(|word| count(&one, "counts", word)) == [Some(1); 2]).await?;
+    // A warm-up copies only what is committed.
+    fixture.await_values(&one, "1 1").await?;
 
     let partition = |word: &str| one.locate("counts", &word.to_owned()).map(|it| it.partition);
     assert_ne!(partition("a")?, partition("d")?, "both tasks have state");
