@@ -62,6 +62,10 @@ class Gate(http.server.ThreadingHTTPServer):
         self.secret, self.token, self.lock = f"{secrets.token_hex()}&:", secrets.token_hex(), threading.Lock()
         self.vended: dict[str, str] = {}
         self.table_token = secrets.token_hex()
+        # The status with which the next change of a table learns that its token has just expired.
+        self.expiry: int | None = None
+        # A request with this word is invalid.
+        self.refused_word: str | None = None
         self.hold: Hold | None = None
         # "away" or "no route"; or for commits "busy", "limited", "error after success", or "away after success".
         self.fault: str | None = None
@@ -124,6 +128,10 @@ class Passage(http.server.BaseHTTPRequestHandler):
             is_known = dict(urllib.parse.parse_qsl(body.decode())) == expected
             return (200, json.dumps({"access_token": gate.token}).encode()) if is_known else (400, body)
         token = gate.table_token if self.command == "POST" and "/tables/" in self.path else gate.token
+        if token == gate.table_token and (expiry := gate.expiry):
+            gate.expiry = None
+            gate.table_token = secrets.token_hex()
+            return expiry, b""
         if self.headers["Authorization"] != f"Bearer {token}":
             return 401, json.dumps({"error": {"message": self.headers["Authorization"]}}).encode()
         if self.path == "/v1/config?warehouse=north":
@@ -137,6 +145,8 @@ class Passage(http.server.BaseHTTPRequestHandler):
         fault = gate.fault if is_commit else None
         if gate.fault == "no route":
             return 404, b""
+        if gate.refused_word and gate.refused_word in path + body.decode():
+            return 400, b'{"error": {"message": "invalid name", "type": "BadRequestException", "code": 400}}'
         if fault == "limited":
             return 403, b""
         if fault == "busy":

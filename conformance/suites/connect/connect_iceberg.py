@@ -6,7 +6,7 @@ from unittest import mock
 
 from harness.services.iceberg_catalog import Catalog
 from harness.services.seaweed import BUCKET, Seaweed
-from suites.connect.iceberg import access, columns, dedupe, faults, offsets, oracle, tables
+from suites.connect.iceberg import access, columns, dedupe, faults, losses, offsets, oracle, tables
 from suites.connect.iceberg.house import House
 
 
@@ -29,6 +29,7 @@ def run(world: Any) -> None:
             for part in (columns, tables, offsets, oracle):
                 part.run(house)
             offsets.reused(house)
+            losses.run(house, worker)
             dedupe.run(house, worker)
             access.run(house, worker)
             faults.of_servers(house, worker)

@@ -68,6 +68,16 @@ def logins(house: House, worker: workers.Worker) -> None:
             house.grow("safe")
             house.has_each_once("safe")
 
+        with (
+            case("the token of a table is renewed if it expires before the commit"),
+            house.connector("safe", "safe", config | {"iceberg.catalog.token": gate.token}),
+        ):
+            for status in (401, 419):
+                gate.expiry = status
+                house.grow("safe")
+                house.has_each_once("safe")
+                equal(gate.expiry, None, "the expiry that no request has met")
+
         with case("an unknown authority is named"), house.connector("untrusted", "safe", house.sink("safe") | own):
             trace = lambda: "".join(each.get("trace", "") for each in house.rest.statuses("untrusted"))
             house.rest.wait_until("untrusted", trace, "a trace")
@@ -80,4 +90,5 @@ def logins(house: House, worker: workers.Worker) -> None:
                     key, "safe", config | {f"iceberg.catalog.{key}": value}, f"help: correct iceberg.catalog.{key}"
                 )
             shown += worker.log.read_text()
-            true(not any(it in shown for it in (wrong, gate.secret[:20], gate.token, house.server.secret)), "a secret is shown")
+            hidden = (wrong, gate.secret[:20], gate.token, gate.table_token, house.server.secret)
+            true(not any(it in shown for it in hidden), "a secret is shown")

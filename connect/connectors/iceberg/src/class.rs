@@ -7,7 +7,7 @@ use connector::{Alterations, Class, Connector, Context, Fault, Kind, Step, Task,
 use serde_json::json;
 
 use crate::catalog::Catalog;
-use crate::commit::Warehouse;
+use crate::commit::{Losses, Warehouse};
 use crate::name::Name;
 use crate::offsets::TableOffsets;
 use crate::settings::{KEYS, Rules};
@@ -43,7 +43,9 @@ impl Connector for Iceberg {
             // A wrong address or login shows before the first record.
             self.catalog.config().await?;
             let stores = Stores::new(task.connector.directories.clone());
-            let warehouse = Warehouse { rules: self.rules.clone(), catalog: self.catalog.clone(), stores };
+            let losses = Losses::new(task.connector.notices.clone());
+            let warehouse =
+                Warehouse { rules: self.rules.clone(), catalog: self.catalog.clone(), stores, losses };
             Ok(Task::Sink(Box::new(IcebergSink::new(warehouse, task.connector))))
         })
     }
@@ -73,13 +75,11 @@ impl Iceberg {
         if offsets == table.offsets {
             return Ok(());
         }
+        // The new offsets say what the table lacks, so an earlier rollback needs no warning.
+        let properties = json!({ property: offsets.text(), &self.rules.sequence_property: "0" });
         // No task runs, so the commits of other writers are no conflict.
         self.catalog
-            .update(
-                &table,
-                &[],
-                &[json!({ "action": "set-properties", "updates": { property: offsets.text() } })],
-            )
+            .update(&table, &[], &[json!({ "action": "set-properties", "updates": properties })])
             .await
     }
 }

@@ -7,7 +7,7 @@
 //! | `offsets` | the offsets in a table, and whether a commit fits them; no IO |
 //! | `catalog`, `table`, `stores` | the REST catalog, its answers, and the files at its locations |
 //! | `shape`, `data_file`, `draft` | what a task holds for a table until the next commit |
-//! | `commit` | manifests and snapshots |
+//! | `commit` | manifests and snapshots, and the warning about lost ones |
 //! | `sink`, `class` | the task, and the connector |
 //!
 //! *Invariant:* one request adds files to a table and sets the offsets behind their records. It takes effect only if the table still has

@@ -70,6 +70,10 @@ impl TableOffsets {
         serde_json::json!(self.0).to_string()
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     pub(crate) fn get(&self, input: &Input) -> Option<Offset> {
         self.mark(input).map(|(Mark::Committed(end, _) | Mark::Set(end))| Offset(end))
     }

@@ -3,6 +3,7 @@
 //! A request that arrives late or twice changes nothing: it requires the snapshot on which it was built, and only one commit follows
 //! each snapshot. No file is deleted, because such a request may still name it.
 
+mod losses;
 mod manifests;
 mod merge;
 mod snapshot;
@@ -14,6 +15,7 @@ use connector::Fault;
 use serde_json::json;
 use uuid::Uuid;
 
+pub(crate) use self::losses::Losses;
 use self::manifests::Manifests;
 use crate::catalog::Catalog;
 use crate::draft::Draft;
@@ -33,6 +35,7 @@ pub(crate) struct Warehouse {
     pub(crate) rules: Arc<Rules>,
     pub(crate) catalog: Arc<Catalog>,
     pub(crate) stores: Stores,
+    pub(crate) losses: Losses,
 }
 
 impl Warehouse {
@@ -65,6 +68,7 @@ impl Warehouse {
                 (Verdict::Fits, _) => attempts += 1,
                 (verdict, _) => return Ok(verdict),
             }
+            self.losses.check(&table, &draft.spans, &self.rules)?;
             let Err(fault) = self.attempt(&table, draft, attempts).await else {
                 return Ok(Verdict::Committed);
             };
@@ -89,11 +93,14 @@ impl Warehouse {
         let mut snapshot = manifests.snapshot(parent, list, &draft.stored).await?;
         // The offsets of all tasks in each snapshot would let the metadata grow fast.
         snapshot["summary"][property] = TableOffsets::default().behind(&draft.spans).text().into();
-        let offsets = table.offsets.behind(&draft.spans).text();
+        let properties = json!({
+            property: table.offsets.behind(&draft.spans).text(),
+            &self.rules.sequence_property: table.metadata.next_sequence_number().to_string(),
+        });
         let updates = [
             json!({ "action": "add-snapshot", "snapshot": snapshot }),
             table.moved(branch, manifests.snapshot_id),
-            json!({ "action": "set-properties", "updates": { property: offsets } }),
+            json!({ "action": "set-properties", "updates": properties }),
         ];
         self.catalog.update(table, &[table.unmoved(branch)], &updates).await
     }

@@ -3,6 +3,7 @@
 use connect_model::converters::JsonFormat;
 use connect_model::{Data, Nulls};
 use iceberg::spec::{Literal, NestedField, PartitionSpec, Schema, Struct, Transform};
+use serde_json::json;
 
 use super::{Matching, Partitioner, Row, widened};
 
@@ -20,7 +21,7 @@ fn data(json: &str) -> Data {
 }
 
 /// One required column, `a`.
-fn schema(kind: &str) -> Schema {
+fn schema(kind: impl Into<serde_json::Value>) -> Schema {
     let column = NestedField::required(1, "a", serde_json::from_value(kind.into()).unwrap());
     Schema::builder().with_fields([column.into()]).build().unwrap()
 }
@@ -62,7 +63,7 @@ fn a_value_is_converted_unless_it_loses_digits() {
 
 #[test]
 fn each_loss_of_a_row_is_counted() {
-    let losses = |kind, value: &str| {
+    let losses = |kind: &str, value: &str| {
         let row = Row::of(&data(&format!(r#"{{"a":{value}}}"#)), &schema(kind), &matching()).unwrap();
         (row.omitted, row.rounded)
     };
@@ -82,6 +83,18 @@ fn a_hard_integer_is_unchanged_or_refused() {
         let expected =
             digits.parse::<i64>().ok().map(|number| Struct::from_iter([Some(Literal::long(number))]));
         assert_eq!(row("long", &format!(r#"{{"a":{digits}}}"#)), expected, "{digits}");
+    }
+}
+
+#[test]
+fn keys_that_are_equal_in_their_column_are_refused() {
+    let map = schema(
+        json!({ "type": "map", "key-id": 2, "key": "int", "value-id": 3, "value": "int", "value-required": false }),
+    );
+    let error = |json| Row::of(&data(json), &map, &matching()).err().map(|error| error.to_string());
+    assert_eq!(error(r#"{"a":{"1":1,"2.0":1}}"#), None);
+    for json in [r#"{"a":{"1":1,"1.0":2}}"#, r#"{"a":{"1":null,"1.0":null}}"#] {
+        assert_eq!(error(json).unwrap(), "field a: two keys are equal in the type of the column");
     }
 }
 

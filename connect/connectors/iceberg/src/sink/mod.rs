@@ -17,11 +17,14 @@ use crate::commit::Warehouse;
 use crate::draft::Draft;
 use crate::name::Name;
 use crate::offsets::{Input, Verdict};
+use crate::settings::Routing;
 
 /// After this time, a call begins no further step, so that a rebalance does not wait for all tables.
 const CALL_TIME: Duration = Duration::from_secs(2);
 /// The pause after a commit that the group has refused.
 const ASKING_PAUSE: Duration = Duration::from_millis(500);
+/// The start of the note with which a task announces a commit to its group.
+const NOTE: &str = "iceberg commit";
 
 pub(crate) struct IcebergSink {
     warehouse: Warehouse,
@@ -72,7 +75,7 @@ impl IcebergSink {
             Stage::Storing => {
                 let Some((name, draft)) = self.drafts.iter_mut().find(|(_, it)| it.unstored_files() > 0)
                 else {
-                    self.stage = Stage::Asking(format!("iceberg commit {}", uuid::Uuid::new_v4()));
+                    self.stage = Stage::Asking(format!("{NOTE} {}", uuid::Uuid::new_v4()));
                     feedback.flush_within = Some(Duration::ZERO);
                     return Ok(false);
                 };
@@ -85,7 +88,10 @@ impl IcebergSink {
         };
         match verdict.map_err(|fault| fault.about(&name))? {
             Verdict::Fits => {}
-            Verdict::Committed => drop(self.drafts.remove(&name)),
+            Verdict::Committed => {
+                self.drafts.remove(&name);
+                self.warehouse.losses.written.insert(name);
+            }
             Verdict::Outdated => {
                 tracing::info!(table = %name, "records are read again, because their table or its offsets have changed");
                 feedback.seeks = self.held();
@@ -114,6 +120,10 @@ impl IcebergSink {
 }
 
 impl Sink for IcebergSink {
+    fn reads_notes(&self) -> bool {
+        true
+    }
+
     fn assigned<'a>(&'a mut self, partitions: &'a [TopicPartition], feedback: &'a mut Feedback) -> Step<'a> {
         Box::pin(async move {
             for partition in partitions {
@@ -121,6 +131,12 @@ impl Sink for IcebergSink {
                 let id =
                     id.ok_or_else(|| Fault::temporary(format!("the topic of {partition} is unknown")))?;
                 self.lanes.insert(partition.clone(), Lane::new(Input::new(partition, *id)));
+            }
+            // With routes, a note does not tell which tables an earlier task has written.
+            if let Routing::All(tables) = &self.warehouse.rules.routing
+                && feedback.notes.values().any(|note| note.starts_with(NOTE))
+            {
+                self.warehouse.losses.written.extend(tables.iter().cloned());
             }
             self.drafts.values_mut().for_each(|draft| draft.is_stale = true);
             Ok(())
