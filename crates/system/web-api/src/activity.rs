@@ -18,6 +18,8 @@ pub(crate) struct Activity {
     pub(crate) has_unread_body: bool,
     /// Whether the response is a stream that resets its connection unless it is completed.
     pub(crate) resets_unless_complete: bool,
+    /// Whether the request outlasts the end of the input. It is cleared when the response is written.
+    pub(crate) answers_half_closed: bool,
     /// Whether the writer of a stream has failed.
     pub(crate) is_broken: bool,
 }
@@ -30,6 +32,7 @@ impl Activity {
             answered_since: None,
             has_unread_body: false,
             resets_unless_complete: false,
+            answers_half_closed: false,
             is_broken: false,
         }))
     }

@@ -16,7 +16,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::exchange::Peer;
-use crate::settings::Purpose;
+use crate::half_close::HalfClose;
 use crate::socket::Socket;
 
 /// How long the rest of a refused request is read and discarded.
@@ -49,13 +49,18 @@ async fn serve_requests(peer: &Peer, socket: &mut Socket) -> io::Result<()> {
             () = &mut stopping => return Ok(()),
         },
     };
-    let service = service_fn(|request| async move { Ok::<_, Infallible>(peer.exchange(request).await) });
+    let stream = HalfClose::new(stream, peer.activity.clone(), settings.limits.half_closed_time);
+    let service = service_fn(|request: hyper::Request<_>| {
+        let version = request.version();
+        let request = peer.begin(request);
+        async move { Ok::<_, Infallible>(peer.exchange(request, version).await) }
+    });
     let mut served = pin!(
         http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(settings.limits.idle_time)
             .max_buf_size(settings.limits.head_bytes_max)
-            .keep_alive(settings.purpose == Purpose::Api)
+            .keep_alive(!settings.serves_one_request)
             .serve_connection(TokioIo::new(stream), service)
     );
     tokio::select! {

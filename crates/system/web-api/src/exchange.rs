@@ -19,7 +19,7 @@ use crate::browsers::{Browsers, preflight};
 use crate::budget::{Budget, Share};
 use crate::outgoing::Outgoing;
 use crate::refusal::Refusal;
-use crate::request::{Request, is_of_event_source};
+use crate::request::Request;
 use crate::response::{Content, Response};
 use crate::settings::{Purpose, Settings};
 
@@ -35,6 +35,13 @@ pub trait Service: Send + Sync {
     /// Words a refusal if [`Request::is_of_event_source`]. The response can be a stream that ends at once; no limit counts it.
     fn refuse_event_source(&self, refusal: Refusal) -> Response {
         self.refuse(refusal)
+    }
+
+    /// Whether a client that closes its sending side after this request is answered. Such a client looks like one that has gone, so the
+    /// work for both goes on until a write fails, or nothing was sent for [`Limits::half_closed_time`](crate::Limits::half_closed_time).
+    /// This must be false for a request that takes something which is lost without a reader, such as a record of a queue.
+    fn answers_half_closed(&self, _request: &Request) -> bool {
+        false
     }
 
     /// Whether `path` is that of a health probe. It is answered although too many bytes wait for slow readers: its answer is small,
@@ -84,19 +91,26 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
-    pub(crate) async fn exchange(&self, request: hyper::Request<Incoming>) -> hyper::Response<Outgoing> {
+    /// Notes a new request. This cannot wait for [`Self::exchange`], because hyper reads on before it polls that future.
+    pub(crate) fn begin(&self, request: hyper::Request<Incoming>) -> Request {
+        let has_body = !request.body().is_end_stream();
+        let request = self.request(request);
+        let answers_half_closed = self.shared.service.answers_half_closed(&request);
+        let mut activity = self.activity.lock();
+        activity.idle_since = None;
+        activity.awaits_body_since = None;
+        activity.answered_since = None;
+        activity.has_unread_body = has_body;
+        activity.answers_half_closed = answers_half_closed;
+        request
+    }
+
+    pub(crate) async fn exchange(&self, request: Request, version: Version) -> hyper::Response<Outgoing> {
         let shared = &*self.shared;
         // In HTTP/1.0, which proxies often speak, only a reset shows that a part of a stream is missing.
-        let resets = request.version() == Version::HTTP_10 || shared.settings.purpose == Purpose::Pages;
-        {
-            let mut activity = self.activity.lock();
-            activity.idle_since = None;
-            activity.awaits_body_since = None;
-            activity.answered_since = None;
-            activity.has_unread_body = !request.body().is_end_stream();
-        }
-        let is_of_event_source = is_of_event_source(request.method(), request.headers());
-        let (origin, answered) = match shared.browsers.admit(request.headers()) {
+        let resets = version == Version::HTTP_10 || shared.settings.purpose == Purpose::Pages;
+        let is_of_event_source = request.is_of_event_source();
+        let (origin, answered) = match shared.browsers.admit(&request.headers) {
             Ok(origin) => (origin, self.answer(request).await),
             Err(refusal) => (None, Err(refusal)),
         };
@@ -111,8 +125,10 @@ impl Peer {
             Content::Whole(_) => self.activity.lock().answered_since = Some(Instant::now()),
             Content::Stream(_) => self.activity.lock().resets_unless_complete = resets,
         }
-        if turn.is_none() && (self.is_excess || self.activity.lock().has_unread_body) {
-            // After an unread body, hyper may close the connection. The client must not send its next request there.
+        // After an unread body, hyper may close the connection. The client must not send its next request there.
+        let is_last = turn.is_none() && (self.is_excess || self.activity.lock().has_unread_body)
+            || resets && matches!(response.content, Content::Stream(_));
+        if is_last {
             response = response.with_header("connection", "close");
         }
         let body = Outgoing::new(
@@ -124,23 +140,27 @@ impl Peer {
         );
         let mut sent = hyper::Response::new(body);
         (*sent.status_mut(), *sent.headers_mut()) = (response.status, response.headers);
+        if is_last {
+            // Hyper promises keep-alive to a client of HTTP/1.0 that asks for it, unless the response has that version.
+            *sent.version_mut() = version;
+        }
         sent
     }
 
-    async fn answer(&self, request: hyper::Request<Incoming>) -> Result<Response, Refusal> {
+    async fn answer(&self, request: Request) -> Result<Response, Refusal> {
         if self.is_excess {
             return Err(Refusal::Busy("connections"));
         }
         // A response cannot be refused after its request has taken effect, so later requests are.
-        if self.shared.unsent.is_exceeded() && !self.shared.service.is_probe(request.uri().path()) {
+        if self.shared.unsent.is_exceeded() && !self.shared.service.is_probe(request.path()) {
             return Err(Refusal::Busy("bytes in flight"));
         }
         if self.shared.settings.purpose == Purpose::Api
-            && let Some(response) = preflight(request.method(), request.headers())
+            && let Some(response) = preflight(&request.method, &request.headers)
         {
             return Ok(response);
         }
-        let mut answer = caught(|| self.shared.service.clone().answer(self.request(request)))?;
+        let mut answer = caught(|| self.shared.service.clone().answer(request))?;
         poll_fn(|context| match caught(|| answer.as_mut().poll(context)) {
             Ok(polled) => polled.map(Ok),
             Err(refusal) => Poll::Ready(Err(refusal)),

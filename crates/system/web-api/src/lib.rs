@@ -9,7 +9,7 @@
 //! | `binding` | the sockets for a host name |
 //! | `listener` | accepts connections, makes room for new ones, renews certificates, and stops |
 //! | `thread` | a server on a thread of its own |
-//! | `connection`, `socket`, `activity` | one connection, and its time limits |
+//! | `connection`, `socket`, `half_close`, `activity` | one connection, and its time limits |
 //! | `exchange`, `outgoing` | one request on its way to the handler, and the response on its way back |
 //! | `browsers` | the checks of `Origin` and `Host`, and CORS |
 //! | `budget` | what all connections share: bytes in flight, and streams |
@@ -27,6 +27,7 @@ mod budget;
 mod connection;
 mod event;
 mod exchange;
+mod half_close;
 mod limits;
 mod listener;
 mod outgoing;

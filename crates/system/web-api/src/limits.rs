@@ -25,6 +25,9 @@ pub struct Limits {
     pub transfer_time: Duration,
     /// How long a client may take to read a whole response, or the rest of a stream that has ended. Default: 10 minutes.
     pub response_time: Duration,
+    /// How long the application may have nothing to send to a client that has closed its sending side, and may have gone. Default:
+    /// 5 seconds.
+    pub half_closed_time: Duration,
     /// How long running requests may take when the server stops. Default: 5 seconds.
     pub stop_time: Duration,
 }
@@ -41,6 +44,7 @@ impl Default for Limits {
             idle_time: Duration::from_secs(75),
             transfer_time: Duration::from_secs(30),
             response_time: Duration::from_secs(600),
+            half_closed_time: Duration::from_secs(5),
             stop_time: Duration::from_secs(5),
         }
     }

@@ -63,9 +63,14 @@ impl Request {
         accept::choose(&headers, offers).ok_or_else(|| Refusal::NotAcceptable(offers.join(", ")))
     }
 
+    /// Whether the client prefers a response with gzip to a plain one.
+    pub fn prefers_gzip(&self) -> bool {
+        accept::choose(self.header("accept-encoding").as_slice(), &["identity", "gzip"]) == Some("gzip")
+    }
+
     /// Whether the request is a GET that accepts only server-sent events, like that of a browser's EventSource.
     pub fn is_of_event_source(&self) -> bool {
-        is_of_event_source(&self.method, &self.headers)
+        self.method == Method::GET && self.header("accept") == Some("text/event-stream")
     }
 
     /// The credentials, for an application that requires them. They are not verified.
@@ -103,8 +108,4 @@ impl Request {
         }
         body
     }
-}
-
-pub(crate) fn is_of_event_source(method: &Method, headers: &HeaderMap) -> bool {
-    method == Method::GET && headers.get(header::ACCEPT).is_some_and(|types| types == "text/event-stream")
 }

@@ -63,7 +63,10 @@ impl Paths {
         let Some((_, target)) =
             route(method).or_else(|| route(&Method::GET).filter(|_| method == Method::HEAD))
         else {
-            let allowed: Vec<_> = methods.iter().map(|(method, _)| method.as_str()).collect();
+            let mut allowed: Vec<_> = methods.iter().map(|(method, _)| method.as_str()).collect();
+            if route(&Method::GET).is_some() && route(&Method::HEAD).is_none() {
+                allowed.push("HEAD");
+            }
             return Err(Refusal::MethodNotAllowed(allowed.join(", ")));
         };
         let parameters =

@@ -13,6 +13,8 @@ use crate::limits::Limits;
 pub struct Settings {
     /// What is served.
     pub purpose: Purpose,
+    /// Whether a connection is closed after its first response.
+    pub serves_one_request: bool,
     /// `None`: without TLS. The server reads the files of the certificates again when they change.
     pub tls: Option<ServerTls>,
     /// Whether the application requires credentials. If it does not, requests for unknown hosts are refused.
@@ -32,10 +34,10 @@ pub struct Settings {
 /// What a server serves.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Purpose {
-    /// An API for programs. Connections are kept alive, and the server checks `Host` and `Origin`.
+    /// An API for programs. The server checks `Host` and `Origin`.
     #[default]
     Api,
-    /// Pages for browsers and probes. A connection serves one request, and a broken stream resets it. The server has no CORS, and leaves
+    /// Pages for browsers and probes. A broken stream resets its connection. The server has no CORS, and leaves
     /// the checks of `Host` and `Origin` to the application.
     Pages,
 }
@@ -59,7 +61,8 @@ const KEYS: [(&str, Apply); 11] = [
 ];
 
 impl Settings {
-    /// [`Purpose::Pages`], with tighter limits, because pages have few readers and share their process with a node.
+    /// [`Purpose::Pages`], without keep-alive and with tighter limits, because pages have few readers and
+    /// share their process with a node.
     pub fn for_pages() -> Self {
         let limits = Limits {
             in_flight_bytes_max: 16 << 20,
@@ -70,7 +73,7 @@ impl Settings {
             stop_time: Duration::from_secs(1),
             ..Limits::default()
         };
-        Self { purpose: Purpose::Pages, limits, ..Self::default() }
+        Self { purpose: Purpose::Pages, serves_one_request: true, limits, ..Self::default() }
     }
 
     /// Applies the keys of a file, whose values `get` returns. Lists are extended. `has_logins` must already be set.

@@ -1,13 +1,17 @@
 //! The pages by their paths, and the limits of their server.
 
+use std::io::Write;
 use std::sync::Arc;
 use std::time::Duration;
 
-use io::BoxFuture;
+use bytes::Bytes;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use io::{Blocking, BoxFuture};
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
-use web_api::{Method, Refusal, Request, Response, Service, Settings, StatusCode};
+use web_api::{Limits, Method, Refusal, Request, Response, Service, Settings, StatusCode};
 
 use super::health::{self, Health};
 use super::sources::Sources;
@@ -31,8 +35,19 @@ const SCRAPE_TIME_MAX: Duration = Duration::from_secs(30);
 pub(super) fn settings() -> Settings {
     let mut settings = Settings::for_pages();
     settings.limits.head_bytes_max = 16 << 10;
-    settings.limits.idle_time = Duration::from_secs(5);
+    // A connection lasts from one scrape to the next, which is a minute by Prometheus' default.
+    settings.serves_one_request = false;
+    settings.limits.idle_time = Limits::default().idle_time;
+    // Every page is answered within this time.
+    settings.limits.half_closed_time = SCRAPE_TIME_MAX;
     settings
+}
+
+/// How the page `/metrics` is sent.
+#[derive(Clone, Copy)]
+enum Encoding {
+    Plain,
+    Gzip,
 }
 
 /// What the server of a node answers.
@@ -52,11 +67,11 @@ impl Pages {
         Self { health, sources, threads: Handle::current(), scrapes }
     }
 
-    async fn page(&self, path: &str) -> Response {
+    async fn page(&self, path: &str, encoding: Encoding) -> Response {
         let page = match path {
             "/" => Ok(text(StatusCode::OK, LIST)),
             "/livez" => health::liveness(&self.threads).await.map(|()| text(StatusCode::OK, "alive\n")),
-            "/metrics" => self.metrics().await,
+            "/metrics" => self.metrics(encoding).await,
             "/readyz" => {
                 self.health.readiness(self.sources.is_fenced()).map(|()| text(StatusCode::OK, "ready\n"))
             }
@@ -65,24 +80,36 @@ impl Pages {
         page.unwrap_or_else(|reason| text(StatusCode::SERVICE_UNAVAILABLE, &format!("{reason}\n")))
     }
 
-    async fn metrics(&self) -> Result<Response, String> {
+    async fn metrics(&self, encoding: Encoding) -> Result<Response, String> {
         let _turn = self.scrapes.try_acquire().map_err(|_| "too many requests wait for this page")?;
         let parts = timeout(SCRAPE_TIME_MAX, self.sources.clone().page()).await;
         let parts = parts.map_err(|_| "the page was not written in time")?;
-        Ok(Response::in_parts(StatusCode::OK, METRICS, parts))
+        let response = match encoding {
+            Encoding::Plain => Response::in_parts(StatusCode::OK, METRICS, parts),
+            Encoding::Gzip => {
+                let packed = Blocking::Threads.run(move || gzip(parts)).await;
+                Response::new(StatusCode::OK, METRICS, packed).with_header("content-encoding", "gzip")
+            }
+        };
+        Ok(response.with_header("vary", "accept-encoding"))
     }
 }
 
 impl Service for Pages {
     fn answer(self: Arc<Self>, request: Request) -> BoxFuture<'static, Response> {
         Box::pin(async move {
+            let encoding = if request.prefers_gzip() { Encoding::Gzip } else { Encoding::Plain };
             let response = match request.method {
-                Method::GET | Method::HEAD => self.page(request.path()).await,
+                Method::GET | Method::HEAD => self.page(request.path(), encoding).await,
                 _ => Refusal::MethodNotAllowed("GET, HEAD".to_owned())
                     .response(TEXT, "Pages can only be read: use GET.\n"),
             };
             response.with_header("cache-control", "no-store")
         })
+    }
+
+    fn answers_half_closed(&self, _: &Request) -> bool {
+        true
     }
 
     fn is_probe(&self, path: &str) -> bool {
@@ -92,6 +119,14 @@ impl Service for Pages {
     fn refuse(&self, refusal: Refusal) -> Response {
         refusal.response(TEXT, format!("{refusal}\n"))
     }
+}
+
+fn gzip(parts: Vec<Bytes>) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+    for part in parts {
+        encoder.write_all(&part).expect("a vector grows");
+    }
+    encoder.finish().expect("a vector grows")
 }
 
 fn text(status: StatusCode, text: &str) -> Response {
@@ -115,18 +150,19 @@ mod tests {
         let pages = Pages::new(Arc::default(), Arc::new(Sources::new(&config.monitoring)));
         let mut unread = Vec::new();
         for _ in 0..super::super::sources::PAGES_MAX {
-            unread.push(pages.metrics().await.unwrap());
+            unread.push(pages.metrics(Encoding::Plain).await.unwrap());
         }
-        let mut waiting: Vec<_> = (0..64).map(|_| Box::pin(pages.page("/metrics"))).collect();
+        let mut waiting: Vec<_> =
+            (0..64).map(|_| Box::pin(pages.page("/metrics", Encoding::Plain))).collect();
         for scrape in &mut waiting {
             assert!(scrape.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
         }
-        assert!(pages.metrics().await.is_err_and(|reason| reason.contains("too many")));
-        assert_eq!(pages.page("/livez").await.status, StatusCode::OK);
+        assert!(pages.metrics(Encoding::Plain).await.is_err_and(|reason| reason.contains("too many")));
+        assert_eq!(pages.page("/livez", Encoding::Plain).await.status, StatusCode::OK);
         for scrape in waiting {
             assert_eq!(scrape.await.status, StatusCode::SERVICE_UNAVAILABLE);
         }
         drop(unread);
-        assert_eq!(pages.page("/metrics").await.status, StatusCode::OK);
+        assert_eq!(pages.page("/metrics", Encoding::Plain).await.status, StatusCode::OK);
     }
 }

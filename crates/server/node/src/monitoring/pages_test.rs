@@ -1,7 +1,7 @@
 //! The pages of a node that serves clients.
 
 use std::io::{Read, Write};
-use std::net::TcpStream;
+use std::net::{Shutdown, TcpStream};
 
 use broker::record_times;
 use config::NodeConfig;
@@ -49,17 +49,23 @@ pub(super) async fn page(node: &ServedNode, path: &str) -> (String, String) {
     ask(node, "GET", path).await
 }
 
-async fn ask(node: &ServedNode, method: &str, path: &str) -> (String, String) {
+/// Sends requests as `nc -N` does, and returns all that is answered.
+async fn send(node: &ServedNode, requests: String) -> Vec<u8> {
     let address = node.monitoring_address().expect("the pages are served").to_owned();
-    let request = format!("{method} {path} HTTP/1.1\r\nHost: any.example\r\n\r\n");
     let asked = Blocking::Threads.run(move || {
         let mut stream = TcpStream::connect(address).expect("it listens");
-        stream.write_all(request.as_bytes()).expect("taken");
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).expect("text");
-        answer
+        stream.write_all(requests.as_bytes()).expect("taken");
+        stream.shutdown(Shutdown::Write).expect("it is connected");
+        let mut answers = Vec::new();
+        stream.read_to_end(&mut answers).expect("an orderly end");
+        answers
     });
-    let answer = asked.await;
+    asked.await
+}
+
+async fn ask(node: &ServedNode, method: &str, path: &str) -> (String, String) {
+    let request = format!("{method} {path} HTTP/1.1\r\nHost: any.example\r\n\r\n");
+    let answer = String::from_utf8(send(node, request).await).expect("text");
     let (head, body) = answer.split_once("\r\n\r\n").expect("a body");
     (head.lines().next().unwrap_or_default().to_owned(), body.to_owned())
 }
@@ -73,6 +79,22 @@ async fn a_node_tells_that_it_lives_and_is_ready_and_what_it_measures() {
     assert_eq!(status, "HTTP/1.1 200 OK");
     let connections = "kafka_server_socket_server_metrics_connection_count{listener=\"PLAINTEXT\"} 0\n";
     assert!(metrics.contains(connections), "{metrics}");
+    node.stop(std::time::Duration::ZERO).await.expect("it stops cleanly");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_connection_serves_several_scrapes_with_gzip_for_those_that_ask() {
+    const SERIES: &str = "\nkafka_controller_kafkacontroller_activecontrollercount 1\n";
+    let node = start(&[]).await;
+    let scrape = |encodings| format!("GET /metrics HTTP/1.1\r\nAccept-Encoding: {encodings}\r\n\r\n");
+    let answers = send(&node, scrape("br, gzip;q=0") + &scrape("deflate, gzip")).await;
+    let magic = answers.windows(2).position(|bytes| bytes == [0x1f, 0x8b]).expect("a body with gzip");
+    let text = String::from_utf8_lossy(&answers[..magic]);
+    let (plain, head) = text.rsplit_once("HTTP/1.1 200").expect("a status");
+    assert!(plain.contains(SERIES) && !plain.contains("content-encoding"), "{plain}");
+    assert!(head.contains("content-encoding: gzip\r\n"), "{head}");
+    let unpacked = std::io::read_to_string(flate2::read::GzDecoder::new(&answers[magic..])).expect("gzip");
+    assert!(unpacked.contains(SERIES), "{unpacked}");
     node.stop(std::time::Duration::ZERO).await.expect("it stops cleanly");
 }
 

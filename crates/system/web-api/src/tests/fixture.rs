@@ -62,6 +62,10 @@ impl Service for App {
         Box::pin(async move { self.route(request).await.unwrap_or_else(|refusal| self.refuse(refusal)) })
     }
 
+    fn answers_half_closed(&self, request: &Request) -> bool {
+        request.uri.query() == Some("half")
+    }
+
     fn is_probe(&self, path: &str) -> bool {
         path == "/greet/probe"
     }

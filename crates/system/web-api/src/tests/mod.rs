@@ -2,6 +2,7 @@
 
 mod clients;
 mod fixture;
+mod half_close;
 mod limits;
 mod pages;
 mod requests;

@@ -6,10 +6,10 @@ use std::time::Duration;
 use io::Blocking;
 
 use super::fixture::{App, LAST_CHUNK, Server, Wire, check, head};
-use crate::{Limits, Purpose, ServerThread, Settings};
+use crate::{Limits, ServerThread, Settings};
 
 fn pages(limits: Limits) -> Server {
-    Server::start(Settings { purpose: Purpose::Pages, limits, ..Settings::default() })
+    Server::start(Settings { limits, ..Settings::for_pages() })
 }
 
 #[tokio::test]

@@ -26,7 +26,8 @@ async fn the_application_words_the_refusals() {
     let server = Server::start(Settings::default());
     for (line, header, status, part) in [
         ("GET /greet/", "a: b", 404, "nothing"),
-        ("GET /length", "a: b", 405, "allow: POST, PUT"),
+        ("GET /length", "a: b", 405, "allow: POST, PUT\r\n"),
+        ("PUT /user", "a: b", 405, "allow: GET, HEAD\r\n"),
         ("GET /greet/%ff", "a: b", 400, "UTF-8"),
         ("GET /greet/a?end=%ff", "a: b", 400, "UTF-8"),
         ("GET /greet/a", "accept: image/png", 406, "text/plain"),
@@ -91,4 +92,16 @@ async fn a_stream_that_outlasts_the_stop_is_cut_off() {
     server.app.stop.notify_one();
     server.task.await.unwrap().unwrap();
     assert!(wire.rest().await.is_err());
+}
+
+#[tokio::test]
+async fn http_1_0_is_kept_alive_only_after_a_response_with_a_length() {
+    let server = Server::start(Settings::default());
+    let request = |path| format!("GET {path} HTTP/1.0\r\nconnection: keep-alive\r\n\r\n");
+    let mut wire = server.open(&request("/greet/a")).await;
+    let whole = wire.until("hello a").await;
+    assert!(whole.contains("keep-alive") && whole.contains("content-length: 7"), "{whole}");
+    wire.send(&request("/stream/complete")).await;
+    let stream = wire.rest().await.unwrap();
+    assert!(!stream.contains("keep-alive") && stream.ends_with("part"), "{stream}");
 }
