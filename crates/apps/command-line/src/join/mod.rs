@@ -3,6 +3,7 @@
 //! The settings from the cluster are saved in the directory as `server.properties`, which Apache Kafka can read, too. Every later
 //! start with this directory reads them. A later start with the same `--join` does not contact the cluster again.
 
+mod claim;
 mod cluster_facts;
 mod peer_settings;
 mod place;
@@ -103,9 +104,14 @@ fn choose_id(address: &str, arguments: &StartArguments) -> Result<(ClusterFacts,
     let overrides = overrides(arguments)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| Failure::runtime("threads", error))?;
-    let facts = connection::block_on(&runtime, ask_patiently(address, arguments.replace, &overrides))?;
-    let node_id = facts.id_for(overrides.get("node.id"), arguments.replace)?;
-    Ok((facts, node_id))
+    let mut facts = connection::block_on(&runtime, ask_patiently(address, arguments.replace, &overrides))?;
+    loop {
+        let node_id = facts.id_for(overrides.get("node.id"), arguments.replace)?;
+        if arguments.replace.is_some() || claim::claim(&facts, node_id) {
+            return Ok((facts, node_id));
+        }
+        facts.other_ids.insert(node_id);
+    }
 }
 
 /// Asks the cluster. Its first node may be starting at this moment, too.

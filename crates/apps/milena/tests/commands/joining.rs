@@ -59,16 +59,18 @@ fn a_cluster_of_three_loses_a_broker_and_no_record() {
 }
 
 #[test]
-fn two_brokers_that_join_at_the_same_time_get_ids_of_their_own() {
+fn brokers_that_join_at_the_same_time_get_ids_of_their_own() {
     let first = Node::start();
     let others = std::thread::scope(|scope| {
-        let joining = [(); 2].map(|()| scope.spawn(|| first.joined_by_another()));
+        let joining = [(); 4].map(|()| scope.spawn(|| first.joined_by_another()));
         joining.map(|joined| joined.join().expect("it joins"))
     });
     let nodes = first.answer(&["node", "list"]);
     let ids: Vec<_> = nodes.as_array().into_iter().flatten().map(|node| node["name"].clone()).collect();
-    assert_eq!(ids, [1, 2, 3]);
-    drop(others);
+    assert_eq!(ids, [1, 2, 3, 4, 5]);
+    for log in others.iter().map(|other| &other.start_log).filter(|_| cfg!(target_os = "linux")) {
+        assert!(log.contains("joins the cluster") && !log.contains("with the same id"), "{log}");
+    }
 }
 
 #[test]
