@@ -172,3 +172,30 @@ fn a_setting_without_effect_is_refused() {
     let error = Registry::with_settings(&[("auto.register.schemas", "false")]).unwrap_err();
     assert!(error.to_string().starts_with("auto.register.schemas:"), "{error}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_table_without_its_own_changelog_registers_nothing_for_its_input() -> Outcome {
+    let fixture = cluster().await?;
+    let (socket, url) = reserve()?;
+    serve(&fixture, socket)?;
+    let registry = Registry::new(&url)?;
+    fixture.connect(writer(registry.avro(AVRO)), "one")?.run_to_end().in_time().await?;
+    // The subject of the input would refuse this schema. `latest` still finds that subject.
+    for (directory, codec) in [
+        ("one", registry.json_schema(JSON)),
+        ("two", registry.json_schema(JSON)),
+        ("three", registry.latest()),
+    ] {
+        let app = Builder::new("app");
+        let _ = app.table(
+            Store::new("rows").source_as_changelog(),
+            Topic::<String, Order>::with_codecs("orders", Text, codec),
+        );
+        fixture.connect(app, directory)?.run_to_end().in_time().await?;
+    }
+    assert_eq!(
+        RegistryClient::new(&url)?.subjects(Deleted::Hidden).await?,
+        ["app-rows-changelog-value", "orders-value"]
+    );
+    Ok(())
+}

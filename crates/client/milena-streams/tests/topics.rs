@@ -141,6 +141,24 @@ async fn a_changelog_that_is_created_again_stops_a_running_instance() -> Outcome
     Ok(())
 }
 
+#[tokio::test]
+async fn no_store_is_rebuilt_from_a_changelog_that_has_lost_rows() -> Outcome {
+    let fixture = Fixture::new().await?;
+    // A topic that is made by hand has cleanup.policy=delete.
+    fixture.create("app-counts-changelog", 1).await?;
+    fixture.create("in-one", 1).await?;
+    fixture.send("in-one", &["a"]).await?;
+    let counting = |directory| fixture.join("classic", counts_by_pattern(), directory);
+    counting("one")?.run_to_end().in_time().await?;
+    fixture.admin.delete_records(&[(TopicPartition::new("app-counts-changelog", 0), None)].into()).await?;
+    fixture.send("in-one", &["a"]).await?;
+    let error = counting("empty")?.run_to_end().in_time().await.unwrap_err();
+    assert!(error.to_string().contains("has lost the rows before offset 1"), "{error}");
+    counting("empty")?.set("allow.recreated.topics", true).run_to_end().in_time().await?;
+    assert_eq!(fixture.values().await?, "1 1");
+    Ok(())
+}
+
 fn counts_by_pattern() -> Builder {
     let app = Builder::new("app");
     let counts = app.stream_matching::<String, String>("in-.*").group_by_key().count("counts");

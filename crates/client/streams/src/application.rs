@@ -55,7 +55,7 @@ impl Application {
     /// | `max.task.idle.ms` | 0 | how long a task waits for an empty input without lag; with −1, not even for one with lag |
     /// | `task.timeout.ms` | 300,000 | how long a worker may fail again and again before the instance stops |
     /// | `repartition.purge.interval.ms` | 30,000 | how often processed records of repartition topics are deleted |
-    /// | `allow.recreated.topics` | false | whether tasks continue at their offsets although an input or a changelog was created again. Kafka has no such key |
+    /// | `allow.recreated.topics` | false | whether tasks continue at their offsets although an input or a changelog was created again, or a changelog has lost rows. Kafka has no such key |
     /// | `replication.factor` | −1: that of the brokers | for internal topics |
     /// | `topic.*` | | further settings of internal topics; those of a store come first |
     /// | `application.server` | | this instance's `host:port`, for [`Instance::locate`] |

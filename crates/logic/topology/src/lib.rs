@@ -23,6 +23,7 @@ mod calls;
 mod codec;
 mod engine;
 mod error;
+mod from_name;
 mod global;
 mod graph;
 mod join;
@@ -85,6 +86,6 @@ pub mod runtime {
         VALUE_BYTES_MAX, Visit, Write,
     };
     pub use crate::task::{
-        Batch, Buffered, GlobalTask, InputOffset, Progress, Stamp, Task, Wait, has_open_calls,
+        Batch, Buffered, GlobalTask, InputOffset, Progress, Stamp, Task, Unreadable, Wait, has_open_calls,
     };
 }

@@ -43,6 +43,18 @@ impl Query {
     }
 }
 
+impl From<String> for Query {
+    fn from(store: String) -> Self {
+        store.as_str().into()
+    }
+}
+
+impl From<&String> for Query {
+    fn from(store: &String) -> Self {
+        store.as_str().into()
+    }
+}
+
 impl From<&str> for Query {
     fn from(store: &str) -> Self {
         Self::of(store)

@@ -9,10 +9,10 @@ use topology::runtime::{Batch, Checkpoint, Restorer, TaskId};
 use types::{ColdCollect, Offset, TopicPartition};
 
 use super::source::SourceCopy;
-use super::{Limits, Restored};
+use super::{Limits, Restored, retention};
 use crate::cluster;
 use crate::error::{Fault, StreamsError};
-use crate::fetched::Fetched;
+use crate::fetched::{Fetched, corrupt};
 use crate::rules::contact::Contact;
 use crate::shared::Shared;
 use crate::state::{Freshness, Lease};
@@ -63,6 +63,9 @@ impl StateCopy {
                 position = None;
             }
             if position.is_none() {
+                if source.is_none() {
+                    retention::check(shared, changelog, &partition, extent.start).await?;
+                }
                 if let Some(checkpoint) = saved.take() {
                     tracing::warn!(%partition, ?checkpoint, ?extent, "the store does not fit its changelog, and is rebuilt");
                 }
@@ -106,7 +109,14 @@ impl StateCopy {
         }
         let (mut fetched, mut count) = (Fetched::new(records), 0);
         let mut taken = fetched.end();
-        while let Some((offset, mut record)) = fetched.read()? {
+        while let Some(item) = fetched.read()? {
+            let (offset, mut record) = match item {
+                Ok(read) => read,
+                Err(records) if store.source.as_mut().is_some_and(|it| it.passes_over(records.first)) => {
+                    continue;
+                }
+                Err(records) => return Err(corrupt(&partition, &records).into()),
+            };
             let failed = |cause| StreamsError::Restore {
                 partition: partition.clone(),
                 offset,

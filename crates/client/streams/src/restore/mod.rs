@@ -4,6 +4,7 @@
 
 mod copy;
 mod reader;
+mod retention;
 mod source;
 
 use std::collections::BTreeMap;
@@ -56,6 +57,13 @@ impl Restored {
     /// The changelogs with their ids, by name.
     pub fn topics(&self) -> impl Iterator<Item = (TopicName, Uuid)> {
         self.checkpoints.iter().map(|(changelog, at)| (changelog.topic.clone(), at.topic_id))
+    }
+
+    /// Whether anything was ever written to the task's partition of this changelog.
+    pub fn has_records_of(&self, changelog: &TopicName) -> bool {
+        self.checkpoints
+            .iter()
+            .any(|(partition, at)| partition.topic == *changelog && at.next_offset > Offset(0))
     }
 
     /// The task has committed the records of a changelog before `end`. Returns the new checkpoint.

@@ -37,6 +37,11 @@ impl SourceCopy {
         }
     }
 
+    /// Whether the restore can continue without a record that cannot be unpacked. From the limit on, the task decides.
+    pub fn passes_over(&mut self, offset: Offset) -> bool {
+        offset >= self.limit || self.rows.skip_unreadable()
+    }
+
     /// Ends a fetch that reaches to `end`, of which all before `taken` is applied. Returns where the store continues.
     pub fn end_fetch(
         &mut self,

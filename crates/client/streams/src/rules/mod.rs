@@ -10,6 +10,7 @@ pub(crate) mod holding;
 pub(crate) mod layout;
 pub(crate) mod lifecycle;
 pub(crate) mod patience;
+pub(crate) mod placement;
 pub(crate) mod positions;
 pub(crate) mod refusals;
 pub(crate) mod topics;

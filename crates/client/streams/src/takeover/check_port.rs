@@ -13,7 +13,7 @@ use super::Takeover;
 use super::ranges::{RangeReader, Ranges};
 use crate::application::Application;
 use crate::error::StreamsError;
-use crate::fetched::Fetched;
+use crate::fetched::{Fetched, corrupt};
 
 /// The length of a sample of a partition.
 const SAMPLE_OFFSETS: i64 = 500;
@@ -132,7 +132,8 @@ impl Tally {
         records: PartitionRecords,
     ) -> Result<Self, ClientError> {
         let (at, mut fetched) = (records.partition.clone(), Fetched::new(records));
-        while let Some((offset, record)) = fetched.read()? {
+        while let Some(item) = fetched.read()? {
+            let (offset, record) = item.map_err(|records| corrupt(&at, &records))?;
             self.records += 1;
             let Some(mut finding) = examine(topology, &at, partitions, &record) else { continue };
             if let Some((_, count)) = self.findings.iter_mut().find(|(first, _)| first.kind == finding.kind) {

@@ -9,6 +9,7 @@ use topology::runtime::{Buffered, InputOffset, MemoryKeyspace, Output, Task, Tas
 use types::{Offset, TopicPartition, Uuid};
 
 use super::continuity::Continuity;
+use super::copartition::placement_of;
 use super::opening::Opened;
 use crate::error::Fault;
 use crate::metrics::{TaskMetrics, Waiting};
@@ -16,6 +17,7 @@ use crate::restore::Restored;
 use crate::rules::bounded::PartitionOffsets;
 use crate::rules::contact::Contact;
 use crate::rules::lifecycle::Role;
+use crate::rules::placement::Placement;
 use crate::rules::turn;
 use crate::shared::{RETRY, Shared, TICK, inner_topics, pause_until};
 
@@ -47,6 +49,8 @@ pub(super) struct Input {
     pub end: Offset,
     pub lag: Option<i64>,
     pub is_paused: bool,
+    /// `None` unless the topic has several partitions, and is joined with another.
+    pub placement: Option<Placement>,
 }
 
 impl Active {
@@ -62,6 +66,12 @@ impl Active {
             Some(error) if !shared.settings.allows_recreated_topics => return Err(error.clone().into()),
             Some(_) => tracing::warn!(task = %id, "the task continues with a topic that was created again"),
             None => {}
+        }
+        let has_rows =
+            |state: &Restored| continuity.changelogs.iter().any(|(name, _)| state.has_records_of(name));
+        // A crash before the first commit looks like a deleted group, so the task does not stop.
+        if starts.iter().all(|start| start.committed.is_none()) && state.as_ref().is_some_and(has_rows) {
+            tracing::warn!(task = %id, group = shared.application(), "the task has state but no offsets, so records may count twice");
         }
         let keyspace = match &state {
             Some(state) => state.lease.keyspace(),
@@ -83,6 +93,7 @@ impl Active {
             if let Err(error) = task.resume(index, start.offset, &start.metadata) {
                 tracing::warn!(%error, "the task continues without its stream time");
             }
+            let placement = placement_of(shared, id, &partition);
             inputs.push(Input {
                 index,
                 partition,
@@ -91,6 +102,7 @@ impl Active {
                 end,
                 lag: None,
                 is_paused: false,
+                placement,
             });
         }
         if let Some(state) = &state {

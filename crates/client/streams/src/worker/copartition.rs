@@ -1,12 +1,18 @@
-//! Checks the numbers of partitions that a join needs, but that the coordinator of a streams group is not told about.
+//! Checks that equal keys of joined topics meet in one task.
 
+use std::ops::ControlFlow;
+
+use client::consumer::PartitionRecords;
 use topology::Subtopology;
-use types::TopicName;
+use topology::runtime::TaskId;
+use types::{TopicName, TopicPartition};
 
 use crate::cluster;
 use crate::error::{Fault, StreamsError};
+use crate::rules::placement::Placement;
 use crate::shared::Shared;
 
+/// Checks the numbers of partitions that a join needs, but that the coordinator of a streams group is not told about.
 pub(super) async fn check(shared: &Shared, part: &Subtopology) -> Result<(), Fault> {
     // `rules::layout` checks those of a classic group.
     for group in part.copartition_groups.iter().filter(|_| shared.settings.classic.is_none()) {
@@ -29,4 +35,24 @@ pub(super) async fn check(shared: &Shared, part: &Subtopology) -> Result<(), Fau
         }
     }
     Ok(())
+}
+
+/// What examines the keys of an input; `None` if their places cannot matter.
+pub(super) fn placement_of(shared: &Shared, id: TaskId, input: &TopicPartition) -> Option<Placement> {
+    let group = shared.subtopology(id).copartition_groups.iter().position(|it| it.contains(&input.topic))?;
+    let partitions = shared.topics.current().get(&input.topic)?.partitions;
+    (partitions > 1).then(|| Placement::new(group, input.partition, partitions))
+}
+
+/// Shows keys to a placement that wants them. Returns whether they have decided it.
+pub(super) fn sample(placement: &mut Placement, records: &PartitionRecords) -> bool {
+    if !placement.wants_keys() {
+        return false;
+    }
+    // The task reports records that cannot be read.
+    let _ = records.for_each(|record| {
+        placement.see(record.key);
+        if placement.wants_keys() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    });
+    placement.is_default.is_some()
 }

@@ -12,8 +12,9 @@ use client::{ClientError, NetworkClient};
 use topology::runtime::TaskId;
 use types::TopicPartition;
 
-use super::active::Active;
+use super::active::{Active, Input};
 use super::bell::at_once;
+use super::copartition::sample;
 use crate::fetched::Fetched;
 use crate::metrics::thread_name;
 use crate::rules::budget::Budget;
@@ -112,8 +113,24 @@ impl Inputs {
         if bytes < self.budget.fetch / 5 {
             records.detach();
         }
+        if inputs[place].placement.as_mut().is_some_and(|placement| sample(placement, &records)) {
+            compare_placements(&inputs[place], inputs);
+        }
         inputs[place].fetched = records.next_position;
         task.push(inputs[place].index, Box::new(Fetched::new(records)));
         bytes
+    }
+}
+
+/// Warns if only one of two joined topics has Java's partitioner. Two others may well be equal.
+fn compare_placements(decided: &Input, inputs: &[Input]) {
+    let verdict = |input: &Input| input.placement.as_ref().and_then(|it| Some((it.group, it.is_default?)));
+    let Some((group, is_default)) = verdict(decided) else { return };
+    if let Some(partner) = inputs.iter().find(|input| verdict(input) == Some((group, !is_default))) {
+        let misplaced = if is_default { partner } else { decided };
+        tracing::warn!(
+            partition = %misplaced.partition,
+            "the topic has another partitioner than one that it is joined with, so results are missing; `repartition` it"
+        );
     }
 }

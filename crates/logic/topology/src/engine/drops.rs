@@ -44,7 +44,7 @@ impl fmt::Display for Dropped<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.reason {
             DropReason::Failed(_) => return self.error.map_or(Ok(()), |error| write!(f, "{error}")),
-            DropReason::NullKey => write!(f, "the key is null"),
+            DropReason::NullKey => write!(f, "the key, or the foreign key of a join, is null"),
             DropReason::NullValue => write!(f, "the value is null"),
             DropReason::NegativeTime => write!(f, "the time is negative"),
             DropReason::Outdated => write!(f, "the row has a newer version"),

@@ -88,7 +88,7 @@ pub(crate) struct Shared {
     pub drops_reported_ms: BTreeMap<DropReason, i64>,
     /// Whether the policy for producing errors lets the task continue without a row that a store cannot take.
     pub skips_refused_rows: bool,
-    /// The same for the policy for panics.
+    /// Whether the policy for panics lets the task continue after code of the application has panicked.
     pub skips_panics: bool,
     /// Whether writes are within [`Context::is_taken`].
     pub is_tentative: bool,

@@ -53,6 +53,13 @@ impl SourceRows {
         }
     }
 
+    /// Counts a record that cannot be unpacked as skipped. Returns `false` if the policy is to stop.
+    pub fn skip_unreadable(&mut self) -> bool {
+        let skips = self.skips.contains(&Stage::Decoding);
+        self.skipped += u64::from(skips);
+        skips
+    }
+
     /// The number of skipped records since the last call. They get no second dead letter.
     pub fn take_skipped(&mut self) -> u64 {
         std::mem::take(&mut self.skipped)

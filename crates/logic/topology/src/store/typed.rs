@@ -159,8 +159,11 @@ impl StoreNode {
         part: Part,
         call: impl FnOnce(&mut Place<'_>) -> Result<T, CodecError>,
     ) -> Result<T, StateError> {
-        call(&mut Place::new(&self.topic.topic, part, &mut Headers::default()))
-            .map_err(|cause| self.codec_error(cause))
+        call(&mut Place {
+            own_topic: &self.own_topic,
+            ..Place::new(&self.topic.topic, part, &mut Headers::default())
+        })
+        .map_err(|cause| self.codec_error(cause))
     }
 
     pub fn codec_error(&self, cause: CodecError) -> StateError {

@@ -14,6 +14,11 @@ use crate::graph::{GLOBAL, Global};
 use crate::state::{Checkpoint, KeyValueLayout, Keyspace, Local, Restorer};
 use crate::topology::Topology;
 
+/// More uncommitted rows are committed in the middle of a batch, which can unpack to any size.
+const BUFFERED_BYTES_MAX: usize = 16 << 20;
+/// The number of records between two looks at that limit.
+const TURN_RECORDS: usize = 4;
+
 /// The only writer of a global store. It stays on the thread that has made it.
 ///
 /// A runtime reads each partition from its [`position`](Self::position), and repeats [`process`](Self::process) and
@@ -60,7 +65,7 @@ impl GlobalTask {
         Ok(self.saved(partition)?.map(|(offset, _)| offset))
     }
 
-    /// Processes a whole batch. After an error, drop the task.
+    /// Processes a whole batch, and commits parts of a large one. After an error, drop the task.
     pub fn process(
         &mut self,
         output: &mut dyn Output,
@@ -75,17 +80,34 @@ impl GlobalTask {
         self.task.push(0, batch);
         let mut attempts = 0_u32;
         loop {
-            let progress = self.task.process(output, now_ms, usize::MAX)?;
-            let Some(Wait::Codec(_)) = progress.wait else { break };
+            let progress = self.task.process(output, now_ms, TURN_RECORDS)?;
+            if self.buffered_bytes() > BUFFERED_BYTES_MAX
+                && let Some(next) = self.task.operators.inputs[0].position
+            {
+                self.note_position(partition, next);
+                self.commit()?;
+            }
+            match progress.wait {
+                None => {
+                    attempts = 0;
+                    continue;
+                }
+                Some(Wait::Codec(_)) => {}
+                Some(_) => break,
+            }
             attempts = if progress.records > 0 { 1 } else { attempts.saturating_add(1) };
             let reason = self.task.codec_reason(0).to_owned();
             if !output.wait_for_codec(attempts, &reason) {
                 self.task.shared.failure = Some(TaskError::new(Stage::Decoding, CodecError::Wait(reason)));
             }
         }
-        let time = self.task.operators.inputs[0].time;
-        self.positions.local.put(&partition.0.to_be_bytes(), &[&end.0.to_be_bytes(), &time.to_be_bytes()]);
+        self.note_position(partition, end);
         Ok(())
+    }
+
+    fn note_position(&mut self, partition: PartitionIndex, next: Offset) {
+        let time = self.task.operators.inputs[0].time;
+        self.positions.local.put(&partition.0.to_be_bytes(), &[&next.0.to_be_bytes(), &time.to_be_bytes()]);
     }
 
     /// Runs the punctuations by the wall clock that are due.

@@ -14,7 +14,7 @@ use crate::record::{OwnedRecord, RawRecord};
 
 /// Fetched records of one partition, which a task reads in place.
 pub trait Batch {
-    /// The next record with its offset. An error stops the task.
+    /// The next record with its offset. An error stops the task, unless it is [`Unreadable`].
     fn next(&mut self) -> Result<Option<(Offset, RawRecord<'_>)>, BoxError>;
 
     /// The offset at which reading continues after the whole batch, including transaction markers.
@@ -22,6 +22,18 @@ pub trait Batch {
 
     /// The memory that the batch holds.
     fn bytes(&self) -> usize;
+}
+
+/// Records that a [`Batch`] cannot unpack, and behind which it continues. They follow the policy for decoding errors.
+#[derive(Debug, thiserror::Error)]
+#[error("the offsets {first} to {last} cannot be unpacked: {reason}")]
+pub struct Unreadable {
+    /// The first offset that is passed over.
+    pub first: Offset,
+    /// The last offset that is passed over.
+    pub last: Offset,
+    /// The limit or the damage.
+    pub reason: String,
 }
 
 /// Why a task processes no more records for now. The numbers are indexes of inputs.
@@ -126,9 +138,13 @@ impl Input {
             let undecoded = self.undecoded.take();
             let next = match &undecoded {
                 Some((offset, record)) => Some((*offset, record.into())),
-                None => batch
-                    .next()
-                    .map_err(|error| cx.with(Current::default(), |cx| cx.halt(Stage::Reading, error)))?,
+                None => match batch.next() {
+                    Ok(next) => next,
+                    Err(error) => {
+                        self.pass_over(cx, error)?;
+                        continue;
+                    }
+                },
             };
             let Some((offset, mut record)) = next.filter(|(offset, _)| *offset < self.end) else {
                 let end = batch.end();
@@ -170,6 +186,22 @@ impl Input {
             cx.task.needs_commit = true;
         }
         Ok(None)
+    }
+
+    /// Applies the policy to records that are [`Unreadable`]. Any other error of a batch stops the task.
+    #[cold]
+    fn pass_over(&mut self, cx: &mut Context<'_>, error: BoxError) -> Flow {
+        let Some(&Unreadable { first, last, .. }) = error.downcast_ref() else {
+            return Err(cx.with(Current::default(), |cx| cx.halt(Stage::Reading, error)));
+        };
+        if first < self.end {
+            let origin =
+                Origin { topic: self.topic.clone(), partition: self.partition.partition, offset: first };
+            cx.task.current = Current { origin: Some(origin), ..Current::at(cx.now_ms) };
+            cx.fail(Stage::Decoding, None, error)?;
+            cx.task.needs_commit |= self.move_to(last.plus(1));
+        }
+        Ok(())
     }
 
     pub fn process_head(&mut self, cx: &mut Context<'_>) -> Flow {

@@ -19,7 +19,7 @@ pub(crate) use calls::{LAST_FINISHED, LAST_SAVED};
 pub use commit::{Buffered, InputOffset};
 pub use global::GlobalTask;
 use input::Input;
-pub use input::{Batch, Wait};
+pub use input::{Batch, Unreadable, Wait};
 pub use metadata::Stamp;
 pub use process::Progress;
 use types::{Offset, TopicPartition};
