@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use client::admin::{Admin, OffsetSpec, PartitionDescription, TopicDescription};
 use client::consumer::IsolationLevel;
-use types::{ColdCollect, Offset, TopicPartition};
+use types::{ColdCollect, LeaderEpoch, Offset, TopicPartition};
 
 use crate::call::Call;
 use crate::error::{ApiError, Code, Result, only};
@@ -40,27 +40,32 @@ pub(crate) async fn bounds(call: &Call) -> Result<(TopicPartition, [Option<Offse
     let asked = [TopicPartition::new(call.topic(), partition(call).await?.index)];
     let mut bounds = [None; 2];
     for (bound, spec) in bounds.iter_mut().zip([OffsetSpec::Earliest, OffsetSpec::Latest]) {
-        *bound =
-            offsets(call.admin(), &asked, spec, IsolationLevel::ReadUncommitted).await?.into_values().next();
+        *bound = offsets(call.admin(), &asked, spec, IsolationLevel::ReadUncommitted)
+            .await?
+            .into_values()
+            .next()
+            .map(|(offset, _)| offset);
     }
     let [partition] = asked;
     Ok((partition, bounds))
 }
 
-/// One offset of each partition. Only a search by time omits partitions: those without such a record.
+/// One offset of each partition, with its leader epoch. Only a search by time omits partitions: those without such a record.
 #[io::boxed]
 pub(crate) async fn offsets(
     admin: &Admin,
     partitions: &[TopicPartition],
     spec: OffsetSpec,
     isolation: IsolationLevel,
-) -> Result<BTreeMap<TopicPartition, Offset>> {
+) -> Result<BTreeMap<TopicPartition, (Offset, LeaderEpoch)>> {
     let queries = partitions.iter().map(|partition| (partition.clone(), spec)).cold_collect();
     let mut listed = admin.list_offsets(&queries, isolation).await?;
     let mut offsets = BTreeMap::new();
     for partition in queries.into_keys() {
-        match listed.remove(&partition).transpose()?.and_then(|listed| listed.offset) {
-            Some(offset) => drop(offsets.insert(partition, offset)),
+        match listed.remove(&partition).transpose()?.and_then(|it| Some((it.offset?, it.leader_epoch))) {
+            Some((offset, epoch)) => {
+                offsets.insert(partition, (offset, epoch.unwrap_or(LeaderEpoch::NONE)));
+            }
             None if matches!(spec, OffsetSpec::Timestamp(_)) => {}
             None => return Err(Code::Retriable.because(format!("the leader of {partition} tells no offset"))),
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::consumer::{Consumer, IsolationLevel, OffsetReset, PartitionRecords};
 use client::{AutoCreate, ClientError, ErrorCode, NetworkClient, TopicMetadata};
 use tokio::time::{Instant, timeout};
-use types::TopicPartition;
+use types::{LeaderEpoch, TopicPartition};
 
 use super::cursor::Cursor;
 use crate::user::User;
@@ -22,7 +22,8 @@ const FETCH_BYTES_MAX: i32 = 1 << 20;
 
 #[derive(Clone)]
 pub(super) enum Fetched {
-    Records(PartitionRecords),
+    /// With the leader epoch of their last batch.
+    Records(PartitionRecords, LeaderEpoch),
     Quiet,
     /// The topic has another id or more partitions. The fetcher is of no further use.
     Changed(Arc<TopicMetadata>),
@@ -57,7 +58,12 @@ impl Fetcher {
         );
         let positions =
             cursor.next.iter().map(|(index, at)| (TopicPartition::new(topic.name.clone(), *index), *at));
-        consumer.assign_at(positions).expect("a new consumer has no subscription");
+        consumer
+            .assign_at(positions.clone().map(|(partition, at)| (partition, at.offset)))
+            .expect("a new consumer has no subscription");
+        for (partition, at) in positions.filter(|(_, at)| at.epoch != LeaderEpoch::NONE) {
+            consumer.seek_in_epoch(&partition, at.offset, at.epoch).expect("the partition is assigned");
+        }
         let now = Instant::now();
         Self { consumer: Some(consumer), client, topic, checked_at: now, created_at: now, is_quiet: false }
     }
@@ -85,7 +91,8 @@ impl Fetcher {
         if let Some(error) = self.refresh().await {
             return Fetched::Failed(error);
         }
-        let polled = timeout(QUIET_TIME, self.consumer.as_ref().expect("it is not dropped").poll()).await;
+        let consumer = self.consumer.as_ref().expect("it is not dropped");
+        let polled = timeout(QUIET_TIME, consumer.poll()).await;
         self.is_quiet = polled.is_err();
         // This comes first: the consumer would read a new topic of the same name at the old offsets.
         if let Some(now) = self.client.known_topic(&self.topic.name)
@@ -93,7 +100,15 @@ impl Fetcher {
         {
             return Fetched::Changed(now);
         }
-        polled.map_or(Fetched::Quiet, |polled| polled.map_or_else(Fetched::Failed, Fetched::Records))
+        match polled {
+            Ok(Ok(records)) => {
+                // The last batch can be a marker of a transaction, which only the consumer sees.
+                let epoch = consumer.positions().get(&records.partition).map(|at| at.leader_epoch);
+                Fetched::Records(records, epoch.unwrap_or(LeaderEpoch::NONE))
+            }
+            Ok(Err(error)) => Fetched::Failed(error),
+            Err(_) => Fetched::Quiet,
+        }
     }
 
     /// Renews old metadata, which all readers of a login share. Returns an error that waiting does not heal.

@@ -65,10 +65,11 @@ impl Source {
                 },
                 Self::Tail(tail) => match tail.next().await {
                     // The tail can be behind a reader that has just joined.
-                    Some(Fetched::Records(mut records)) => {
-                        records.position = records.position.max(cursor.next[&records.partition.partition]);
+                    Some(Fetched::Records(mut records, epoch)) => {
+                        records.position =
+                            records.position.max(cursor.next[&records.partition.partition].offset);
                         if records.position < records.next_position {
-                            return Fetched::Records(records);
+                            return Fetched::Records(records, epoch);
                         }
                     }
                     Some(fetched) => return fetched,

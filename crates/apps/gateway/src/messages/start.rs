@@ -1,18 +1,14 @@
 //! Finds the offsets at which a reader begins and ends.
 
-use std::collections::BTreeMap;
-
 use client::TopicMetadata;
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
-use types::{ColdCollect, Offset, PartitionIndex, TopicPartition};
+use types::{ColdCollect, Offset, TopicPartition};
 
-use super::cursor::{Cursor, PARTITIONS_MAX};
+use super::cursor::{Cursor, PARTITIONS_MAX, Position, Positions};
 use super::options::{Options, Start};
 use crate::error::{Code, Result};
 use crate::lookup;
-
-pub(super) type Offsets = BTreeMap<PartitionIndex, Offset>;
 
 /// The partitions of a topic that a request reads.
 pub(super) struct Selection(pub(super) Vec<TopicPartition>);
@@ -37,9 +33,12 @@ impl Selection {
         admin: &Admin,
         spec: OffsetSpec,
         isolation: IsolationLevel,
-    ) -> Result<Offsets> {
+    ) -> Result<Positions> {
         let offsets = lookup::offsets(admin, &self.0, spec, isolation).await?;
-        Ok(offsets.into_iter().map(|(of, offset)| (of.partition, offset)).cold_collect())
+        Ok(offsets
+            .into_iter()
+            .map(|(of, (offset, epoch))| (of.partition, Position::new(offset, epoch)))
+            .cold_collect())
     }
 }
 
@@ -53,10 +52,14 @@ pub(super) async fn cursor(admin: &Admin, topic: &TopicMetadata, options: &Optio
         _ => offsets(OffsetSpec::Latest).await?,
     };
     match options.start {
-        Start::At(offset) => next.values_mut().for_each(|end| *end = offset.min(*end)),
+        Start::At(offset) => {
+            next.values_mut().for_each(|end| *end = Position::new(offset.min(end.offset), end.epoch))
+        }
         Start::Last(count) => {
             let starts = offsets(OffsetSpec::Earliest).await?;
-            next.iter_mut().for_each(|(index, end)| *end = Offset(end.0 - count).max(starts[index]));
+            for (index, end) in &mut next {
+                *end = Position::new(Offset(end.offset.0 - count).max(starts[index].offset), end.epoch);
+            }
         }
         Start::Time(ms) => next.extend(offsets(OffsetSpec::Timestamp(ms)).await?),
         Start::Earliest | Start::Latest | Start::After(_) => {}

@@ -11,7 +11,7 @@ use client::consumer::IsolationLevel;
 use tokio::sync::broadcast;
 use types::{Mutex, TopicName};
 
-use super::cursor::Cursor;
+use super::cursor::{Cursor, Position};
 use super::fetcher::{Fetched, Fetcher};
 use super::turns::{Permits, Share};
 use crate::user::User;
@@ -60,13 +60,10 @@ impl Tails {
         for tail in tails.iter().filter_map(Weak::upgrade).filter(|tail| tail.reads == reads) {
             let place = tail.cursor.lock();
             if place.topic_id == cursor.topic_id && place.next.keys().eq(cursor.next.keys()) {
-                // The cursor of a client can be beyond the end of a log. Only the reader's own fetcher would notice that.
-                let can_join = *place == *cursor
-                    || (place
-                        .next
-                        .values()
-                        .zip(cursor.next.values())
-                        .all(|(of_tail, of_reader)| of_tail <= of_reader)
+                // The cursor of a client can point into a truncated part of a log. Only the reader's own fetcher would notice that.
+                let pairs = || place.next.values().zip(cursor.next.values());
+                let can_join = pairs().all(|(of_tail, of_reader)| of_tail.vouches_for(*of_reader))
+                    || (pairs().all(|(of_tail, of_reader)| of_tail.offset <= of_reader.offset)
                         && own.as_ref().is_some_and(|own| own.is_in_logs(cursor)));
                 return can_join.then(|| tail.subscribe());
             }
@@ -109,13 +106,13 @@ impl Tail {
         let mut bytes = None;
         match &fetched {
             Fetched::Quiet => return true,
-            Fetched::Records(records) => {
+            Fetched::Records(records, epoch) => {
                 bytes = self.share.tail_bytes.take(records.batch_bytes());
                 if bytes.is_none() {
                     cursor.next.clear();
                     return false;
                 }
-                cursor.next.insert(records.partition.partition, records.next_position);
+                cursor.next.insert(records.partition.partition, Position::new(records.next_position, *epoch));
             }
             Fetched::Changed(_) | Fetched::Failed(_) => cursor.next.clear(),
         }

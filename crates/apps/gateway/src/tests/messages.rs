@@ -3,7 +3,7 @@
 use client::producer::{Producer, ProducerRecord};
 use types::{Offset, TopicPartition};
 
-use super::fixture::{BODY_BYTES_MAX, Server};
+use super::fixture::{BODY_BYTES_MAX, Server, node};
 
 #[tokio::test]
 async fn any_bytes_come_back_with_their_key_headers_and_time() {
@@ -101,10 +101,11 @@ async fn a_stream_continues_on_another_server_and_tells_what_was_removed_meanwhi
         .await;
 
     second.define("$ID", &events.id);
+    second.define("$BEYOND", &events.id.replace(",1:3", ",1:30"));
     second
         .play(
             r#"
-        GET /topics/t/messages?after=$ID0 => 200 {"reason":"truncated","from":30,"to":3} {"next":"$ID"}
+        GET /topics/t/messages?after=$BEYOND => 200 {"reason":"truncated","from":30,"to":3} {"next":"$ID"}
         DELETE $V3/topics/t => 204
     "#,
         )
@@ -116,6 +117,43 @@ async fn a_stream_continues_on_another_server_and_tells_what_was_removed_meanwhi
             r#"
         POST /topics/t/messages?partition=0 < new => 200
         GET /topics/t/messages?after=$ID => 200 {"reason":"recreated"} {"value":"new"} {}
+    "#,
+        )
+        .await;
+}
+
+#[tokio::test]
+async fn a_cursor_goes_back_to_where_a_new_leader_has_used_its_offsets_again() {
+    let disk = embedded::EphemeralDisk::new();
+    let first = node().on(&disk).start().unwrap();
+    let server = Server::beside(&first, &[]);
+    server.play("POST /topics/t/messages?lines=values < a⏎b => 200").await;
+    let end = server.get("/topics/t/messages?from=latest").await;
+    let topic_id = end["next"].as_str().unwrap().strip_suffix(",0:2:0").unwrap();
+    server.stop().await.unwrap();
+    first.stop().await.unwrap();
+
+    let second = node().on(&disk).start().unwrap();
+    let mut server = Server::beside(&second, &[]);
+    server.define("$AFTER", &format!("GET /topics/t/messages?after={topic_id}"));
+    server.play("until GET /topics/t/messages => 200 {} {} {}").await;
+    let renewed = server.get("/topics/t/messages?from=latest").await;
+    assert_ne!(renewed, end);
+    // The offsets 3 to 5 in the epoch 0 are those of readers whose last records the first leader has lost.
+    server.define("$AGAIN", r#"{"reason":"truncated","to":2} {"value":"c"} {"value":"d"} {"event":"end"}"#);
+    server.define("$RENEWED", &renewed.to_string());
+    server
+        .play(
+            r#"
+        $AFTER,0:2:0 => 200 $RENEWED
+        POST /topics/t/messages?lines=values < c⏎d => 200
+        $AFTER,0:2:0 => 200 {"value":"c"} {"value":"d"} {}
+        $AFTER,0:3:0 => 200 $AGAIN
+        $AFTER,0:4:0 => 200 $AGAIN
+        $AFTER,0:5:0 => 200 $AGAIN
+        $AFTER,0:4:0&limit=2 $EVENTS => 200 {"event":"start"} $AGAIN
+        $AFTER,0:3 => 200 {"value":"d"} {}
+        $AFTER,0:1:99&limit=1 => 200 {"reason":"truncated","to":0} {"value":"a"} {}
     "#,
         )
         .await;
@@ -158,8 +196,8 @@ async fn a_response_ends_behind_an_aborted_transaction() {
     server
         .play(
             r#"
-        until GET /topics/t/messages?isolation=read_committed => 200 {"next":"…,0:2,1:0"}
-        GET /topics/t/messages => 200 {"offset":0} {"next":"…,0:2,1:0"}
+        until GET /topics/t/messages?isolation=read_committed => 200 {"next":"…,0:2:0,1:0"}
+        GET /topics/t/messages => 200 {"offset":0} {"next":"…,0:2:0,1:0"}
     "#,
         )
         .await;

@@ -79,6 +79,7 @@ async fn lags<'a>(call: &Call, group: &'a GroupDescription) -> Result<Vec<Lag<'a
     for member in &group.members {
         owners.extend(assigned(member).map(|partition| (partition, member)));
     }
-    let lag = |(of, end)| Lag { committed: committed[&of].offset, end, member: owners.get(&of).copied(), of };
+    let lag =
+        |(of, (end, _))| Lag { committed: committed[&of].offset, end, member: owners.get(&of).copied(), of };
     Ok(ends.into_iter().map(lag).collect())
 }
