@@ -32,6 +32,10 @@ pub struct RegistryConverter {
     writers: SchemaCache<(Encoder, Shape), Text>,
     /// By id, topic, and the indexes of a Protobuf message.
     readers: BTreeMap<(SchemaId, Text, Vec<i32>), Outcome<Shape>>,
+    /// The number of times that were cut to milliseconds.
+    cut_times: u64,
+    /// That number in the last warning.
+    told_cut_times: u64,
 }
 
 impl RegistryConverter {
@@ -65,6 +69,7 @@ impl RegistryConverter {
             rounding: settings.get(Rounding::KEY)?,
             has_labels: is_on("connect.meta.data"),
             marks_optional: is_on("optional.for.nullables"),
+            has_exact_times: is_on("milena.exact.times"),
         };
         let strategies = [strategy("key.subject.name.strategy")?, strategy("value.subject.name.strategy")?];
         Ok(Self {
@@ -75,6 +80,8 @@ impl RegistryConverter {
             strategies,
             writers: SchemaCache::default(),
             readers: BTreeMap::new(),
+            cut_times: 0,
+            told_cut_times: 0,
         })
     }
 
@@ -125,7 +132,9 @@ impl RegistryConverter {
         };
         let key = (decoded.id, Text::new(encoded.topic), indexes);
         if !self.readers.contains_key(&key) {
-            let shape = self.shape(decoded.id, &encoded.part.subject(encoded.topic), key.2.clone()).await?;
+            let shape = self
+                .shape(self.rules, decoded.id, &encoded.part.subject(encoded.topic), key.2.clone())
+                .await?;
             if self.readers.len() >= READERS_MAX {
                 self.readers.clear();
             }
@@ -135,7 +144,18 @@ impl RegistryConverter {
             Shape { form: Form::Untyped, .. } => {
                 Data::schemaless(JsonFormat::default().read(None, decoded.json.as_bytes())?)
             }
-            shape => Data::new(shape.schema.clone(), reading::read(self.rules, shape, &decoded.json)?),
+            shape => Data::new(
+                shape.schema.clone(),
+                reading::read(self.rules, shape, &decoded.json, &mut self.cut_times)?,
+            ),
+        })
+    }
+
+    /// A warning for the task's status, if [`Self::read`] has changed a value since the last call.
+    pub fn take_warning(&mut self) -> Option<String> {
+        let count = self.cut_times;
+        (std::mem::replace(&mut self.told_cut_times, count) < count).then(|| {
+            format!("times are cut to milliseconds, {count} so far; milena.exact.times=true keeps them")
         })
     }
 
@@ -157,19 +177,22 @@ impl RegistryConverter {
             .encoder(topic, part, &SchemaChoice { source, subject, strategy, message: None })
             .await?;
         let subject = encoder.subject.clone().unwrap_or_else(|| part.subject(topic));
-        let shape = self.shape(SchemaId::Number(encoder.id), &subject, Vec::new()).await??;
+        // A worker's settings also apply to its sources, whose times have Connect's own types.
+        let rules = Rules { has_exact_times: false, ..self.rules };
+        let shape = self.shape(rules, SchemaId::Number(encoder.id), &subject, Vec::new()).await??;
         Ok((encoder, shape))
     }
 
     #[io::boxed]
     async fn shape(
         &self,
+        rules: Rules,
         id: SchemaId,
         subject: &str,
         indexes: Vec<i32>,
     ) -> Result<Outcome<Shape>, RegistryError> {
-        let (found, language) = (self.client.schema(id, Some(subject)).await?, self.rules.language);
-        if found.schema.schema_type != language.schema_type() {
+        let found = self.client.schema(id, Some(subject)).await?;
+        if found.schema.schema_type != rules.language.schema_type() {
             return Ok(Err(failed(format!(
                 "the schema has the type {}, which needs another converter",
                 found.schema.schema_type.name()
@@ -180,7 +203,7 @@ impl RegistryConverter {
             .referenced(found.subject.as_deref().unwrap_or(subject), &found.schema.references)
             .await?;
         Ok(io::Blocking::Threads
-            .run(move || shape_of(language, &found.schema.text, &texts.borrowed(), &indexes))
+            .run(move || shape_of(rules, &found.schema.text, &texts.borrowed(), &indexes))
             .await)
     }
 }
@@ -195,14 +218,14 @@ pub(crate) fn text_of(rules: Rules, schema: &Schema) -> Outcome<SchemaText> {
 }
 
 pub(crate) fn shape_of(
-    language: Language,
+    rules: Rules,
     text: &str,
     references: &[Referenced<'_>],
     indexes: &[i32],
 ) -> Outcome<Shape> {
-    match language {
+    match rules.language {
         Language::Avro => avro::shape(text, references),
         Language::Json => json_schema::shape(text, references),
-        Language::Protobuf => protobuf::shape(text, references, indexes),
+        Language::Protobuf => protobuf::shape(rules, text, references, indexes),
     }
 }

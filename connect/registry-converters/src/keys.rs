@@ -80,6 +80,11 @@ pub static CONVERTERS: &[Plugin<RegistryConverter>] = &[
                 "Whether optional fields get the label `optional`. Otherwise null becomes 0 or empty."
             )
             .default("true"),
+            Key::boolean(
+                "milena.exact.times",
+                "Whether a sink reads times as Debezium's `ZonedTimestamp` and `NanoTime`. Otherwise they are cut to milliseconds, with a warning."
+            )
+            .default("false"),
             Key::boolean("enhanced.protobuf.schema.support", "An enum is a plain string.")
                 .refused_unless(&["false"]),
             Key::boolean("int.for.enums", "An enum is a plain string.").refused_unless(&["false"]),

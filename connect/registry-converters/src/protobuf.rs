@@ -8,6 +8,7 @@ use schemas::protobuf::{FieldOutline, FieldType, ProtobufSchema};
 use schemas::{Referenced, Strictness};
 
 use crate::labels;
+use crate::scalars::{NANO_TIME, ZONED_TIMESTAMP};
 use crate::shape::{Expansion, Form, Member, Outcome, Rules, Shape, failed, part};
 
 /// In the order of [`Type`].
@@ -112,13 +113,19 @@ fn identifier(name: &str) -> Outcome<&str> {
     if is_valid { Ok(name) } else { Err(failed(format!("Protobuf does not allow the name {name:.200}"))) }
 }
 
-pub(crate) fn shape(text: &str, references: &[Referenced<'_>], indexes: &[i32]) -> Outcome<Shape> {
+pub(crate) fn shape(
+    rules: Rules,
+    text: &str,
+    references: &[Referenced<'_>],
+    indexes: &[i32],
+) -> Outcome<Shape> {
     let file = ProtobufSchema::parse(text, references, Strictness::Stored).map_err(failed)?;
     let name = file.message_name(indexes).ok_or_else(|| failed("the schema has no such message"))?;
-    Parser { file, expansion: Expansion::default() }.message(&name, 0)
+    Parser { rules, file, expansion: Expansion::default() }.message(&name, 0)
 }
 
 struct Parser {
+    rules: Rules,
     file: ProtobufSchema,
     expansion: Expansion,
 }
@@ -185,11 +192,11 @@ impl Parser {
                 let logical = [decimal, Logical::Date, Logical::Time, Logical::Timestamp]
                     .into_iter()
                     .find(|it| message_for(*it) == name);
-                return Ok((
-                    logical
-                        .map_or_else(|| self.message(name, depth), |logical| Ok(Shape::scalar(logical)))?,
-                    Json::Null,
-                ));
+                let shape = match logical {
+                    Some(logical) => Shape::scalar(self.schema_for(logical)),
+                    None => self.message(name, depth)?,
+                };
+                return Ok((shape, Json::Null));
             }
             FieldType::Enum(first) => (Type::String, first.clone().map_or(Json::Null, Json::String)),
             FieldType::Scalar("string") => (Type::String, "".into()),
@@ -203,5 +210,14 @@ impl Parser {
             FieldType::Scalar(_) => (Type::Int64, 0.into()),
         };
         Ok((Shape::scalar(kind), zero))
+    }
+
+    fn schema_for(&self, logical: Logical) -> Schema {
+        match (logical, self.rules.has_exact_times) {
+            (Logical::Time, true) => Schema::from(Type::Int64).named(NANO_TIME).with_version(1),
+            // Nanoseconds in an int64 would reach only from 1677 to 2262.
+            (Logical::Timestamp, true) => Schema::from(Type::String).named(ZONED_TIMESTAMP).with_version(1),
+            _ => logical.into(),
+        }
     }
 }

@@ -5,21 +5,23 @@ use std::collections::BTreeMap;
 use connect_model::{Map, Value};
 use schemas::json::{Comments, Json};
 
-use crate::scalars::to_value;
+use crate::scalars::{is_cut, to_value};
 use crate::shape::{Form, Language, Member, Outcome, Rules, Shape, failed};
 
-pub(crate) fn read(rules: Rules, shape: &Shape, text: &str) -> Outcome<Value> {
+/// Adds the times that are cut to milliseconds to `cut_times`.
+pub(crate) fn read(rules: Rules, shape: &Shape, text: &str, cut_times: &mut u64) -> Outcome<Value> {
     let json = Json::parse(text, Comments::Allowed).map_err(failed)?;
-    Reader { rules, steps_left: 1_000_000 + 4 * text.len() }.value(shape, &json)
+    Reader { rules, steps_left: 1_000_000 + 4 * text.len(), cut_times }.value(shape, &json)
 }
 
-struct Reader {
+struct Reader<'a> {
     rules: Rules,
     /// Missing members and the branches of unions cost work that the size of a record does not show.
     steps_left: usize,
+    cut_times: &'a mut u64,
 }
 
-impl Reader {
+impl Reader<'_> {
     fn value(&mut self, shape: &Shape, json: &Json) -> Outcome<Value> {
         self.spend(1 + json.as_str().map_or(0, str::len) / 32)?;
         let misfit = || {
@@ -31,6 +33,9 @@ impl Reader {
         match (&shape.form, json) {
             (_, Json::Null) => shape.schema.check(&Value::Null).map(|()| Value::Null),
             (Form::Scalar | Form::Fixed(_), _) => {
+                if self.rules.language == Language::Protobuf && is_cut(&shape.schema, json) {
+                    *self.cut_times += 1;
+                }
                 to_value(self.rules.language, &shape.schema, json).ok_or_else(misfit)
             }
             (Form::Untyped, _) => {

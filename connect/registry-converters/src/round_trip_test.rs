@@ -19,6 +19,7 @@ pub(crate) fn rules(language: Language) -> Rules {
         rounding: Rounding::None,
         has_labels: true,
         marks_optional: true,
+        has_exact_times: false,
     }
 }
 
@@ -67,10 +68,10 @@ fn every_type_comes_back_in_every_language() {
         let stored = schemas::Schema::parse(&language.schema_type(), &text, &[], Strictness::New)
             .unwrap()
             .normalized();
-        let shape = shape_of(language, &stored, &[], &[]).unwrap();
+        let shape = shape_of(rules(language), &stored, &[], &[]).unwrap();
         let json = writing::write(rules(language), &shape, Some(&schema), &value).unwrap().to_string();
         assert_eq!(
-            reading::read(rules(language), &shape, &through_bytes(language, &stored, &json)).as_ref(),
+            reading::read(rules(language), &shape, &through_bytes(language, &stored, &json), &mut 0).as_ref(),
             Ok(&value),
             "{stored}"
         );
@@ -80,8 +81,8 @@ fn every_type_comes_back_in_every_language() {
 
 fn read(language: Language, text: &str, json: &str) -> String {
     let mut out = Vec::new();
-    let written = shape_of(language, text, &[], &[]).and_then(|shape| {
-        let value = reading::read(rules(language), &shape, &through_bytes(language, text, json))?;
+    let written = shape_of(rules(language), text, &[], &[]).and_then(|shape| {
+        let value = reading::read(rules(language), &shape, &through_bytes(language, text, json), &mut 0)?;
         JsonFormat::default().write(Some(&shape.schema), &value, &mut out)
     });
     written.map_or_else(|error| error.to_string(), |()| String::from_utf8(out).unwrap())

@@ -11,6 +11,9 @@ use types::{base64, rfc3339};
 
 use crate::shape::{Language, object};
 
+pub(crate) const NANO_TIME: &str = "io.debezium.time.NanoTime";
+pub(crate) const ZONED_TIMESTAMP: &str = "io.debezium.time.ZonedTimestamp";
+
 /// `None` for a value with parts, and for a decimal that would lose digits in `schema`.
 pub(crate) fn to_json(language: Language, schema: &Schema, value: &Value) -> Option<Json> {
     let numbers =
@@ -108,7 +111,7 @@ fn loses_digits(value: &Value, float: Type) -> bool {
 
 /// `None` if the JSON is no value of the schema.
 pub(crate) fn to_value(language: Language, schema: &Schema, json: &Json) -> Option<Value> {
-    let member = |name| i64::from(crate::labels::integer(json, name).unwrap_or(0));
+    let member = |name| member(json, name);
     // Protobuf quotes long integers and the keys of maps, and has a number for an unknown constant of an enum.
     let word = match json {
         Json::Number(text) => Some(text.as_str()),
@@ -135,8 +138,10 @@ pub(crate) fn to_value(language: Language, schema: &Schema, json: &Json) -> Opti
             Value::Date(date.days_since_1970().try_into().ok()?)
         }
         (Some(Logical::Time), Json::Object(_)) => {
-            let seconds = (member("hours") * 60 + member("minutes")) * 60 + member("seconds");
-            Value::Time((seconds * 1000 + member("nanos") / 1_000_000).try_into().ok()?)
+            Value::Time((nanos_of_day(json)? / 1_000_000).try_into().ok()?)
+        }
+        (None, Json::Object(_)) if language == Language::Protobuf && schema.name() == Some(NANO_TIME) => {
+            Value::Int64(nanos_of_day(json)?)
         }
         (Some(Logical::Timestamp), Json::String(text)) => {
             rfc3339::instant(text).map(|it| Value::Timestamp(it.seconds * 1000 + it.nanos / 1_000_000))?
@@ -157,6 +162,27 @@ pub(crate) fn to_value(language: Language, schema: &Schema, json: &Json) -> Opti
             Type::Array | Type::Map | Type::Struct => return None,
         },
     })
+}
+
+/// Whether [`to_value`] cuts this time of Protobuf to milliseconds.
+pub(crate) fn is_cut(schema: &Schema, json: &Json) -> bool {
+    let nanos = match schema.logical() {
+        Some(Logical::Time) => member(json, "nanos"),
+        Some(Logical::Timestamp) => json.as_str().and_then(rfc3339::instant).map_or(0, |time| time.nanos),
+        _ => 0,
+    };
+    nanos % 1_000_000 != 0
+}
+
+/// Reads a `google.type.TimeOfDay`.
+fn nanos_of_day(json: &Json) -> Option<i64> {
+    let seconds = (member(json, "hours") * 60 + member(json, "minutes")) * 60 + member(json, "seconds");
+    seconds.checked_mul(1_000_000_000)?.checked_add(member(json, "nanos"))
+}
+
+/// An int32 in a message of Protobuf.
+fn member(json: &Json, name: &str) -> i64 {
+    crate::labels::integer(json, name).unwrap_or(0).into()
 }
 
 /// For JSON Schema, 5.0 and 1e3 are integers, too.

@@ -33,6 +33,8 @@ pub(crate) struct Rules {
     pub(crate) has_labels: bool,
     /// For Protobuf.
     pub(crate) marks_optional: bool,
+    /// For Protobuf: whether times have Debezium's types, which keep nanoseconds.
+    pub(crate) has_exact_times: bool,
 }
 
 pub(crate) struct Shape {

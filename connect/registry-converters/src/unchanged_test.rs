@@ -19,9 +19,9 @@ fn round_trip(rules: Rules, own: &Schema, registered: &Schema, values: &[Value])
     let rules = Rules { nulls: Nulls::Keep, ..rules };
     let language = rules.language;
     let text = text_of(rules, &row(registered)?)?.text;
-    let shape = shape_of(language, &text, &[], &[])?;
+    let shape = shape_of(rules, &text, &[], &[])?;
     let json = writing::write(rules, &shape, Some(&row(own)?), &Value::Struct(values.into()))?;
-    reading::read(rules, &shape, &through_bytes(language, &text, &json.to_string()))
+    reading::read(rules, &shape, &through_bytes(language, &text, &json.to_string()), &mut 0)
 }
 
 /// Checks required fields, and optional ones with a default. The texts tell the two zeros apart, and find NaN equal to itself.
@@ -107,7 +107,7 @@ fn a_setting_lets_a_registered_schema_round() {
 fn json_is_read_by_its_value_and_into_the_branch_that_keeps_it() {
     let read = |schema, json| {
         let rules = Rules { drops_unknown: true, ..rules(Language::Json) };
-        reading::read(rules, &shape_of(Language::Json, schema, &[], &[]).unwrap(), json).ok()
+        reading::read(rules, &shape_of(rules, schema, &[], &[]).unwrap(), json, &mut 0).ok()
     };
     for json in ["1000", "1000.0", "1e3"] {
         assert_eq!(read(r#"{"type":"integer"}"#, json), Some(Value::Int64(1000)));
@@ -119,4 +119,24 @@ fn json_is_read_by_its_value_and_into_the_branch_that_keeps_it() {
     let branch = || Value::Struct(vec!["x".into()]);
     assert_eq!(read(union, r#"{"b":"x"}"#), Some(Value::Struct(vec![Value::Null, branch()])));
     assert_eq!(read(union, r#"{"a":"x","c":1}"#), Some(Value::Struct(vec![branch(), Value::Null])));
+}
+
+#[test]
+fn a_fine_time_of_protobuf_is_kept_or_counted() {
+    let text = r#"syntax = "proto3"; import "google/protobuf/timestamp.proto"; import "google/type/timeofday.proto";
+        message M { google.protobuf.Timestamp at = 1; google.type.TimeOfDay daily = 2; }"#;
+    let cut = rules(Language::Protobuf);
+    let exact = Rules { has_exact_times: true, ..cut };
+    let last = "9999-12-31T23:59:59.999999999Z";
+    for (rules, at, nanos, values, count) in [
+        (cut, "1970-01-01T00:00:00.001Z", 1_000_000, [Value::Timestamp(1), Value::Time(1001)], 0),
+        (cut, "1969-12-31T23:59:59.999999Z", 1, [Value::Timestamp(-1), Value::Time(1000)], 2),
+        (exact, last, 1, [last.into(), Value::Int64(1_000_000_001)], 0),
+    ] {
+        let json = format!(r#"{{"at":"{at}","daily":{{"seconds":1,"nanos":{nanos}}}}}"#);
+        let shape = shape_of(rules, text, &[], &[]).unwrap();
+        let mut cut_times = 0;
+        let read = reading::read(rules, &shape, &through_bytes(rules.language, text, &json), &mut cut_times);
+        assert_eq!((read, cut_times), (Ok(Value::Struct(values.into())), count));
+    }
 }

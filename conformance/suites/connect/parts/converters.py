@@ -37,6 +37,7 @@ def play(world: Any) -> None:
         with registry.alone({}, "-b", node.bootstrap):
             for kind in CLASSES:
                 exchange(node, worker.rest, registry, kind)
+            fine_times(node, worker.rest, registry)
 
 
 def converter(kind: str, registry: Registry) -> dict[str, str]:
@@ -70,3 +71,21 @@ def exchange(node: Node, rest: Rest, registry: Registry, kind: str) -> None:
         rest.create(source(theirs, converter(kind, registry) | latest))
         content = lambda data: (data[:10], json.loads(bytes.fromhex(data[10:]))) if kind == "JSON" else data
         equal(content(record(theirs, 1)), content(written), "the bytes")
+
+
+def fine_times(node: Node, rest: Rest, registry: Registry) -> None:
+    text = 'syntax = "proto3"; import "google/protobuf/timestamp.proto"; message M { google.protobuf.Timestamp at = 1; }'
+    number = registry.call("POST", "/subjects/times-value/versions", {"schemaType": "PROTOBUF", "schema": text})["id"]
+    # The first message, with one nanosecond.
+    kcat.run(node, "-P", "-t", "times", "-D", "END", stdin=number.to_bytes(5, "big") + bytes.fromhex("00 0a02 1001"))
+    sink = {"topics": "times"} | converter("PROTOBUF", registry)
+
+    with case("the status counts the times of Protobuf that are cut to milliseconds"):
+        rest.create(plain.connector("cut", "FileStreamSink", sink | {"file": "cut"}))
+        rest.wait_until("cut", lambda: "cut to milliseconds, 1 so far" in str(rest.statuses("cut")), "the warning")
+
+    with case("milena.exact.times keeps their nanoseconds"):
+        exact = {"file": "exact", "value.converter.milena.exact.times": "true"}
+        rest.create(plain.connector("exact", "FileStreamSink", sink | exact))
+        rest.wait_until("exact", lambda: plain.lines(node.scratch / "exact"), "the line")
+        equal(plain.lines(node.scratch / "exact"), ["Struct{at=1970-01-01T00:00:00.000000001Z}"], "the file")

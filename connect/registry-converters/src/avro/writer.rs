@@ -31,6 +31,7 @@ impl AvroWriter {
             rounding: Rounding::None,
             has_labels,
             marks_optional: false,
+            has_exact_times: false,
         };
         let text = super::text(rules, schema)?;
         let codec = Codec::new(&SchemaType::Avro, &text, &[]).map_err(failed)?;
