@@ -84,6 +84,16 @@ fn what_is_not_there_is_refused_by_its_name() {
 }
 
 #[test]
+fn the_producer_warns_when_it_replaces_bytes() {
+    let node = Node::start();
+    let mut command = at(&node, "kafka-console-producer --bootstrap-server BROKER --topic names");
+    let mut producer = command.stdin(Stdio::piped()).spawn().unwrap();
+    producer.stdin.take().unwrap().write_all(b"Ann\nRen\xe9\n").unwrap();
+    let told = String::from_utf8(producer.wait_with_output().unwrap().stderr).unwrap();
+    assert!(told.contains("not UTF-8") && told.contains("line=2"), "{told}");
+}
+
+#[test]
 fn a_consumer_commits_what_it_has_printed_when_it_is_stopped() {
     let node = Node::start();
     produce(&node, "kafka-console-producer --broker-list BROKER --topic orders --timeout 0", "one\ntwo\n");

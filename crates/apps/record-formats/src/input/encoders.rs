@@ -92,7 +92,7 @@ fn refusal(encoder: &Encoder, part: Part, text: &str, error: &DataError) -> Stri
     match (error, text.trim(), encoder.subject.as_ref().zip(encoder.version)) {
         (DataError::Syntax(_), "", _) => format!("the {part} is empty, which is not JSON"),
         (DataError::Syntax(_), "{" | "[", _) => "the JSON has several lines: add --json-values".to_owned(),
-        (DataError::Syntax(_), ..) => format!("the {part} is not JSON: {error}"),
+        (DataError::Syntax(_), ..) => format!("the {part} is {error}"),
         (.., Some((subject, version))) => {
             format!("the {part} does not fit version {version} of {subject}: {error}")
         }

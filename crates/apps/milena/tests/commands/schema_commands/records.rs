@@ -38,6 +38,8 @@ fn every_format_sees_json_and_pipes_keep_their_bytes() {
         "line 2 of input: the value does not fit version 1 of t-value",
     );
     assert!(told.err.contains("/id") && told.err.contains("1 record was acknowledged"), "{told:?}");
+    site.save("input", "{id}\n");
+    site.ends("produce t --schema input", 2, "the value is not JSON: expected");
 }
 
 #[test]
