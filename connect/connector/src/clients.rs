@@ -12,6 +12,9 @@ use types::spelling::or_nearest;
 
 use crate::fault::Fault;
 
+/// The [`Fault::code`] of a batch or a transaction that Kafka has refused for the timestamp of a record.
+pub const INVALID_TIMESTAMP: &str = "INVALID_TIMESTAMP";
+
 /// Settings as `from_settings` of a client takes them.
 pub fn pairs(config: &Config) -> impl Iterator<Item = (&str, &str)> {
     config.iter().map(|(key, value)| (key.as_str(), value.as_str()))
@@ -156,7 +159,8 @@ impl From<ClientError> for Fault {
             }
             _ => Some("correct the topic or the settings that the cause names, then restart"),
         };
-        Self::new(error.to_string(), remedy.map(str::to_owned))
+        let code = (error.code() == Some(ErrorCode::InvalidTimestamp)).then(|| INVALID_TIMESTAMP.into());
+        Self { code, ..Self::new(error.to_string(), remedy.map(str::to_owned)) }
     }
 }
 

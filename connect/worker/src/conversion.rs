@@ -14,7 +14,7 @@ pub(crate) struct Conversion {
     value: Format,
     header: Format,
     chain: Chain,
-    /// Gets the warnings of transforms.
+    /// Gets the warnings of converters and transforms.
     pub(crate) notices: Notices,
     /// The records that have gone on with a warning.
     warnings: u64,
@@ -104,6 +104,13 @@ impl Conversion {
             self.key.read(origin, origin.key.as_ref()).await?,
             self.value.read(origin, origin.value.as_ref()).await?,
         );
+        for format in [&mut self.key, &mut self.value] {
+            if let AnyConverter::Registry(converter, _) = &mut format.converter
+                && let Some(warning) = converter.take_warning()
+            {
+                self.notices.warn(format.role.key(), warning);
+            }
+        }
         let mut headers = Vec::with_capacity(origin.headers.len());
         for (name, bytes) in &origin.headers {
             headers.push(Header {

@@ -170,12 +170,17 @@ impl Handle {
 
     /// Shows and counts a temporary fault. Returns the pause before the next attempt, which doubles with each failure in a row.
     pub(crate) fn retry_delay(&self, fault: &Fault, failures: &mut u32) -> Duration {
-        self.set_fault(fault);
         self.add(Counter::Retries, 1);
         let [first, max] = self.settings.lock().1;
+        let asked = fault.pause.unwrap_or_default().min(DELAY_MAX);
+        let mut shown = fault.clone();
+        if asked > max {
+            shown.cause = format!("{} (it asks for a pause of {} s)", fault.cause, asked.as_secs());
+        }
+        self.set_fault(&shown);
         let delay = first.saturating_mul(1 << *failures);
         *failures = (*failures + 1).min(20);
-        delay.min(max).max(fault.pause.unwrap_or_default().min(DELAY_MAX))
+        delay.min(max).max(asked)
     }
 
     pub(crate) fn add(&self, counter: Counter, count: usize) {
@@ -209,6 +214,8 @@ mod tests {
         for (asked, pause) in [(1, 10), (90, 90), (u64::MAX, 86_400)] {
             let fault = Fault::temporary("busy").after(Some(Duration::from_secs(asked))).about("shop");
             assert_eq!(handle.retry_delay(&fault, &mut failures).as_secs(), pause);
+            let trace = handle.report().unwrap().1.unwrap();
+            assert_eq!(trace.contains(&format!("a pause of {pause} s")), asked > 10, "{trace}");
         }
     }
 

@@ -3,6 +3,7 @@
 mod dead_letters;
 mod delivery;
 mod guard;
+mod lessons;
 mod planner;
 mod refusals;
 mod router;
@@ -26,6 +27,7 @@ use crate::definition::Direction;
 use crate::handle::{Handle, Wish};
 use crate::topics::{Configs, Statuses};
 use crate::worker::Worker;
+use lessons::Lessons;
 use running::Running;
 
 /// A fault after this time does not continue a row of failures.
@@ -95,10 +97,11 @@ pub(crate) async fn run(worker: Arc<Worker>, handle: Arc<Handle>, order: Order) 
 
 async fn keep_trying(worker: Arc<Worker>, handle: Arc<Handle>, order: Order) -> Result<(), Fault> {
     let mut failures = 0;
+    let mut lessons = Lessons::default();
     // A task that was fenced must not fence its successor in turn.
     while handle.unless_stopped(worker.owning(&handle.job)).await.is_some() {
         let began = Instant::now();
-        match Box::pin(attempt(&worker, &handle, &order)).await {
+        match Box::pin(attempt(&worker, &handle, &order, &mut lessons)).await {
             Err(fault) if fault.is_temporary() && handle.wish() != Wish::Stop => {
                 failures = if began.elapsed() > HEALTHY_TIME { 0 } else { failures };
                 let pause =
@@ -111,7 +114,12 @@ async fn keep_trying(worker: Arc<Worker>, handle: Arc<Handle>, order: Order) -> 
     Ok(())
 }
 
-async fn attempt(worker: &Worker, handle: &Handle, order: &Order) -> Result<(), Fault> {
+async fn attempt(
+    worker: &Worker,
+    handle: &Handle,
+    order: &Order,
+    lessons: &mut Lessons,
+) -> Result<(), Fault> {
     let config = &order.config;
     let (number, share, commits) = match &order.work {
         Work::Plan { .. } => {
@@ -139,7 +147,10 @@ async fn attempt(worker: &Worker, handle: &Handle, order: &Order) -> Result<(), 
     let task = Running { worker, handle, definition: &definition, number, share };
     match &definition.direction {
         _ if definition.is_router() => router::run(worker, handle).await,
-        Direction::Source(settings) => Box::pin(source::run(task, settings, conversion, commits)).await,
+        Direction::Source(settings) => {
+            let ended = Box::pin(source::run(task, settings, conversion, commits, lessons)).await;
+            ended.map_err(|fault| if definition.errors.tolerates { lessons.learn_from(fault) } else { fault })
+        }
         Direction::Sink(settings) => Box::pin(sink::run(task, settings, conversion)).await,
     }
 }

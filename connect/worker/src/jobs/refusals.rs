@@ -1,6 +1,6 @@
 //! Finds records that Kafka would refuse, before they are sent. A refusal fails a whole batch or transaction, in each attempt.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -10,18 +10,18 @@ use client::producer::{Compression, ProducerConfig, ProducerRecord};
 use connector::Fault;
 use io::Clock;
 use record::{BatchBuilder, HEADER_SIZE};
+use tokio::time::{Instant, sleep};
 
-use crate::settings::Clients;
+use super::lessons::Refused;
+use super::running::Running;
 
-/// The time that a broker gets to learn of a new partition, such as one that a mirror has just added.
-const METADATA_DELAY: Duration = Duration::from_secs(3);
+const METADATA_INTERVAL: Duration = Duration::from_millis(250);
 
 pub(super) struct Refusals<'a> {
+    task: Running<'a>,
     producer: &'a ProducerConfig,
     admin: Admin,
     topics: BTreeMap<String, Limits>,
-    /// The topics that have had their [`METADATA_DELAY`].
-    awaited: BTreeSet<String>,
 }
 
 /// What a topic takes. Nothing is known if it does not exist yet, or if the producer may not describe it.
@@ -35,18 +35,22 @@ struct Limits {
 }
 
 impl<'a> Refusals<'a> {
-    pub(super) fn new(clients: &'a Clients) -> Self {
-        let (client, producer) = &clients.producer;
+    pub(super) fn new(task: Running<'a>) -> Self {
+        let (client, producer) = &task.definition.clients.producer;
         Self {
+            task,
             producer,
             admin: Admin::new(NetworkClient::new(client.clone())),
             topics: BTreeMap::new(),
-            awaited: BTreeSet::new(),
         }
     }
 
-    /// The reason for which the record would be refused, if that is certain.
-    pub(super) async fn reason(&mut self, record: &ProducerRecord<'_>) -> Result<Option<String>, Fault> {
+    /// The reason for which the record would be refused, if that is certain. `absent` has the partitions that get no further wait.
+    pub(super) async fn reason(
+        &mut self,
+        record: &ProducerRecord<'_>,
+        absent: &mut Refused,
+    ) -> Result<Option<String>, Fault> {
         let size_at =
             |time, offset| BatchBuilder::record_size(time, offset, record.key, record.value, record.headers);
         // The producer counts the largest size in any batch, and the broker the size of a batch with this record alone.
@@ -63,13 +67,31 @@ impl<'a> Refusals<'a> {
         }
         // A known limit may have been raised, and the first record may have created the topic.
         let mut limits = self.describe(record.topic, least).await?;
-        if limits.missing_partition(record).is_some() && self.awaited.insert(record.topic.into()) {
-            tokio::time::sleep(METADATA_DELAY).await;
+        let deadline = Instant::now() + self.partition_wait();
+        while let Some(partition) = limits.missing_partition(record).map(i64::from)
+            && partition >= 0
+            && !absent.contains(record.topic, partition)
+        {
+            let fault = Fault::temporary(format!("{} has no partition {partition}", record.topic));
+            self.task.handle.set_fault(&fault);
+            self.task.handle.unless_stopped(sleep(METADATA_INTERVAL)).await.ok_or(fault)?;
+            if Instant::now() >= deadline {
+                absent.insert(record.topic, partition);
+            }
             limits = self.describe(record.topic, least).await?;
         }
         let reason = limits.breach(record, least);
         self.topics.insert(record.topic.into(), limits);
         Ok(reason)
+    }
+
+    /// The time that brokers get to learn of a new partition, such as one that a mirror has just added. Java's producer also waits
+    /// for `max.block.ms`.
+    fn partition_wait(&self) -> Duration {
+        if self.task.worker.settings.is_exactly_once {
+            return self.producer.max_block.min(self.producer.transaction_timeout / 2);
+        }
+        self.producer.max_block
     }
 
     async fn describe(&self, topic: &str, record_bytes: usize) -> Result<Limits, Fault> {

@@ -4,11 +4,13 @@ use std::collections::{BTreeSet, VecDeque};
 
 use client::admin::Admin;
 use client::producer::{Delivery, HeaderRef, ProducerRecord, TransactionError};
-use client::{ClientError, NetworkClient, PartitionIndex};
+use client::{ClientError, ErrorCode, NetworkClient, PartitionIndex};
 use connect_model::{DataError, Record, Text};
 use connector::Fault;
 use connector::clients::{create_missing, is_about_record};
+use io::Clock;
 
+use super::lessons::Lessons;
 use super::refusals::Refusals;
 use super::running::{Attempts, Running, SKIPPED};
 use crate::conversion::{BadRecord, Conversion, Outgoing, Unconverted};
@@ -24,18 +26,25 @@ pub(super) struct Sender<'a> {
     topics: BTreeSet<Text>,
     /// For a task that skips bad records.
     refusals: Option<Refusals<'a>>,
+    lessons: &'a mut Lessons,
     /// Oldest first.
     unacknowledged: VecDeque<Delivery>,
 }
 
 impl<'a> Sender<'a> {
-    pub(super) fn new(task: Running<'a>, settings: &'a SourceSettings, conversion: Conversion) -> Self {
-        let refusals = task.definition.errors.tolerates.then(|| Refusals::new(&task.definition.clients));
+    pub(super) fn new(
+        task: Running<'a>,
+        settings: &'a SourceSettings,
+        conversion: Conversion,
+        lessons: &'a mut Lessons,
+    ) -> Self {
+        let refusals = task.definition.errors.tolerates.then(|| Refusals::new(task));
         Self {
             task,
             settings,
             conversion,
             refusals,
+            lessons,
             topics: BTreeSet::new(),
             unacknowledged: VecDeque::new(),
         }
@@ -98,21 +107,22 @@ impl<'a> Sender<'a> {
                 headers: &headers,
             };
             if let Some(refusals) = &mut self.refusals
-                && let Some(cause) = refusals.reason(&record).await?
+                && let Some(cause) = refusals.reason(&record, &mut self.lessons.partitions).await?
             {
-                self.task.tolerate(
-                    SKIPPED,
-                    &unsendable(cause),
-                    format!("a record for {}", record.topic),
-                    String::new,
-                )?;
+                self.skip(record.topic, cause)?;
+                continue;
+            }
+            if let Some(time_ms) = record.timestamp
+                && self.lessons.doubts(record.topic, time_ms, || Clock::System.now_ms())
+            {
+                Box::pin(self.send_alone(unit, record, time_ms)).await?;
                 continue;
             }
             match (unit.send(record).await, unit) {
                 (Ok(delivery), Unit::Plain(_)) => self.unacknowledged.push_back(delivery),
-                (Err(TransactionError::Abortable(error)), Unit::Plain(_)) => self.refused(error)?,
                 // A transaction fails as a whole, at its commit at the latest.
-                (sent, _) => drop(sent?),
+                (Ok(_), Unit::Transaction(_)) => {}
+                (Err(error), _) => self.unsent(unit, error)?,
             }
         }
         self.task.handle.add(Counter::Written, records.len());
@@ -134,6 +144,39 @@ impl<'a> Sender<'a> {
         Ok(())
     }
 
+    /// Sends a record in a batch of its own, so that a refusal is about this record.
+    async fn send_alone(
+        &mut self,
+        unit: &Unit<'_>,
+        record: ProducerRecord<'_>,
+        time_ms: i64,
+    ) -> Result<(), Fault> {
+        let cause = format!("the topic refuses its timestamp {time_ms}");
+        if self.lessons.timestamps.contains(record.topic, time_ms) {
+            return self.skip(record.topic, cause);
+        }
+        flush(unit).await;
+        let delivery = match unit.send(record).await {
+            Ok(delivery) => delivery,
+            Err(error) => return self.unsent(unit, error),
+        };
+        flush(unit).await;
+        let Err(error) = delivery.wait().await else {
+            self.lessons.confirm(record.topic, time_ms, Clock::System.now_ms());
+            return Ok(());
+        };
+        match unit {
+            _ if error.code() != Some(ErrorCode::InvalidTimestamp) => {
+                self.unsent(unit, TransactionError::Abortable(error))
+            }
+            Unit::Plain(_) => self.skip(record.topic, cause),
+            Unit::Transaction(_) => {
+                self.lessons.timestamps.insert(record.topic, time_ms);
+                Err(error.into())
+            }
+        }
+    }
+
     async fn prepare(&mut self, topic: &Text) -> Result<(), Fault> {
         if self.topics.insert(topic.clone()) {
             self.task.check_writable(topic).await?;
@@ -146,11 +189,35 @@ impl<'a> Sender<'a> {
         self.task.worker.track(&self.task.handle.job, topic).await
     }
 
+    fn skip(&self, topic: &str, cause: String) -> Result<(), Fault> {
+        self.task.tolerate(SKIPPED, &unsendable(cause), format_args!("a record for {topic}"), String::new)
+    }
+
+    fn unsent(&self, unit: &Unit<'_>, error: TransactionError) -> Result<(), Fault> {
+        match (error, unit) {
+            // The producer has asked a broker that is behind, or has just created the topic.
+            (TransactionError::Abortable(error @ ClientError::NoSuchPartition { .. }), _)
+                if self.refusals.is_some() =>
+            {
+                Err(Fault::temporary(error))
+            }
+            (TransactionError::Abortable(error), Unit::Plain(_)) => self.refused(error),
+            (error, _) => Err(error.into()),
+        }
+    }
+
     fn refused(&self, error: ClientError) -> Result<(), Fault> {
         if !is_about_record(&error) || !self.task.definition.errors.tolerates {
             return Err(error.into());
         }
         self.task.tolerate(SKIPPED, &unsendable(error.to_string()), "a record", String::new)
+    }
+}
+
+async fn flush(unit: &Unit<'_>) {
+    match unit {
+        Unit::Plain(producer) => producer.flush().await,
+        Unit::Transaction(transaction) => transaction.flush().await,
     }
 }
 

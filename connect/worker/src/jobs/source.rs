@@ -9,6 +9,7 @@ use connector::{Batch, Commit, Durable, Fault, Offsets, Outlet, Source, Task};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
+use super::lessons::Lessons;
 use super::running::Running;
 use super::sending::Sender;
 use crate::conversion::Conversion;
@@ -25,6 +26,7 @@ pub(super) async fn run(
     settings: &SourceSettings,
     conversion: Conversion,
     commits: u64,
+    lessons: &mut Lessons,
 ) -> Result<(), Fault> {
     let Some(opened) = task.handle.unless_stopped(Box::pin(open(task, settings, commits))).await else {
         return Ok(());
@@ -34,7 +36,7 @@ pub(super) async fn run(
     let mut pump = Pump {
         task,
         boundary: settings.boundary,
-        sender: Sender::new(task, settings, conversion),
+        sender: Sender::new(task, settings, conversion, lessons),
         store,
         batches,
         durable,

@@ -218,6 +218,10 @@ impl Service for Api {
         })
     }
 
+    fn answers_half_closed(&self, _: &Request) -> bool {
+        true
+    }
+
     fn refuse(&self, refusal: Refusal) -> Response {
         refusal.response(
             JSON,

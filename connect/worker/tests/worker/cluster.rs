@@ -9,7 +9,7 @@ use client::{Offset, TopicPartition};
 use connect_model::topics::{Encoded, State, Status, StatusRecord};
 use connector::clients::create_missing;
 use connector::writer::{producer_on, write_all};
-use embedded::{Api, ErrorCode, Milena, Scripted};
+use embedded::{Api, Builder, ErrorCode, Milena, Scripted};
 
 use crate::patience::awaited;
 use crate::scripted::{TOPIC, Tasks};
@@ -23,17 +23,26 @@ pub struct Cluster {
 
 impl Cluster {
     pub async fn start() -> Self {
-        let node = Milena::builder()
+        Self::start_with(Milena::builder()).await
+    }
+
+    pub async fn start_with(node: Builder) -> Self {
+        let node = node
             .set("offsets.topic.num.partitions", 1)
             .set("transaction.state.log.num.partitions", 1)
             .start()
             .expect("the node starts");
-        let admin = Admin::new(node.client("test"));
+        let cluster = Self { tasks: Tasks::of_cluster(node.cluster_id()), node };
         for name in [TOPIC, DEAD_LETTERS] {
-            let topic = NewTopic { name: name.into(), ..NewTopic::default() };
-            create_missing(&admin, &topic).await.expect("the topic is created");
+            cluster.create(name, &[]).await;
         }
-        Self { tasks: Tasks::of_cluster(node.cluster_id()), node }
+        cluster
+    }
+
+    pub async fn create(&self, name: &str, settings: &[(&str, &str)]) {
+        let configs = settings.iter().map(|&(key, value)| (key.to_owned(), value.to_owned())).collect();
+        let topic = NewTopic { name: name.into(), configs, ..NewTopic::default() };
+        create_missing(&Admin::new(self.node.client("test")), &topic).await.expect("the topic is created");
     }
 
     /// Refuses these requests of the producers of the connector `shop`, until the rule is lifted.

@@ -9,6 +9,7 @@ mod fencing;
 mod handover;
 mod notices;
 mod panics;
+mod refusals;
 mod secrets;
 mod sink_offsets;
 mod source_offsets;

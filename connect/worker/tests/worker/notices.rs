@@ -1,10 +1,7 @@
 //! What a task skips or loses shows in its status.
 
-use client::admin::{Admin, NewTopic};
-use client::producer::{Producer, ProducerRecord};
+use client::admin::Admin;
 use client::{Offset, TopicPartition};
-use connect_model::Record;
-use connector::clients::create_missing;
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
@@ -36,62 +33,37 @@ async fn every_worker_shows_what_a_task_has_skipped() {
 }
 
 #[tokio::test]
-async fn a_record_that_its_topic_refuses_holds_up_only_itself() {
-    for support in ["disabled", "enabled"] {
-        let mut cluster = Cluster::start().await;
-        let configs = [("cleanup.policy".to_owned(), "compact".to_owned())].into();
-        let topic = NewTopic { name: "table".into(), configs, ..NewTopic::default() };
-        create_missing(&Admin::new(cluster.node.client("test")), &topic).await.unwrap();
-        let worker = Worker::start(&cluster, &[("exactly.once.source.support", support)]).await;
-        worker.configure(&[SOURCE, FILTER_AND_SKIP]).await;
-        let [mut task] = cluster.tasks.sources().await;
+async fn records_that_expire_before_the_first_delivery_are_counted() {
+    let mut cluster = Cluster::start().await;
+    cluster.produce(&["before the sink", "b", "c"].map(Some)).await;
+    expire(&cluster, 1).await;
+    let worker = Worker::start(&cluster, &[]).await;
+    worker.configure(&[SINK]).await;
+    let offer = cluster.tasks.offer(1).await;
+    assert_eq!(worker.committed().await, Some(1));
 
-        let keyless = Record { topic: "table".into(), ..record("no key") };
-        let astray = Record { partition: Some(1), ..record("no partition") };
-        let good = Record { topic: "table".into(), key: record("key").value, ..record("good") };
-        let early = Record { timestamp_ms: Some(i64::MAX), value: record("early").value, ..good.clone() };
-        let good = Record { timestamp_ms: Some(1), ..good };
-        assert!(task.commit(vec![keyless, astray, early, good], 4).await);
-        assert_eq!(cluster.values("table", 1).await, ["good"]);
-        cluster.notice("dropped 3: a bad record").await;
-    }
+    offer.answer(Verdict::Reject("no such column"));
+    cluster.failure("shop-0").await;
+    expire(&cluster, 2).await;
+    worker.restart_task().await;
+    assert!(cluster.notice("dropped 1: offsets that expired").await.contains("reset from 1 to 2"));
 }
 
 #[tokio::test]
-async fn a_dead_letter_that_is_too_old_or_too_large_does_not_stop_its_sink() {
-    let mut cluster = Cluster::start().await;
-    let limits = [("max.message.bytes", "2000"), ("message.timestamp.before.max.ms", "3600000")];
-    let configs = limits.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
-    let topic = NewTopic { name: "narrow".into(), configs, ..NewTopic::default() };
-    create_missing(&Admin::new(cluster.node.client("test")), &topic).await.unwrap();
-    let values = [3000, 1900, 1].map(|length| "x".repeat(length));
-    let producer = Producer::builder(cluster.node.bootstrap()).build().unwrap();
-    let timestamp = Some(io::Clock::System.now_ms() - 86_400_000);
-    for value in &values {
-        let old =
-            ProducerRecord { topic: TOPIC, timestamp, value: Some(value.as_bytes()), ..Default::default() };
-        producer.send(old).await.unwrap().wait().await.unwrap();
-    }
-    let letters = [
-        ("errors.deadletterqueue.topic.name", "narrow"),
-        ("errors.deadletterqueue.context.headers.enable", "true"),
-    ];
+async fn a_sink_commits_its_start_in_a_partition_without_new_records() {
+    let cluster = Cluster::start().await;
+    cluster.produce(&[Some("before the sink")]).await;
     let worker = Worker::start(&cluster, &[]).await;
-    worker.configure(&[SINK, FILTER_AND_SKIP, &letters]).await;
-
-    for offset in 0..3 {
-        cluster.tasks.offer(offset).await.answer(Verdict::Reject("no such column"));
-    }
-    assert_eq!(cluster.values("narrow", 2).await, values[1..]);
-    assert!(cluster.notice("dropped 1: a bad record, too large").await.contains("offset 0 of orders-0"));
+    worker.configure(&[SINK, &[("consumer.override.auto.offset.reset", "latest")]]).await;
+    awaited("the commit", async { while worker.committed().await.is_none() {} }).await;
+    assert_eq!((worker.committed().await, worker.dropped("shop").await), (Some(1), 0));
 }
 
 #[tokio::test]
 async fn a_sink_counts_expired_records_even_if_none_follows() {
     let cluster = Cluster::start().await;
     cluster.produce(&["a", "b", "c"].map(Some)).await;
-    let all = [(TopicPartition::new(TOPIC, 0), Some(Offset(3)))].into();
-    Admin::new(cluster.node.client("test")).delete_records(&all).await.unwrap();
+    expire(&cluster, 3).await;
     let _worker = sink_at(&cluster, 1).await;
     assert_eq!(
         cluster.notice("").await,
@@ -124,8 +96,12 @@ async fn transactions_are_no_gaps() {
             cluster.tasks.offer(offset).await.answer(Verdict::Deliver);
         }
     }
-    let page = worker.request("GET", "/metrics", Value::Null).await.1;
-    assert!(page.contains(r#"task_dropped_total{connector="copy",task="0"} 0"#), "{page}");
+    assert_eq!(worker.dropped("copy").await, 0);
+}
+
+async fn expire(cluster: &Cluster, before: i64) {
+    let offsets = [(TopicPartition::new(TOPIC, 0), Some(Offset(before)))].into();
+    Admin::new(cluster.node.client("test")).delete_records(&offsets).await.unwrap();
 }
 
 /// Starts a worker with a sink that has this committed offset.

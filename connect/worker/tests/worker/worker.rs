@@ -96,6 +96,13 @@ impl Worker {
         listed["offsets"][0]["offset"].as_object()?.values().next()?.as_i64()
     }
 
+    /// What the task 0 of a connector has dropped.
+    pub async fn dropped(&self, connector: &str) -> u64 {
+        let page = self.request("GET", "/metrics", Value::Null).await.1;
+        let name = format!(r#"milena_connect_task_dropped_total{{connector="{connector}",task="0"}} "#);
+        page.lines().find_map(|line| line.strip_prefix(&name)?.parse().ok()).expect("the task has the metric")
+    }
+
     pub async fn get(&self, path: &str) -> Value {
         let (status, body) = self.request("GET", path, Value::Null).await;
         assert_eq!(status, 200, "{body}");

@@ -4,17 +4,19 @@ use crate::{Decimal, Value};
 
 /// A number with a fraction or an exponent is a float64 only if that keeps its value. `None` beyond the limits of a decimal.
 pub(super) fn exact(text: &str) -> Option<Value> {
-    let narrow = if is_integer(text) {
-        text.parse().ok().map(Value::Int64)
-    } else {
-        exact_double(text).map(Value::Float64)
-    };
-    narrow.or_else(|| Decimal::parse(text).map(Value::Decimal))
+    if is_integer(text) {
+        return integer(text);
+    }
+    exact_double(text).map(Value::Float64).or_else(|| Decimal::parse(text).map(Value::Decimal))
 }
 
 /// As in Kafka's `JsonConverter`, a number with a fraction or an exponent is the nearest float64.
 pub(super) fn rounded(text: &str) -> Option<Value> {
-    if is_integer(text) { exact(text) } else { text.parse().ok().map(Value::Float64) }
+    if is_integer(text) { integer(text) } else { text.parse().ok().map(Value::Float64) }
+}
+
+fn integer(text: &str) -> Option<Value> {
+    text.parse().ok().map(Value::Int64).or_else(|| Decimal::parse(text).map(Value::Decimal))
 }
 
 /// The double that is written with the value of `text`, if there is one.
@@ -28,5 +30,5 @@ pub(crate) fn exact_double(text: &str) -> Option<f64> {
 }
 
 pub(crate) fn is_integer(text: &str) -> bool {
-    !text.contains(['.', 'e', 'E'])
+    !text.bytes().any(|byte| matches!(byte, b'.' | b'e' | b'E'))
 }

@@ -1,6 +1,7 @@
 //! Notices that the consumer has moved a position by `auto.offset.reset`, or after a truncation. Otherwise each poll begins where the
 //! last one has ended, also with compaction and transactions.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use client::consumer::Consumer;
@@ -9,17 +10,36 @@ use connector::{Notices, Positions};
 
 pub(super) struct Continuity {
     /// Where reading should continue: at the committed offset, at that of a seek, or behind the last poll.
-    pub(super) expected: Positions,
+    expected: Positions,
+    /// The partitions without a committed offset, until the consumer has found their start.
+    pub(super) unplaced: BTreeSet<TopicPartition>,
+    /// Those starts, until an offset is committed. Without one, the next task could not tell what has expired.
+    pub(super) starts: Positions,
     notices: Notices,
 }
 
 impl Continuity {
     pub(super) fn new(notices: Notices) -> Self {
-        Self { expected: Positions::new(), notices }
+        Self { expected: Positions::new(), unplaced: BTreeSet::new(), starts: Positions::new(), notices }
+    }
+
+    /// The group or the sink has this offset.
+    pub(super) fn place(&mut self, partition: &TopicPartition, offset: Offset) {
+        self.remove(partition);
+        self.expected.insert(partition.clone(), offset);
+    }
+
+    pub(super) fn remove(&mut self, partition: &TopicPartition) {
+        self.expected.remove(partition);
+        self.unplaced.remove(partition);
+        self.starts.remove(partition);
     }
 
     /// The consumer has read these offsets.
     pub(super) fn follow(&mut self, partition: &TopicPartition, Range { start, end }: Range<Offset>) {
+        if self.unplaced.remove(partition) {
+            self.starts.insert(partition.clone(), start);
+        }
         let expected = self.expected.insert(partition.clone(), end).unwrap_or(start);
         if start > expected {
             let place = format!("{partition}, reset from {expected} to {start}");
@@ -35,10 +55,10 @@ impl Continuity {
         }
     }
 
-    /// Finds the resets that no record has followed.
+    /// Finds the starts and the resets that no record has followed.
     pub(super) fn check(&mut self, consumer: &Consumer) {
         for (partition, position) in consumer.positions() {
-            if self.expected.contains_key(&partition) {
+            if self.expected.contains_key(&partition) || self.unplaced.contains(&partition) {
                 self.follow(&partition, position.offset..position.offset);
             }
         }

@@ -1,5 +1,6 @@
 //! The calls of a sink, and what follows from them: retries, dead letters, seeks and commits.
 
+mod commits;
 mod continuity;
 mod intake;
 mod progress;
@@ -8,9 +9,9 @@ mod topic_ids;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use client::consumer::{Consumer, OffsetAndMetadata};
+use client::consumer::Consumer;
 use client::{NetworkClient, TopicPartition};
-use connector::{Fault, Feedback, Flush, Notes, Positions, Sink};
+use connector::{Fault, Feedback, Flush, Sink};
 use tokio::time::Instant;
 
 use super::dead_letters::DeadLetters;
@@ -23,6 +24,8 @@ use topic_ids::TopicIds;
 
 /// The pause before records are offered again to a sink that took none, and had no fault.
 const IDLE_TIME: Duration = Duration::from_millis(50);
+/// How often the task looks whether its consumer has found the start of an idle partition.
+const START_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) struct Delivery<'a> {
     task: Running<'a>,
@@ -87,14 +90,17 @@ impl<'a> Delivery<'a> {
 
     pub(super) fn next_work(&self, wish: Wish) -> Instant {
         let put = (!self.progress.pending.is_empty()).then_some(self.put.at);
+        let check = (!self.continuity.unplaced.is_empty()).then(|| Instant::now() + START_CHECK_INTERVAL);
         put.into_iter()
             .chain(self.next_conversion())
             .filter(|_| wish == Wish::Run)
+            .chain(check)
             .fold(self.flush.at, Instant::min)
     }
 
     /// Makes the calls that are due.
     pub(super) async fn work(&mut self, wish: Wish) -> Result<(), Fault> {
+        self.commit_starts().await?;
         if wish == Wish::Run && self.next_conversion().is_some_and(|at| at <= Instant::now()) {
             self.convert().await;
         }
@@ -128,9 +134,10 @@ impl<'a> Delivery<'a> {
 
     pub(super) async fn assign(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
         self.topic_ids.learn(partitions).await?;
+        self.continuity.unplaced.extend(partitions.iter().cloned());
         if !partitions.is_empty() {
             for (partition, committed) in self.consumer.committed(partitions).await? {
-                self.continuity.expected.insert(partition.clone(), committed.offset);
+                self.continuity.place(&partition, committed.offset);
                 if self.sink.reads_notes() && !committed.metadata.is_empty() {
                     self.progress.notes.insert(partition, committed.metadata);
                 }
@@ -143,6 +150,7 @@ impl<'a> Delivery<'a> {
 
     /// Flushes, commits and removes partitions.
     pub(super) async fn give_up(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
+        self.commit_starts().await?;
         let (leaving, mut earlier_notes) = (BTreeSet::from_iter(partitions), None);
         while earlier_notes.replace(self.progress.notes.clone()).as_ref() != Some(&self.progress.notes) {
             let (mut positions, mut feedback) = (self.progress.positions(), self.progress.feedback());
@@ -158,7 +166,7 @@ impl<'a> Delivery<'a> {
     pub(super) async fn remove(&mut self, partitions: &[TopicPartition]) -> Result<(), Fault> {
         for partition in partitions {
             self.progress.remove(partition);
-            self.continuity.expected.remove(partition);
+            self.continuity.remove(partition);
         }
         self.sink.removed(partitions).await
     }
@@ -177,48 +185,11 @@ impl<'a> Delivery<'a> {
         }
         for (partition, offset) in feedback.seeks {
             self.consumer.seek(&partition, offset).map_err(Fault::temporary)?;
-            self.continuity.expected.insert(partition.clone(), offset);
+            self.continuity.place(&partition, offset);
             self.progress.seek(partition, offset);
         }
         if let Some(time) = feedback.flush_within.filter(|_| self.flush.failures == 0) {
             self.flush.at = self.flush.at.min(Instant::now() + time.min(DELAY_MAX));
-        }
-        Ok(())
-    }
-
-    async fn commit(&mut self, wanted: &Positions, notes: &Notes) -> Result<(), Fault> {
-        self.topic_ids.check(wanted.keys())?;
-        self.progress.compare_notes(notes);
-        let positions = self.progress.to_commit(wanted);
-        if positions.is_empty() {
-            return Ok(());
-        }
-        // With the leader epoch, the next consumer notices a truncated log (KIP-320). That of the consumer's position is never
-        // older than that of the committed records, so it gives no false alarm.
-        let mut read = self.consumer.positions();
-        let offsets = positions
-            .iter()
-            .map(|(partition, &offset)| {
-                let read = read.remove(partition).unwrap_or_else(|| OffsetAndMetadata::at(offset));
-                let metadata = notes.get(partition).cloned().unwrap_or_default();
-                (partition.clone(), OffsetAndMetadata { offset, metadata, ..read })
-            })
-            .collect();
-        match self.consumer.commit_sync(offsets).await.map_err(Fault::from) {
-            Ok(()) => {
-                self.task.handle.add(Counter::Commits, 1);
-                match self.sink.committed(&positions).await {
-                    Err(fault) if fault.is_temporary() => {
-                        self.flush.at = Instant::now() + fault.pause.unwrap_or_default().min(DELAY_MAX)
-                    }
-                    told => told?,
-                }
-                self.progress.confirm(positions, notes);
-            }
-            Err(fault) if fault.is_temporary() => {
-                tracing::warn!(job = %self.task.handle.job, cause = fault.cause, "a commit has failed")
-            }
-            Err(fault) => return Err(fault),
         }
         Ok(())
     }

@@ -1,0 +1,101 @@
+//! What a source that skips bad records has learnt by trial. It outlasts the attempts of the task, because a trial can end one.
+//!
+//! A broker refuses a whole batch for one timestamp. If the topic's settings have not foretold that, the next attempt sends each
+//! record alone whose timestamp is outside those that the topic has taken.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use connect_model::Text;
+use connector::Fault;
+use connector::clients::INVALID_TIMESTAMP;
+
+/// Partitions and timestamps come from data.
+const REFUSED_MAX: usize = 10_000;
+
+#[derive(Default)]
+pub(super) struct Lessons {
+    /// The partitions for which the task has waited in vain.
+    pub(super) partitions: Refused,
+    /// The timestamps that have aborted a transaction.
+    pub(super) timestamps: Refused,
+    /// By topic; `None` until a batch is refused.
+    taken: Option<BTreeMap<Text, Taken>>,
+}
+
+/// Numbers, each with its topic.
+#[derive(Default)]
+pub(super) struct Refused(BTreeSet<(Text, i64)>);
+
+/// The timestamps that a topic has taken.
+struct Taken {
+    /// Not an age, or a source that falls behind would send each record alone.
+    oldest_ms: i64,
+    /// How far ahead of the clock.
+    lead_ms: i64,
+}
+
+impl Lessons {
+    /// Turns the refusal of a timestamp into a temporary fault. Other faults stay as they are.
+    pub(super) fn learn_from(&mut self, fault: Fault) -> Fault {
+        if !fault.has_code(INVALID_TIMESTAMP) {
+            return fault;
+        }
+        self.taken = Some(BTreeMap::new());
+        Fault::temporary(format!(
+            "{}; the task starts again to skip this record, which is faster with the right DescribeConfigs",
+            fault.cause
+        ))
+    }
+
+    /// Whether a record with this timestamp has to be sent alone.
+    pub(super) fn doubts(&self, topic: &str, time_ms: i64, now_ms: impl FnOnce() -> i64) -> bool {
+        let Some(taken) = &self.taken else { return false };
+        // -1 stands for no timestamp.
+        time_ms != -1
+            && taken
+                .get(topic)
+                .is_none_or(|it| time_ms < it.oldest_ms || time_ms.saturating_sub(now_ms()) > it.lead_ms)
+    }
+
+    /// The topic has taken this timestamp, and so takes all between it and the present.
+    pub(super) fn confirm(&mut self, topic: &str, time_ms: i64, now_ms: i64) {
+        let topics = self.taken.get_or_insert_default();
+        let taken = topics.entry(topic.into()).or_insert(Taken { oldest_ms: now_ms, lead_ms: 0 });
+        taken.oldest_ms = taken.oldest_ms.min(time_ms);
+        taken.lead_ms = taken.lead_ms.max(time_ms.saturating_sub(now_ms));
+    }
+}
+
+impl Refused {
+    pub(super) fn contains(&self, topic: &str, number: i64) -> bool {
+        self.0.contains(&(topic.into(), number))
+    }
+
+    pub(super) fn insert(&mut self, topic: &str, number: i64) {
+        if self.0.len() == REFUSED_MAX {
+            self.0.clear();
+        }
+        self.0.insert((topic.into(), number));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn records_go_alone_only_after_a_refusal_and_outside_what_was_taken() {
+        let doubts = |lessons: &Lessons| [9, 10, 205, 206].map(|time| lessons.doubts("a", time, || 200));
+        let refusal = Fault::lasting("cause", "remedy");
+        let mut lessons = Lessons::default();
+        assert!(!lessons.learn_from(refusal.clone()).is_temporary());
+        assert_eq!(doubts(&lessons), [false; 4]);
+        for _ in 0..2 {
+            assert!(lessons.learn_from(refusal.clone().with_code(INVALID_TIMESTAMP)).is_temporary());
+            assert_eq!(doubts(&lessons), [true; 4]);
+            lessons.confirm("a", 10, 100);
+            lessons.confirm("a", 105, 100);
+            assert_eq!(doubts(&lessons), [true, false, false, true]);
+        }
+    }
+}
