@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from harness.checks import case, equal, search, true
 from harness.clients import kcat
+from harness.connect.rest import path_of
 from harness.services import mosquitto
 from harness.services.mosquitto import Mosquitto
 from suites.connect.parts import plain
@@ -104,11 +105,33 @@ def sessions(bench: Bench, server: Mosquitto) -> None:
             server.publish("second", b"wanted")
             has(pipe, "meanwhile", "wanted")
 
-        with case("a server that is away is named, and the log says if it has lost the session"):
+        def lose_session() -> None:
             with server.logging("SUBACK to session"), server.away():
                 pipe.waits_for(server.bootstrap)
                 server.sessions.unlink()
-            await_line(pipe.worker, "lost the session")
+
+        with case("a lost session fails the task until its offsets are reset, and a new one collects the messages"):
+            lose_session()
+            search("lost the session.*\nhelp: stop", pipe.rest.await_trace("session", "FAILED"))
+            pipe.restart()
+            search("lost the session", pipe.rest.await_trace("session", "FAILED"))
+            server.publish("second", b"collected")
+            pipe.rest.stop_failed("session")
+            pipe.rest.call("DELETE", path_of("session", "offsets"))
+            with server.logging("PUBACK from session"), server.logging("SUBACK to session"):
+                pipe.rest.change("session", "resume")
+
+        with case("a session that the settings have ended is no loss"):
+            for is_clean, expected in [("true", []), ("false", ["second"])]:
+                with server.logging("SUBACK to session"):
+                    pipe.restart({"mqtt.clean.session.enabled": is_clean})
+                pipe.rest.wait_until("session", lambda expected=expected: filters() == expected, "the offsets")
+
+        with case("with milena.check.continuity=false, a lost session only warns"):
+            with server.logging("SUBACK to session"):
+                pipe.restart({"milena.check.continuity": "false"})
+            lose_session()
+            pipe.rest.wait_until("session", lambda: "lost the session" in str(pipe.rest.statuses("session")), "the notice")
             with server.logging("PUBACK from session"):
                 server.publish("second", b"again")
 
@@ -119,7 +142,7 @@ def sessions(bench: Bench, server: Mosquitto) -> None:
             finally:
                 os.kill(server.pid, signal.SIGCONT)
             server.publish("second", b"awake")
-            has(pipe, "meanwhile", "wanted", "again", "awake")
+            has(pipe, "meanwhile", "wanted", "collected", "again", "awake")
 
 
 def pressure(bench: Bench, server: Mosquitto) -> None:

@@ -50,6 +50,11 @@ pub(crate) static SOURCE: Class = Class {
                 "`true` loses the messages that arrive between two connections."
             )
             .default("false"),
+            Key::boolean(
+                "milena.check.continuity",
+                "Whether the task fails if the server has lost the session. `false` only warns."
+            )
+            .default("true"),
             Key::string(
                 "mqtt.retained.messages",
                 "What becomes of the retained messages that each new connection gets."

@@ -7,6 +7,7 @@ mod subscriptions;
 
 use std::time::Duration;
 
+use connect_model::Map;
 use connector::{Durable, Fault, Notices, Offsets, Outlet, Source, Step, TaskContext};
 use mqttbytes::QoS;
 use mqttbytes::v4::{
@@ -21,9 +22,10 @@ use crate::server::Server;
 use backlog::Backlog;
 use inbox::Inbox;
 pub(crate) use options::SourceOptions;
-use subscriptions::Subscriptions;
+use subscriptions::{Subscriptions, loss_partition};
 
 const CLOSING_TIME: Duration = Duration::from_secs(1);
+const LOST: &str = "the MQTT server has lost the session, so messages can be missing";
 const RETAINED: &str = "retained messages";
 const LONGER_QUEUE: &str =
     "raise the server's limit (max_queued_messages in Mosquitto), and set mqtt.server.queue.size to it";
@@ -44,6 +46,8 @@ pub(crate) struct MqttSource {
     outdated: Vec<String>,
     /// The offsets to remove when the server has dropped those filters.
     removals: Offsets,
+    /// Whether the task has to fail for a lost session. It subscribes first, so that the new session collects messages.
+    stops_at_loss: bool,
 }
 
 impl Source for MqttSource {
@@ -87,16 +91,31 @@ impl MqttSource {
         task: &TaskContext<'_>,
     ) -> Result<Self, Fault> {
         let (connection, client_id) = (Connection::open(server).await?, &server.greeting.client_id);
-        let Subscriptions { are_known, additions, outdated, removals } =
-            Subscriptions::compare(client_id, &options.filters, &task.offsets);
-        let notices = task.connector.notices.clone();
-        if are_known && !connection.has_session && !server.greeting.clean_session {
-            // A task that stopped here would bring no message back, and lose the next ones, too.
-            notices.warn(client_id, "the MQTT server has lost the session, so messages can be missing");
+        let is_clean = server.greeting.clean_session;
+        // A clean session leaves no filters behind, so a later task must not miss them.
+        let kept = if is_clean { &[][..] } else { &options.filters };
+        let Subscriptions { are_known, additions: mut changes, mut outdated, mut removals } =
+            Subscriptions::compare(client_id, kept, &task.offsets);
+        // A new filter must not wait, because the server keeps nothing for it. After a reset of the offsets, all only seem new.
+        let can_wait = connection.has_session && (!are_known || changes.iter().next().is_none());
+        if is_clean {
+            outdated.clear();
+            changes = std::mem::take(&mut removals);
         }
+        let notices = task.connector.notices.clone();
         notices.clear(RETAINED);
-        // A new filter must not wait, because the server keeps nothing for it.
-        let can_wait = connection.has_session && additions.iter().next().is_none();
+        let was_lost = task.offsets.get(&loss_partition(client_id)).is_some();
+        let is_lost = !is_clean && (was_lost || are_known && !connection.has_session);
+        if is_lost {
+            notices.warn(client_id, LOST);
+        }
+        let stops_at_loss = is_lost && options.checks_continuity;
+        if stops_at_loss != was_lost {
+            changes.set(
+                loss_partition(client_id),
+                stops_at_loss.then(|| Map::from_iter([("session_lost", true)])),
+            );
+        }
         let backlog = Some(Backlog::new(if can_wait { options.server_queue } else { 0 }));
         let (ping_interval, unanswered) = (server.ping_interval(), options.filters.len());
         let mut source = Self {
@@ -104,12 +123,13 @@ impl MqttSource {
             connection,
             notices,
             ping_interval,
-            inbox: Inbox::new(additions),
+            inbox: Inbox::new(changes),
             backlog,
             retained: 0,
             unanswered,
             outdated,
             removals,
+            stops_at_loss,
         };
         source.subscribe_if_due();
         source.connection.flush().await?;
@@ -154,6 +174,12 @@ impl MqttSource {
                 next_ping = next_ping.min(Instant::now());
             }
             self.connection.flush().await?;
+            if self.stops_at_loss && self.unanswered == 0 {
+                return Err(self.connection.named(Fault::lasting(
+                    "it has lost the session, so messages can be missing; a new session collects the further ones",
+                    "stop the connector, reset its offsets, and resume it; with milena.check.continuity=false it only warns",
+                )));
+            }
         }
     }
 

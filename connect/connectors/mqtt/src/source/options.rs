@@ -17,6 +17,7 @@ pub(crate) struct SourceOptions {
     pub(super) batch_max: usize,
     pub(super) server_queue: usize,
     pub(super) skips_oversized: bool,
+    pub(super) checks_continuity: bool,
     skips_retained: bool,
     topic: Text,
 }
@@ -37,6 +38,9 @@ impl SourceOptions {
             batch_max: settings.get("records.buffer.queue.max.batch.size")?,
             server_queue: settings.get("mqtt.server.queue.size")?,
             skips_oversized: settings.text("errors.tolerance") == Some("all"),
+            // With QoS 0, a session need not keep messages anyway.
+            checks_continuity: settings.get::<bool>("milena.check.continuity")?
+                && qos(settings)? != QoS::AtMostOnce,
             skips_retained: settings.text("mqtt.retained.messages") == Some("skip"),
             topic: settings.filled("kafka.topic")?,
         })

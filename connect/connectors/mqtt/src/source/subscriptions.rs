@@ -1,4 +1,5 @@
-//! The filters of a session. A server keeps them and does not list them, so the offsets of the connector do.
+//! The filters of a session. A server keeps them and does not list them, so the offsets of the connector do. They also keep
+//! the loss of a session, which the server shows only to the first connection after it.
 
 use connect_model::{Map, Value};
 use connector::Offsets;
@@ -36,6 +37,11 @@ impl Subscriptions {
         }
         found
     }
+}
+
+/// The partition that has an offset from the loss of a session until a user accepts that loss.
+pub(super) fn loss_partition(client_id: &str) -> Map {
+    Map::from_iter([("client_id", client_id)])
 }
 
 #[cfg(test)]
