@@ -93,6 +93,15 @@ impl Layout {
                 )
             }
         };
+        let prints_key = !matches!(self.command, Command::Xadd | Command::TsAdd);
+        let prints_value = matches!(self.command, Command::Hset | Command::Xadd);
+        if prints_key && has_milliseconds(&record.key.value) || prints_value && has_milliseconds(&value.value)
+        {
+            notices.warn(
+                "times",
+                "Java's text has no milliseconds; the transform TimestampConverter keeps them",
+            );
+        }
         let own_ttl =
             record.headers.iter().filter(|header| header.name == TTL).find_map(|header| parsed(&header.data));
         let ttl_seconds = own_ttl.filter(|seconds| *seconds > 0).unwrap_or(self.ttl_seconds);
@@ -170,6 +179,16 @@ fn text(schema: Option<&Schema>, value: &Value) -> Vec<u8> {
     }
 }
 
+/// Whether [`text`] cuts a time in this value.
+fn has_milliseconds(value: &Value) -> bool {
+    match value {
+        Value::Time(_) | Value::Timestamp(_) => value.as_time_ms().is_some_and(|ms| ms % 1000 != 0),
+        Value::Array(values) | Value::Struct(values) => values.iter().any(has_milliseconds),
+        Value::Map(map) => map.iter().any(|(key, value)| has_milliseconds(key) || has_milliseconds(value)),
+        _ => false,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use connect_model::{Field, Map, Type};
@@ -231,6 +250,19 @@ mod tests {
         }
         for (text, warnings) in [("1.10", 0), ("9007199254740993", 1)] {
             number(&Data::schemaless(text), &notices).unwrap();
+            assert_eq!(notices.lines().len(), warnings);
+        }
+    }
+
+    #[test]
+    fn a_time_that_loses_its_milliseconds_gives_a_warning() {
+        let layout =
+            Layout { command: Command::Hset, keyspace: "k".into(), separator: ":".into(), ttl_seconds: 0 };
+        for (key_ms, field_ms, warnings) in [(1000, 2000, 0), (1001, 2000, 1), (1000, 2001, 1)] {
+            let notices = Notices::default();
+            let key = Data::schemaless(Value::Timestamp(key_ms));
+            let value = Data::schemaless(Map::from_iter([("at", Value::Timestamp(field_ms))]));
+            layout.write(&Record { key, value, ..Record::default() }, &notices).unwrap();
             assert_eq!(notices.lines().len(), warnings);
         }
     }
