@@ -9,9 +9,9 @@ use connector::clients::check_tls_keys;
 use net::tls::{ClientTls, EndpointIdentification, TlsSettings};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use web::access::Credentials;
-use web::client::header::{HeaderMap, HeaderValue};
+use web::client::header::{HeaderMap, HeaderValue, RETRY_AFTER};
 use web::client::{
-    Client, Full, HttpAddress, Method, Pool, ProxySettings, Reach, Request, RequestError, Response,
+    Client, Content, Full, HttpAddress, Method, Pool, ProxySettings, Reach, Request, RequestError, Response,
     StatusCode, Verdict, retry_after,
 };
 
@@ -82,6 +82,32 @@ impl Service {
         headers: &[(&str, &str)],
         body: Bytes,
     ) -> Result<Response<Bytes>, Fault> {
+        let (head, content) = self.ask(method, path, headers, body).await?.into_parts();
+        Ok(Response::from_parts(head, content.whole().await.map_err(|error| self.unanswered(error))?))
+    }
+
+    /// As [`Self::send`], for a caller that needs only the status and the headers. A body that is cut or too long becomes empty.
+    ///
+    /// # Errors
+    /// Temporary if there is no answer. Lasting for a forbidden address.
+    pub async fn deliver(
+        &self,
+        method: &Method,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: Bytes,
+    ) -> Result<Response<Bytes>, Fault> {
+        let (head, content) = self.ask(method, path, headers, body).await?.into_parts();
+        Ok(Response::from_parts(head, content.whole().await.unwrap_or_default()))
+    }
+
+    async fn ask(
+        &self,
+        method: &Method,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: Bytes,
+    ) -> Result<Response<Content>, Fault> {
         let request =
             headers.iter().fold(Request::builder().method(method).uri(path), |request, (name, value)| {
                 request.header(*name, *value)
@@ -89,15 +115,21 @@ impl Service {
         let mut request =
             request.body(Full::new(body)).map_err(|error| Fault::lasting(error, "correct the URL"))?;
         request.headers_mut().extend(self.headers.clone());
-        let failed = |error| match error {
+        let mut answer = self.pool.send(request).await.map_err(|error| self.unanswered(error))?;
+        if let Some(seconds) = quota_pause_seconds(&answer, io::Clock::System.now_ms()) {
+            answer.headers_mut().entry(RETRY_AFTER).or_insert(seconds.into());
+        }
+        Ok(answer)
+    }
+
+    fn unanswered(&self, error: RequestError) -> Fault {
+        match error {
             RequestError::Forbidden(_) => Fault::lasting(error, "name another host").about(&self.name),
             RequestError::TooLong(_) => {
                 Fault::lasting(error, "let the service send smaller answers").about(&self.name)
             }
             _ => Fault::temporary(error).about(&self.name),
-        };
-        let (head, content) = self.pool.send(request).await.map_err(failed)?.into_parts();
-        Ok(Response::from_parts(head, content.whole().await.map_err(failed)?))
+        }
     }
 
     /// The fault for an answer without success, with the pause that it asks for. Its body can repeat the record, and is not shown.
@@ -117,6 +149,9 @@ impl Service {
             // The caller has no record to blame, so the conflict is one with another client.
             _ if status == StatusCode::CONFLICT => Fault::temporary(cause),
             Verdict::Denied => Fault::lasting(cause, format!("correct {}", self.keys.login)),
+            _ if status == StatusCode::UNSUPPORTED_MEDIA_TYPE => {
+                Fault::lasting(cause, "choose a format and a Content-Type that the service takes")
+            }
             _ => Fault::lasting(cause, "correct the URL; redirects are not followed"),
         }
     }
@@ -134,6 +169,15 @@ pub fn escaped(text: &str) -> String {
 pub fn basic_login(settings: &Settings, user: &str, password: &str) -> Result<HeaderValue, Problems> {
     let login = Credentials::Password { user: settings.filled(user)?, password: settings.get(password)? };
     login.header().ok_or_else(|| Problems::of(user, "cannot be part of a header"))
+}
+
+/// GitHub and others answer 403 or 429 when a quota is used up, and name its renewal in seconds since 1970.
+/// A number that is more than a day ahead has another unit, and gives no pause.
+fn quota_pause_seconds<B>(answer: &Response<B>, now_ms: i64) -> Option<i64> {
+    let number = |name: &str| answer.headers().get(name)?.to_str().ok()?.parse::<i64>().ok();
+    let is_used_up = matches!(answer.status().as_u16(), 403 | 429) && number("x-ratelimit-remaining")? == 0;
+    let seconds = number("x-ratelimit-reset")?.saturating_sub(now_ms / 1000);
+    is_used_up.then_some(if (0..=86_400).contains(&seconds) { seconds } else { 0 })
 }
 
 fn tls(settings: &Settings, prefix: &str, address: &HttpAddress) -> Result<Option<ClientTls>, Problems> {

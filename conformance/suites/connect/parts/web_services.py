@@ -26,6 +26,8 @@ class Service(http.server.ThreadingHTTPServer):
         self.url, self.status = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}", 200
         self.taken: list[tuple[str, str, str]] = []
         self.posts = 0
+        # What replaces the next answers: a status, a body, and headers.
+        self.odd: list[tuple[int, object, dict[str, str]]] = []
         self.text = ""
         self.items = [{"id": number} for number in range(1, 4)]
 
@@ -59,9 +61,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.answer(200, {"data": items[first : first + 2], "next": first + 2 if first + 2 < len(items) else None})
 
     def answer(self, status: int, body: object) -> None:
+        status, body, headers = self.server.odd.pop(0) if self.server.odd else (status, body, {})
         content = (body if isinstance(body, str) else json.dumps(body)).encode()
         self.send_response(status)
-        self.send_header("Content-Length", str(len(content)))
+        for name, value in ({"Content-Length": str(len(content))} | headers).items():
+            self.send_header(name, value)
         self.end_headers()
         self.wfile.write(content)
 
@@ -76,6 +80,7 @@ def play(world: Any) -> None:
             source(node, worker.rest, service)
             numbers(node, worker.rest, service)
         single_records(Bench(node, worker))
+        odd_answers(node, worker.rest)
         long_outage(Bench(node, worker))
         over_tls(node, worker.rest)
 
@@ -146,6 +151,30 @@ def single_records(bench: Bench) -> None:
             pipe.send((200, "second"))
             pipe.rest.wait_until("paid", lambda: service.taken[-1][2] == "second", "the new record")
             equal(list({key: body for _, key, body in service.taken}.values()), ["first", "second"], "the bodies by their keys")
+
+
+def odd_answers(node: Node, rest: Rest) -> None:
+    with Service() as service:
+        with case("the source follows a link, and outlasts a used quota and a page about maintenance"):
+            service.odd = [
+                (200, service.items[:1], {"Link": f'<{service.url}/text>; rel="next"'}),
+                (403, "", {"X-RateLimit-Remaining": "0", "X-RateLimit-Reset": "1"}),
+                (200, "<html>", {}),
+                (200, {"error": "busy"}, {}),
+            ]
+            service.text = json.dumps(service.items[1:])
+            config = {"url": service.url, "topic": "linked", "http.offset.mode": "CURSOR_PAGINATION"} | operating.JSON
+            rest.create(plain.connector("linked", "HttpSource", config | {"request.interval.ms": "100"}))
+            equal(list(map(json.loads, plain.values(node, "linked", 3))), service.items, "the records")
+            rest.delete("linked")
+
+    with Service() as service, case("the sink repeats nothing after a success with a cut or long body, and warns of 207"):
+        service.odd = [(200, "", {"Content-Length": "9"}), (200, "x" * (2**24 + 1), {}), (207, "", {})]
+        rest.create(plain.connector("terse", "HttpSink", {"http.api.url": service.url, "topics": "linked"} | operating.JSON))
+        notices = ("may have refused records (last: from offset 2 ", "as Java prints them")
+        rest.wait_until("terse", lambda: all(each in str(rest.statuses("terse")) for each in notices), "the warnings")
+        equal(service.posts, 3, "the requests")
+        rest.delete("terse")
 
 
 def long_outage(bench: Bench) -> None:

@@ -9,6 +9,7 @@ pub(super) struct Endpoint {
     pub(super) service: Service,
     /// The path and the query, with placeholders such as `${key}`.
     template: String,
+    host: String,
 }
 
 impl Endpoint {
@@ -39,11 +40,24 @@ impl Endpoint {
             answer_timeout_ms: "http.request.timeout.ms",
             login: "auth.type, connection.user, connection.password or headers",
         };
-        Ok(Self { service: Service::new(address, headers(settings)?, settings, keys)?, template })
+        Ok(Self {
+            host: address.host.clone(),
+            service: Service::new(address, headers(settings)?, settings, keys)?,
+            template,
+        })
     }
 
     pub(super) fn uses(&self, placeholder: &str) -> bool {
         self.template.contains(placeholder)
+    }
+
+    /// The path and the query of a link, if it names the host of the service or its path. Behind a proxy, links can have another
+    /// scheme and port. Requests keep those of the settings, so that the login goes nowhere else.
+    pub(super) fn linked(&self, link: &str) -> Option<String> {
+        match HttpAddress::parse(link) {
+            Ok(address) => address.host.eq_ignore_ascii_case(&self.host).then_some(address.path),
+            Err(_) => (link.split_once('?')?.0 == self.template.split('?').next()?).then(|| link.into()),
+        }
     }
 
     /// The path with values for its placeholders; `None` if a value would lead to another path, or is too long.

@@ -17,8 +17,11 @@ macro_rules! with_endpoint_keys {
     };
 }
 
+mod doubts;
 mod endpoint;
 mod idempotency;
+mod links;
+mod pages;
 mod paging;
 mod pointer;
 mod refusals;

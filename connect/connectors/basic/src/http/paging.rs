@@ -16,7 +16,8 @@ const TIED: &str = "a whole page has one offset, so further items with that offs
 pub(super) enum Paging {
     Count,
     LastItem(Pointer),
-    Cursor(Pointer),
+    /// Without a pointer, the header `Link` has the cursor.
+    Cursor(Option<Pointer>),
 }
 
 #[derive(Clone, Default)]
@@ -28,6 +29,8 @@ pub(super) struct Position {
     fingerprint: Option<i64>,
     /// The items of the longest page so far. A shorter page was not cut by the service's limit.
     page_length_max: usize,
+    /// Whether a whole answer has been an array. Any other answer is then a message, and must not count as an item.
+    pub(super) lists: bool,
 }
 
 impl Position {
@@ -41,19 +44,28 @@ impl Position {
         let offset = stored.get("offset").and_then(Value::as_str).ok_or_else(invalid)?;
         let sent = stored.get("sent").map_or(Some(0), |sent| sent.as_i64()?.try_into().ok());
         let fingerprint = stored.get("fingerprint").and_then(Value::as_i64);
-        Ok(Self { sent: sent.ok_or_else(invalid)?, fingerprint, ..Self::at(offset.into()) })
+        Ok(Self {
+            sent: sent.ok_or_else(invalid)?,
+            fingerprint,
+            lists: stored.get("lists").is_some(),
+            ..Self::at(offset.into())
+        })
     }
 
     pub(super) fn stored(&self) -> Map {
         let members = [("offset", Value::from(&*self.offset)), ("sent", (self.sent as i64).into())];
-        members.into_iter().chain(self.fingerprint.map(|sum| ("fingerprint", sum.into()))).collect()
+        members
+            .into_iter()
+            .chain(self.fingerprint.map(|sum| ("fingerprint", sum.into())))
+            .chain(self.lists.then_some(("lists", Value::Boolean(true))))
+            .collect()
     }
 
-    /// Returns the new ones of the `items` in an `answer`, and moves behind them.
+    /// Returns the new ones of the `items` of a page, and moves behind them. `cursor` is the next one, if the page has any.
     pub(super) fn advance<'a>(
         &mut self,
         paging: &Paging,
-        answer: &Value,
+        cursor: Option<String>,
         items: &'a [Value],
         notices: &Notices,
     ) -> Result<&'a [Value], &'static str> {
@@ -67,12 +79,11 @@ impl Position {
                 (Some(count.saturating_add(items.len() as u64).to_string()), 0)
             }
             Paging::LastItem(pointer) => self.after_items(pointer, items, notices)?,
-            Paging::Cursor(pointer) => {
-                let next = pointer.text(answer);
-                if known.is_none() && !items.is_empty() && next.as_ref() == Some(&self.offset) {
+            Paging::Cursor(_) => {
+                if known.is_none() && !items.is_empty() && cursor.as_ref() == Some(&self.offset) {
                     notices.warn("http.next.page.json.pointer", UNREPEATABLE);
                 }
-                (next, 0)
+                (cursor, 0)
             }
         };
         let sent = match next.filter(|next| *next != self.offset) {
@@ -103,13 +114,16 @@ impl Position {
         if before.is_none() && items.len() >= self.page_length_max.max(2) {
             notices.warn("http.offset.json.pointer", TIED);
         }
-        // A service that answers with the items at the offset, too, needs no overlap.
+        // A service that answers with the items at the offset, too, repeats the last ones by itself.
         let is_inclusive = items.iter().any(|item| pointer.text(item).as_ref() == Some(&self.offset));
-        Ok(before.filter(|_| !is_inclusive).unwrap_or((Some(last), 0)))
+        Ok(match before {
+            Some((_, overlap)) if is_inclusive => (Some(last), overlap),
+            before => before.unwrap_or((Some(last), 0)),
+        })
     }
 }
 
-fn fingerprint(items: &[Value]) -> i64 {
+pub(super) fn fingerprint(items: &[Value]) -> i64 {
     let mut json = Vec::new();
     for item in items {
         JsonFormat::default().write(None, item, &mut json).expect("the item was read from JSON");

@@ -16,7 +16,7 @@ fn copied(
         let mut position = Position::of_stored(&stored).unwrap();
         let item = |(id, time): (i64, i64)| Value::Array(vec![id.into(), time.into()]);
         let items = Vec::from_iter(serve(&position.offset).into_iter().map(item));
-        let new = position.advance(paging, &"c".into(), &items, &notices).unwrap();
+        let new = position.advance(paging, Some("c".into()), &items, &notices).unwrap();
         ids.extend(new.iter().filter_map(|item| pointer("/0").find(item)?.as_i64()));
         stored = position.stored();
     }
@@ -30,7 +30,7 @@ fn pointer(text: &str) -> Pointer {
 fn by_cursor(sent: i64, pages: &[&[i64]]) -> (Vec<i64>, usize) {
     let mut pages = pages.iter().map(|page| page.iter().map(|id| (*id, 0)).collect());
     let stored = Map::from_iter([("offset", Value::from("c")), ("sent", sent.into())]);
-    copied(&Paging::Cursor(pointer("")), stored, |_| pages.next().unwrap_or_default())
+    copied(&Paging::Cursor(None), stored, |_| pages.next().unwrap_or_default())
 }
 
 fn by_time(times: &[i64], is_wanted: fn(&i64, &i64) -> bool) -> (Vec<i64>, usize) {
@@ -60,8 +60,8 @@ fn an_offset_without_a_fingerprint_goes_on() {
 fn equal_times_on_both_sides_of_the_end_of_a_page_arrive() {
     let times = [1, 2, 3, 3, 4, 4, 5];
     assert_eq!(by_time(&times, i64::gt), (Vec::from_iter(0..7), 0));
-    let with_repetitions = by_time(&times, i64::ge).0;
-    assert!((0..7).all(|id| with_repetitions.contains(&id)), "{with_repetitions:?}");
+    // Only the second page shows that the service includes the offset.
+    assert_eq!(by_time(&times, i64::ge).0, [0, 1, 2, 1, 2, 3, 4, 5, 6]);
 }
 
 #[test]

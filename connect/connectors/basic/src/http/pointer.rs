@@ -24,9 +24,14 @@ impl Pointer {
         })
     }
 
+    pub(super) fn is_root(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// An offset or a cursor. Services write null, false or an empty string for none.
     pub(super) fn text(&self, root: &Value) -> Option<String> {
         match self.find(root)? {
-            Value::Null => None,
+            Value::Null | Value::Boolean(false) => None,
             // Java's form has an exponent from ten million on, and so for any time in seconds.
             Value::Float64(number) if number.abs() >= 1e7 => Some(number.to_string()),
             found => Some(Data::schemaless(found.clone()).to_string()).filter(|text| !text.is_empty()),

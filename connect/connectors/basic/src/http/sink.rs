@@ -13,7 +13,7 @@ use connector::{
 };
 use tokio::time::Instant;
 use types::{TopicName, TopicPartition, Uuid};
-use web::client::{Method, Verdict};
+use web::client::{Method, StatusCode, Verdict};
 
 use super::endpoint::Endpoint;
 use super::idempotency;
@@ -25,7 +25,7 @@ pub(crate) static CLASS: Class = Class {
         class: "io.confluent.connect.http.HttpSinkConnector",
         summary: "Sends values to an HTTP service, in order and at least once. Answers such as 408, 429 and 503, and refusals with \
                   `Retry-After`, are tried again. Answers such as 400, 409 and 422 mean a bad record, and so do 404 and 410 if the URL \
-                  has `${key}`. A refused login, a redirect or a wrong method fails the task.",
+                  has `${key}`. A refused login, a redirect, or a wrong method or media type fails the task.",
         keys: KEYS,
         create: |settings| Ok(Box::new(HttpSink::read(settings)?)),
     },
@@ -130,6 +130,10 @@ impl HttpSink {
                 return Ok(1);
             }
         };
+        if !self.is_json && matches!(record.value.value, Value::Map(_) | Value::Struct(_)) {
+            self.notices
+                .warn("request.body.format", "objects are sent as Java prints them; set json for JSON");
+        }
         let (method, count, body) = match value {
             None => (&Method::DELETE, 1, Vec::new()),
             Some(value) => {
@@ -149,7 +153,7 @@ impl HttpSink {
         let key = idempotency::key(&origins, topic_id);
         let media_type = if self.is_json { "application/json" } else { "text/plain; charset=utf-8" };
         let headers = [("content-type", media_type), ("idempotency-key", &key)];
-        let answer = match self.endpoint.service.send(method, &path, &headers, body.into()).await {
+        let answer = match self.endpoint.service.deliver(method, &path, &headers, body.into()).await {
             Err(fault) if fault.is_temporary() && !self.refusals.count_failure() => {
                 let remedy = "restart the task; without max.retries it waits for the service";
                 return Err(Fault::lasting(fault.cause, remedy));
@@ -162,6 +166,13 @@ impl HttpSink {
         }
         let refusal = || self.endpoint.service.refusal_of(&answer);
         match self.refusals.judge(&answer) {
+            Verdict::Done if answer.status() == StatusCode::MULTI_STATUS => {
+                let place = place_of(origin);
+                self.notices.warn(
+                    "207 Multi-Status",
+                    format_args!("the service may have refused records (last: from {place})"),
+                );
+            }
             Verdict::Done => {}
             Verdict::Again => return Err(Fault { remedy: None, ..refusal() }),
             Verdict::BadItem if count > 1 => {

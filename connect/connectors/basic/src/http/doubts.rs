@@ -1,0 +1,54 @@
+//! Signs that the settings do not fit the pages of a service. None is a proof, so they lead to warnings.
+
+use connect_model::Value;
+use types::rfc3339;
+
+use super::paging::fingerprint;
+use super::pointer::Pointer;
+
+pub(super) const CIRCLE: &str = "new offsets bring pages that were copied before; compare the URL, the mode and the pointers with the service";
+pub(super) const NEWEST_FIRST: &str =
+    "the newest items come first, so older ones can be skipped; ask for ascending order";
+pub(super) const PAGE_NUMBER: &str =
+    "the offset counts items, so it skips pages if the service takes it for the number of a page";
+pub(super) const UNUSED_LINK: &str = "the service has further pages, which CURSOR_PAGINATION would follow";
+pub(super) const FOREIGN_LINK: &str =
+    "the next page is on another host, so its link is only used as a cursor";
+pub(super) const NO_CURSOR: &str =
+    "no answer has had one; if the service has further pages, correct http.next.page.json.pointer";
+
+/// Finds pages that recur, in constant memory (Brent's algorithm).
+#[derive(Clone, Default)]
+pub(super) struct Circle {
+    pages: u64,
+    landmark: Option<[i64; 2]>,
+}
+
+impl Circle {
+    /// Whether this page ends a round. Its first and its last item stand for it.
+    pub(super) fn closes_with(&mut self, items: &[Value]) -> bool {
+        let Some(last) = items.len().checked_sub(1) else { return false };
+        let mark = Some([&items[..1], &items[last..]].map(fingerprint));
+        if mark == self.landmark {
+            return true;
+        }
+        self.pages += 1;
+        if self.pages.is_power_of_two() {
+            self.landmark = mark;
+        }
+        false
+    }
+}
+
+/// Whether the offsets of the items fall towards the one that was asked for. Only numbers and times have a known order.
+pub(super) fn is_newest_first(pointer: &Pointer, offset: &str, items: &[Value]) -> bool {
+    let of = |item: Option<&Value>| item.and_then(|item| pointer.text(item)).unwrap_or_default();
+    let texts = [of(items.first()), of(items.last()), offset.into()];
+    let texts = texts.each_ref().map(String::as_str);
+    falls(texts.map(|text| text.parse::<f64>().ok()))
+        || falls(texts.map(|text| rfc3339::instant(text).map(|time| (time.seconds, time.nanos))))
+}
+
+fn falls<T: PartialOrd>([first, last, asked]: [Option<T>; 3]) -> bool {
+    first > last && last > asked && asked.is_some()
+}

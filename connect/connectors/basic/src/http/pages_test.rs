@@ -1,0 +1,103 @@
+//! Answers that are no pages, links, and settings that do not fit the service.
+
+use super::*;
+
+const DATA: &str = "http.response.data.json.pointer=/data";
+const LINKS: &str = "http.offset.mode=CURSOR_PAGINATION";
+const CURSOR: &str = "http.offset.mode=CURSOR_PAGINATION http.next.page.json.pointer=/next";
+const CHAIN: &str = "http.offset.mode=CHAINING http.offset.json.pointer=/0";
+
+fn pages(pairs: &str) -> Pages {
+    let pairs = format!("topic=t url=http://localhost/items?at={OFFSET} {pairs}");
+    let pairs = pairs.split(' ').filter_map(|pair| pair.split_once('='));
+    let config = pairs.map(|(key, value)| (key.into(), value.into())).collect();
+    Pages::read(&Settings::read(crate::http::source::CLASS.plugin.keys, &config).unwrap()).unwrap()
+}
+
+fn answer(body: &str) -> Response<Bytes> {
+    Response::new(body.to_owned().into())
+}
+
+fn warns(pages: &Pages, text: &str) -> bool {
+    pages.notices.lines().concat().contains(text)
+}
+
+#[test]
+fn a_message_in_place_of_a_page_skips_no_item() {
+    let mut pages = pages("");
+    assert!(!pages.take(&answer("<html>")).unwrap_err().is_temporary());
+    pages.take(&answer("[1,2]")).unwrap();
+    pages.position = Position::of_stored(&pages.position.stored()).unwrap();
+    for body in ["<html>", "[3,", r#"{"error":"busy"}"#] {
+        assert!(pages.take(&answer(body)).unwrap_err().is_temporary(), "{body}");
+    }
+    assert_eq!(pages.path().unwrap(), "/items?at=2");
+}
+
+#[test]
+fn an_empty_object_and_an_unchanged_page_have_no_items() {
+    for answer in [answer("{}"), Response::builder().status(304).body(Bytes::new()).unwrap()] {
+        assert!(!pages(DATA).take(&answer).unwrap().has_moved);
+    }
+}
+
+#[test]
+fn a_link_is_followed_only_within_the_service() {
+    for (next, path) in [
+        (r#""https://LOCALHOST:8/more?p=2""#, "/more?p=2"),
+        (r#""/items?p=2""#, "/items?p=2"),
+        (r#""/abc""#, "/items?at=%2Fabc"),
+        (r#""http://other/""#, "/items?at=http%3A%2F%2Fother%2F"),
+        ("false", "/items?at="),
+    ] {
+        let mut pages = pages(CURSOR);
+        pages.take(&answer(&format!(r#"{{"next":{next}}}"#))).unwrap();
+        assert_eq!(pages.path().unwrap(), path);
+        assert_eq!(warns(&pages, doubts::FOREIGN_LINK), next.contains("other"));
+    }
+}
+
+#[test]
+fn a_link_in_the_header_is_followed_or_named() {
+    let mut first = answer("[1]");
+    let links = r#"</?p=0>; rel=prev; title=next, <http://localhost/?p=2,3>; rel="next last""#;
+    first.headers_mut().insert("link", links.parse().unwrap());
+    let mut following = pages(&format!("url=http://localhost {LINKS}"));
+    assert!(following.take(&first).unwrap().has_more);
+    assert_eq!(following.path().unwrap(), "/?p=2,3");
+    let mut staying = pages("url=http://localhost");
+    staying.take(&first).unwrap();
+    assert!(warns(&staying, doubts::UNUSED_LINK));
+}
+
+#[test]
+fn pages_that_recur_are_copied_with_a_pause_and_a_warning() {
+    for (round, is_circle) in [(1, true), (5, true), (20, false)] {
+        let mut pages = pages("");
+        let taken =
+            Vec::from_iter((0..20).map(|at| pages.take(&answer(&format!("[{}]", at % round))).unwrap()));
+        assert!(taken.iter().all(|page| page.new.len() == 1));
+        assert_eq!(taken.iter().any(|page| !page.has_more), is_circle);
+        assert_eq!(warns(&pages, doubts::CIRCLE), is_circle);
+    }
+}
+
+#[test]
+fn settings_that_would_skip_items_give_a_warning() {
+    let from = |offset| format!("{CHAIN} http.initial.offset={offset}");
+    let times = r#"[["2024-03-01T00:00:00Z"],["2024-02-01T00:00:00Z"]]"#;
+    for (pairs, body, warning) in [
+        ("url=http://localhost/?page=${offset}", "[1,2]", Some(doubts::PAGE_NUMBER)),
+        (CURSOR, r#"{"next_page":2}"#, Some(doubts::NO_CURSOR)),
+        (CURSOR, r#"{"next":null}"#, None),
+        (&from("0"), "[[10],[9]]", Some(doubts::NEWEST_FIRST)),
+        (&from("2024-01-01T00:00:00Z"), times, Some(doubts::NEWEST_FIRST)),
+        (&from("0"), "[[9],[10]]", None),
+        (&from("11"), "[[10],[9]]", None),
+    ] {
+        let mut pages = pages(pairs);
+        pages.take(&answer(body)).unwrap();
+        let lines = pages.notices.lines();
+        assert_eq!(lines.first().map(|line| line.split_once(": ").unwrap().1), warning, "{pairs} {body}");
+    }
+}
