@@ -11,6 +11,15 @@ def play(own: Node, other: Node, rest: Rest) -> None:
     def await_notice(words: str) -> None:
         rest.wait_until("shop", lambda: words in str(rest.statuses("shop")), words)
 
+    with case("a mirror says so while it finds no topic"):
+        config = two_clusters.copying(other, "late") | {"refresh.topics.interval.seconds": "1"}
+        rest.call("POST", "/connectors", plain.connector("late", "MirrorSource", config))
+        is_warned = lambda: "nothing is copied" in str(rest.statuses("late"))
+        rest.wait_until("late", is_warned, "the notice")
+        wire.create_topic(other.port, "late", 1, {})
+        rest.wait_until("late", lambda: not is_warned(), "the end of the notice")
+        rest.delete("late")
+
     with case("a copy gets the settings of its topic, and keeps its longer retention"):
         wire.create_topic(other.port, "shop.ledger", 1, {"max.message.bytes": "500123"})
         wire.create_topic(own.port, "shop.ledger", 1, {"retention.ms": "99999999123"})

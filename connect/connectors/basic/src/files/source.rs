@@ -42,6 +42,8 @@ pub(crate) static CLASS: Class = Class {
 
 /// The pause at the end of the file.
 const IDLE_TIME: Duration = Duration::from_millis(250);
+/// A writer can be in the middle of a line, so the warning about it comes only after this number of pauses.
+const UNFINISHED_READS_MAX: u64 = 20;
 /// Also the limit of a line.
 const BATCH_BYTES_MAX: u64 = 16 << 20;
 
@@ -77,6 +79,7 @@ impl Connector for FileSource {
                 directories,
                 place,
                 file: None,
+                unfinished_reads: 0,
                 notices,
             })))
         })
@@ -110,6 +113,8 @@ struct Reader {
     place: Place,
     /// Stays open, so that its last lines can be read after a rotation.
     file: Option<Arc<File>>,
+    /// The reads in a row that have found only a part of a line.
+    unfinished_reads: u64,
     notices: Notices,
 }
 
@@ -217,6 +222,13 @@ impl Reader {
             read_bytes += length;
         }
         self.place = self.place.advanced(file, read_bytes).map_err(failed)?.ok_or_else(|| self.replaced())?;
+        self.unfinished_reads =
+            if lines.is_empty() && !line.is_empty() { self.unfinished_reads + 1 } else { 0 };
+        if self.unfinished_reads > UNFINISHED_READS_MAX {
+            self.notices.warn("file", format_args!("its last {} bytes wait for a line feed", line.len()));
+        } else {
+            self.notices.clear("file");
+        }
         Ok(lines)
     }
 }

@@ -16,6 +16,7 @@ fn reader(scratch: &TempDir) -> (Reader, PathBuf) {
         },
         place: Place::default(),
         file: None,
+        unfinished_reads: 0,
         notices: Notices::default(),
     };
     (reader, scratch.path().join("in"))
@@ -59,4 +60,17 @@ fn a_line_arrives_unchanged_or_is_counted() {
         assert_eq!(reader.next_lines().unwrap()[0].as_bytes() == line, is_text, "{line:?}");
         assert_eq!(reader.notices.dropped_count(), u64::from(!is_text), "{line:?}");
     }
+}
+
+#[test]
+fn a_line_that_stays_without_its_end_gives_a_warning() {
+    let scratch = tempfile::tempdir().unwrap();
+    let (mut reader, path) = reader(&scratch);
+    fs::write(&path, "a\rb").unwrap();
+    for _ in 0..=UNFINISHED_READS_MAX {
+        assert!(reader.notices.lines().is_empty() && reader.next_lines().unwrap().is_empty());
+    }
+    assert_eq!(reader.notices.lines(), ["file: its last 3 bytes wait for a line feed"]);
+    fs::write(&path, "a\rb\n").unwrap();
+    assert_eq!((reader.next_lines().unwrap().len(), reader.notices.lines().len()), (1, 0));
 }

@@ -48,7 +48,7 @@ struct Mirror {
     excluded_configs: Patterns,
     syncs_configs: bool,
     refresh_interval: Option<Duration>,
-    /// The topics that the last plan has warned of.
+    /// The subjects of the warnings of the last plan.
     warned: Mutex<BTreeSet<String>>,
 }
 

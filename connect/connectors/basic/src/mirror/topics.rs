@@ -61,6 +61,11 @@ pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<St
             warned.insert(topic.name);
         }
     }
+    if partitions.is_empty() && warned.is_empty() {
+        let subject = "nothing is copied";
+        context.notices.warn(subject, "no topic that the login may see fits topics and topics.exclude");
+        warned.insert(subject.into());
+    }
     let mut earlier = mirror.warned.lock();
     earlier.difference(&warned).for_each(|deleted| context.notices.clear(deleted));
     *earlier = warned;
