@@ -50,6 +50,9 @@ impl LakeSink {
                 return feedback.rejected.push((record.origin, error));
             }
             losses::report(&self.layout, &record, &self.notices);
+            if lane.files() > before.1 {
+                losses::report_names(&self.layout, &record, &self.notices);
+            }
             bytes += lane.size_bytes() - before.0;
             files += lane.files() - before.1;
         }
