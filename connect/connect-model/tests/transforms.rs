@@ -108,3 +108,11 @@ fn patterns_match_as_in_java() {
         Some(connect_model::java::Pattern::new(pattern).ok()?.matches(text).unwrap())
     });
 }
+
+#[test]
+fn a_look_behind_may_vary_in_length_but_not_repeat() {
+    use connect_model::java::Pattern;
+    let pattern = Pattern::new(".*(?<!web?)").unwrap();
+    assert_eq!(["a-we", "a-web", "a-w"].map(|name| pattern.matches(name).unwrap()), [false, false, true]);
+    assert!(Pattern::new("(?!n)*a").unwrap_err().to_string().contains("look-around"));
+}

@@ -1,7 +1,7 @@
 //! Java's regular expressions and replacements. Lists of topics and tables often look ahead, as in `(?!_).*`, so the engine can
 //! backtrack, within a limit.
 
-use fancy_regex::Regex;
+use fancy_regex::{Error, ParseError, Regex};
 use java_pattern::{Compiled, MissingGroup, Options, Replacement};
 
 use crate::error::{DataError, Outcome, fail};
@@ -26,7 +26,17 @@ impl Pattern {
             return fail(format!("a regular expression has at most {PATTERN_BYTES_MAX} bytes"));
         }
         let compiled = Compiled::new(pattern, Options::BACKTRACKING, Regex::new);
-        compiled.map(Self).or_else(|error| fail(format!("not a regular expression: {error}")))
+        compiled.map(Self).or_else(|error| {
+            let reason = match error {
+                Error::ParseError(_, ParseError::TargetNotRepeatable) => {
+                    "*, + or ? follows nothing, or follows an anchor or a look-around".to_owned()
+                }
+                // The position is one in the translation, which the user did not write.
+                Error::ParseError(_, reason) => reason.to_string(),
+                other => other.to_string(),
+            };
+            fail(format!("not a regular expression: {reason}"))
+        })
     }
 
     /// Whether the whole name matches.
@@ -41,7 +51,7 @@ impl Pattern {
     }
 }
 
-fn too_costly(error: fancy_regex::Error) -> DataError {
+fn too_costly(error: Error) -> DataError {
     DataError::new(format!("the regular expression takes too long: {error}"))
 }
 

@@ -5,7 +5,7 @@
 //!
 //! - `$` and `\Z` do not match before a line break that ends the text: that would make most patterns backtrack.
 //!   With `(?m)`, only `\n` and `\r` end a line, and an empty last line counts.
-//! - Unicode blocks, `\N{…}`, `\X`, `\b{g}`, `(?c)`, the classes of identifiers, and look-behind of varying length are not supported.
+//! - Unicode blocks, `\N{…}`, `\X`, `\b{g}`, `(?c)`, the classes of identifiers, and a repeated look-around are not supported.
 //! - A pattern that Java refuses, or that has a class such as `[[:alpha:]]`, is read in the syntax of the engine.
 
 mod class;

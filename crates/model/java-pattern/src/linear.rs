@@ -27,7 +27,10 @@ impl LinearPattern {
         let engine = |text: &str| RegexBuilder::new(text).crlf(true).size_limit(SIZE_BYTES_MAX).build();
         Compiled::new(pattern, Options::LINEAR, engine).map(Self).map_err(|error| {
             // The lines before the reason show the translation, which the user did not write.
-            PatternError(error.to_string().rsplit("\nerror: ").take(1).collect())
+            PatternError(match error.to_string().rsplit("\nerror: ").next().unwrap_or_default() {
+                "unrecognized flag" if pattern.contains("(?>") => "atomic groups are not supported".into(),
+                reason => reason.into(),
+            })
         })
     }
 

@@ -92,7 +92,10 @@ impl FromStr for PrincipalMapping {
             rest = match after.strip_prefix(',') {
                 Some(next) => next.trim_start(),
                 None if after.is_empty() => after,
-                None => return Err(error("there is something else")),
+                None if after.starts_with(['"', '\'']) => {
+                    return Err(error("quotation marks count as a part of the value, so remove them"));
+                }
+                None => return Err(error(&format!("{after:?} is unexpected"))),
             };
         }
         Ok(Self(rules))
@@ -148,6 +151,9 @@ mod tests {
         let told = |text: &str| text.parse::<PrincipalMapping>().expect_err(text).to_string();
         assert!(told("DEFAULT, RULE:(?=x)/x/").contains("look-around"), "{}", told("RULE:(?=x)/x/"));
         assert!(told("RULE:x/$1/").contains("unknown group"));
+        assert!(told("RULE:(?>x)/y/").contains("atomic groups"));
+        assert!(told("\"RULE:x/y/\"").contains("quotation marks"));
+        assert!(told("RULE:x/y/X").contains("\"X\" is unexpected"));
         assert!(told("RULE:x/y").contains("has no end"));
         assert!(told("RULE:a)(b/y/").contains("not a mapping rule"));
     }
