@@ -105,6 +105,15 @@ impl Service for Gateway {
         })
     }
 
+    /// A client that may have gone takes no records from a group, and keeps no stream waiting.
+    fn answers_half_closed(&self, request: &Request) -> bool {
+        let polls = request.path().starts_with("/consumers/")
+            && request.path().trim_end_matches('/').ends_with("/records");
+        let waits = request.query().is_ok_and(|query| query.get("group").or(query.get("wait")).is_some());
+        let follows = request.header("accept").is_some_and(|types| types.contains(crate::call::EVENTS));
+        !(polls || waits || follows)
+    }
+
     fn refuse(&self, refusal: Refusal) -> Response {
         ApiError::from(refusal).response(JSON)
     }

@@ -54,6 +54,10 @@ impl web_api::Service for Service {
         })
     }
 
+    fn answers_half_closed(&self, _: &Request) -> bool {
+        true
+    }
+
     fn refuse(&self, refusal: Refusal) -> Response {
         self.requests.counted(Error::from(refusal).response(MEDIA_TYPES[0]))
     }

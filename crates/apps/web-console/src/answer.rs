@@ -48,6 +48,10 @@ impl Service for Console {
         matches!(self.address.inner(path), "/livez" | "/readyz")
     }
 
+    fn answers_half_closed(&self, request: &Request) -> bool {
+        !request.is_of_event_source()
+    }
+
     fn refuse(&self, refusal: Refusal) -> Response {
         // In the console, 429 means too many failed logins.
         let status = if matches!(refusal, Refusal::Busy(_)) {

@@ -18,7 +18,7 @@ use crate::{Settings, Setup};
 pub(super) const BODY_BYTES_MAX: usize = 2 << 20;
 
 pub(super) struct Server {
-    address: SocketAddr,
+    pub(super) address: SocketAddr,
     pub(super) admin: Admin,
     /// Words in requests and scripts, with what they stand for.
     words: Vec<(&'static str, String)>,

@@ -2,6 +2,8 @@
 
 use client::admin::{ConfigChange, ConfigOperation, ConfigResource, Effect, ResourceType};
 use embedded::Milena;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 
 use super::fixture::{Server, failing_server, node};
 use crate::routes::Api;
@@ -62,6 +64,21 @@ async fn a_record_comes_again_until_its_receipt_is_accepted() {
     "#,
         )
         .await;
+}
+
+#[tokio::test]
+async fn a_half_closed_client_is_answered_but_takes_no_record() {
+    let (_node, server) = start(&[]).await;
+    server.play("POST /topics/t/messages < a => 200").await;
+    for (path, is_answered) in [("/", true), ("/topics/t/messages?group=g&wait=5m", false)] {
+        let mut socket = TcpStream::connect(server.address).await.unwrap();
+        socket.write_all(format!("GET {path} HTTP/1.1\r\n\r\n").as_bytes()).await.unwrap();
+        socket.shutdown().await.unwrap();
+        let mut answer = String::new();
+        socket.read_to_string(&mut answer).await.unwrap();
+        assert_eq!(answer.starts_with("HTTP/1.1 200"), is_answered, "{answer}");
+    }
+    assert_eq!(server.get("/topics/t/messages?group=g&wait=5m").await["delivery_count"], 1);
 }
 
 #[tokio::test]
