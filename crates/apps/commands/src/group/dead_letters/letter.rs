@@ -7,6 +7,8 @@ use crate::log_reader::Record;
 
 /// The length of the longest name of a topic.
 pub(super) const TOPIC_LENGTH_MAX: usize = 249;
+/// A sink writes this header in place of `offset` if the record is too large for a copy.
+const OMITTED_OFFSET: &str = "omitted.offset";
 
 /// Who writes letters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,7 +54,8 @@ impl Letter {
                 && name.bytes().all(|it| it.is_ascii_alphanumeric() || b"._-".contains(&it))
         };
         let index: i32 = self.header("partition")?.parse().ok().filter(|index| *index >= 0)?;
-        let offset = self.header("offset")?.parse().ok().filter(|offset| *offset >= 0)?;
+        let offset = self.header("offset").or_else(|| self.header(OMITTED_OFFSET))?;
+        let offset = offset.parse().ok().filter(|offset| *offset >= 0)?;
         Some((TopicPartition::new(self.header("topic").filter(is_name)?, index), offset))
     }
 
@@ -65,7 +68,10 @@ impl Letter {
 
     /// Whether it has the key and the value of the original.
     pub(super) fn has_copy(&self) -> bool {
-        self.writer == Writer::Sink || self.record.key.is_some() || self.record.value.is_some()
+        match self.writer {
+            Writer::Sink => self.header("offset").is_some() || self.header(OMITTED_OFFSET).is_none(),
+            Writer::Broker => self.record.key.is_some() || self.record.value.is_some(),
+        }
     }
 }
 
@@ -78,6 +84,15 @@ mod tests {
         let headers = names.into_iter().zip(values.iter().map(|value| Some(value.to_vec()))).collect();
         Letter { partition: 0, writer: Writer::Broker, record: Record { headers, ..Record::default() } }
             .origin()
+    }
+
+    #[test]
+    fn a_sink_can_name_a_record_without_copying_it() {
+        let headers = [("topic", "jobs"), ("partition", "1"), (OMITTED_OFFSET, "7")]
+            .map(|(name, value)| (format!("__connect.errors.{name}").into_bytes(), Some(Vec::from(value))));
+        let record = Record { headers: headers.into(), ..Record::default() };
+        let letter = Letter { partition: 0, writer: Writer::Sink, record };
+        assert_eq!((letter.origin(), letter.has_copy()), (Some((TopicPartition::new("jobs", 1), 7)), false));
     }
 
     #[test]
