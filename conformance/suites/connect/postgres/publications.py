@@ -1,5 +1,7 @@
 """Publications that are shared, narrow or altered, and those with which the application's statements would fail."""
 
+import json
+
 from harness.checks import case, equal, search
 from suites.connect.postgres.corners import correct
 from suites.connect.postgres.stage import Stage, filtered
@@ -8,12 +10,50 @@ BLOCKED = "would refuse the application's updates and deletes in public."
 
 
 def play(stage: Stage) -> None:
+    later_tables(stage)
     sharing(stage)
     blocking(stage)
     generated(stage)
+    unfollowed(stage)
     partitions(stage)
     if stage.version() >= 15:
         selections(stage)
+
+
+def later_tables(stage: Stage) -> None:
+    """It needs a database in which all tables have keys."""
+    stage.sql("create user app; create schema authorization app; create schema milena_connect")
+    with case("an event trigger that cannot be created gives a warning"), stage.following("bare"):
+        stage.await_notice("bare", "for lack of an event trigger")
+        equal(stage.story("bare", 1), "r1", "the events")
+
+    stage.sql("drop schema milena_connect")
+    settings = {"table.include.list": "public.(early|later)"}
+    with case("a later table without a key is writable at once, and captured"), stage.following("early", settings):
+        stage.story("early", 1)
+        stage.sql("begin; create table later as select 1 id; update later set id = 2; delete from later; commit")
+        stage.await_text(stage.rest, "early", "early.public.later", '"op":"d"')
+        equal([json.loads(each)["op"] for each in stage.read("early.public.later") if each != b"NULL"], list("cud"), "the events")
+
+    identity = "select relreplident from pg_class where oid = 't'::regclass"
+    forms = {
+        "create table t (id int primary key)": "d",
+        "create temp table t (id int)": "d",
+        "create table t (id int primary key deferrable)": "f",
+        "select 1 id into t": "f",
+        "create table t (id int, k serial primary key); alter table t drop k": "f",
+        "create unlogged table t (id int); alter table t set logged": "f",
+        """create table p (id int primary key) partition by list (id); create table t partition of p default;
+            alter table p drop constraint p_pkey""": "f",
+    }
+    if stage.version() >= 18:
+        forms["create table t (id int, v int generated always as (id) virtual); alter table t add primary key (id)"] = "d"
+    with case("the tables of a plain user stay writable while no connector runs"):
+        for form, expected in forms.items():
+            equal(stage.sql(f"begin; set role app; {form}; update t set id = 2; {identity}; rollback"), [expected], form)
+
+    with case("the trigger does nothing without its publication"):
+        equal(stage.sql(f"drop publication dbz_publication; begin; create table t (); {identity}; rollback"), ["d"], "identity")
 
 
 def sharing(stage: Stage) -> None:
@@ -82,6 +122,24 @@ def generated(stage: Stage) -> None:
         with case("a virtual column does not block its table"), stage.following("virtual", filtered("virtual") | full):
             search(BLOCKED + "virtual", stage.rest.await_trace("virtual", "FAILED"))
             stage.sql("update virtual set n = 7")
+
+
+def unfollowed(stage: Stage) -> None:
+    stage.sql("""create table former (id int primary key, n int not null, twice int generated always as (id * 2) stored);
+        insert into former values (1, 5); create publication former for table former""")
+    settings = filtered("former") | {
+        "milena.follow.publication": "false",
+        "milena.null.changes.schema": "false",
+        "message.key.columns": "public.former:id,twice",
+        "snapshot.select.statement.overrides": "public.former",
+        "snapshot.select.statement.overrides.public.former": "select id, twice from former",
+    }
+    with case("two settings keep unpublished columns, parts of keys, and required fields"), stage.following("former", settings):
+        stage.story("former", 1)
+        stage.sql("insert into former values (2, 5)")
+        stage.story("former", 2)
+        equal(stage.read("former.public.former", form="%k\\n"), [b'{"id":1,"twice":2}', b'{"id":2}'], "the keys")
+        equal(stage.events("former")[0]["after"], {"id": 1, "n": 0, "twice": 2}, "the row of the snapshot")
 
 
 def partitioned(name: str) -> str:

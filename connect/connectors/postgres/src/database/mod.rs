@@ -2,6 +2,7 @@
 
 pub(crate) mod catalog;
 mod coverage;
+mod guard;
 mod identities;
 pub(crate) mod order;
 pub(crate) mod partitions;

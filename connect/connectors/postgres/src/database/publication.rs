@@ -8,7 +8,7 @@ use postgres_connection::{Connection, identifier, literal};
 use super::catalog::{self, Listed};
 use super::coverage::Coverage;
 use super::routes::ALL_TABLES;
-use super::{BEGIN_WRITING, identities};
+use super::{BEGIN_WRITING, guard, identities};
 use crate::settings::{Autocreate, Options};
 
 /// The names in `skipped.operations`, and in a publication.
@@ -71,6 +71,12 @@ pub(crate) async fn prepare(
     if !sql.is_empty() {
         let altered = identities::alter(connection, options, version, ALL_TABLES, &sql).await;
         altered.map_err(|fault| fault.about("publication.autocreate.mode"))?;
+    }
+    if options.autocreate == Autocreate::AllTables && !options.may_block_tables {
+        let condition = format!(
+            "puballtables AND (pubupdate OR pubdelete) AND obj_description(oid, 'pg_publication') = '{COMMENT}'"
+        );
+        guard::install(connection, &condition, notices).await?;
     }
     Coverage::ask(connection, options, version, &tables).await?.check_parents(&tables)?;
     connection.execute("COMMIT").await

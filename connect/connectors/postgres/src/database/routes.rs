@@ -8,7 +8,7 @@ use connector::Fault;
 use postgres_connection::{Connection, literal, malformed};
 
 use crate::relation::Oid;
-use crate::settings::Options;
+use crate::settings::{Options, SnapshotMode};
 use crate::values::array_items;
 
 /// The condition on `pg_class` for all tables that store rows of users.
@@ -30,6 +30,9 @@ impl Selection {
         version: u32,
         table: Oid,
     ) -> Result<Self, Fault> {
+        if !options.follows_publication || options.snapshot_mode == SnapshotMode::InitialOnly {
+            return Ok(Self::default());
+        }
         let family = format!(
             "oid = ANY (ARRAY(WITH RECURSIVE family(member) AS (SELECT {table}::oid UNION ALL SELECT inhrelid FROM family \
                 JOIN pg_inherits ON inhparent = member JOIN pg_class c ON c.oid = inhrelid AND relispartition) TABLE family))"

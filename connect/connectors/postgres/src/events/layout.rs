@@ -1,6 +1,6 @@
 //! The topic of a table, the columns in its keys and values, and their schemas.
 
-use connect_model::{Field, Schema, Text};
+use connect_model::{Field, Logical, Schema, Text};
 use connector::{Fault, Notices};
 
 use super::member::Member;
@@ -21,6 +21,11 @@ pub(super) fn value(relation: &Relation, options: &Options, notices: &Notices) -
         }
         match Member::new(at, column, &path, options, notices) {
             Some(member) => {
+                if column.data_type.name == "money"
+                    && matches!(member.schema.logical(), Some(Logical::Decimal { scale }) if scale < column.data_type.modifier)
+                {
+                    notices.warn(&path, "amounts are rounded; raise money.fraction.digits");
+                }
                 members.push(member.edited(first_match(&options.edits, &path)?.copied(), column)?)
             }
             None => notices.warn(&path, "the column is left out; see include.unknown.datatypes"),

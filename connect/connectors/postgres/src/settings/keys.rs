@@ -42,8 +42,10 @@ pub(crate) const KEYS: &[Key] = &[
         .one_of(&["all_tables", "filtered", "no_tables", "disabled"]),
     Key::boolean("publish.via.partition.root", "Whether a new publication reports partitions under the name of their parent.").default("false"),
     Key::string("replica.identity.autoset.values", "Entries `PATTERN:FULL`, `:DEFAULT`, `:NOTHING` or `:INDEX name`. The tables are altered at each start."),
-    Key::boolean("milena.allow.blocked.tables", "Whether the connector sets up a publication or an identity with which the server refuses updates and deletes in a table.")
+    Key::boolean("milena.allow.blocked.tables", "Whether the connector sets up a publication or an identity with which the server refuses updates and deletes in a table. It then creates no event trigger.")
         .default("false"),
+    Key::boolean("milena.follow.publication", "Whether the snapshot has only the rows and columns that the publication sends, and a key needs all its columns there.")
+        .default("true"),
     Key::string("schema.include.list", "Patterns of schemas. In all lists, a pattern matches a whole name in either case."),
     Key::string("schema.exclude.list", "Patterns of schemas to leave out."),
     Key::string("table.include.list", "Patterns of `schema.table`, in the order of the snapshot."),
@@ -78,6 +80,8 @@ pub(crate) const KEYS: &[Key] = &[
         .default("__debezium_unavailable_value"),
     Key::boolean("milena.unavailable.as.null", "Whether such a column becomes null if its type cannot hold the placeholder, as in Debezium. Otherwise the task fails.")
         .default("false"),
+    Key::boolean("milena.null.changes.schema", "Whether a field loses its default, or becomes optional, at its first null. Otherwise null can become the default or a zero.")
+        .default("true"),
     Key::string("event.converting.failure.handling.mode", "Whether a value that its schema cannot hold fails the task, or becomes null and is counted.")
         .default("warn")
         .one_of(&["fail", "warn", "skip"]),

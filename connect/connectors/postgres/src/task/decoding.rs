@@ -114,9 +114,10 @@ impl Decoder {
                     }
                     let old = old.as_deref();
                     let new = new.as_deref();
-                    if !table.relation.admits(old, new) {
+                    let checked = old.filter(|_| options.adapts_to_nulls);
+                    if !table.relation.admits(checked, new) {
                         let relation = Box::pin(catalog::with_types(side, table.relation.clone())).await?;
-                        *table = Table::new(relation.admitting(old, new), options, notices)?;
+                        *table = Table::new(relation.admitting(checked, new), options, notices)?;
                     }
                     match (&self.unread, new, &mut position.snapshot) {
                         (Some(unread), Some(row), _)

@@ -16,7 +16,6 @@ use crate::database::{OWN_PATH, USER_PATH, partitions};
 use crate::events::{Table, now_us};
 use crate::position::Progress;
 use crate::relation::Cell;
-use crate::settings::SnapshotMode;
 
 /// The rows come from the index of the key. The planner would rather sort a large table on the server's disk.
 const NO_SORT: &str = "SET enable_sort = off";
@@ -95,11 +94,8 @@ impl Snapshot<'_, '_> {
         self.lock(listed).await?;
         let options = self.capture.options;
         let notices = self.capture.notices;
-        let selection = if options.snapshot_mode == SnapshotMode::InitialOnly {
-            Selection::default()
-        } else {
-            Selection::of(&mut self.connection, options, self.capture.facts.version, listed.oid).await?
-        };
+        let selection =
+            Selection::of(&mut self.connection, options, self.capture.facts.version, listed.oid).await?;
         let relation = catalog::describe(&mut self.connection, listed, &selection).await?;
         let mut table = Table::new(relation, options, notices)?;
         let order = self.order(listed).await?;
@@ -125,7 +121,7 @@ impl Snapshot<'_, '_> {
                 _ => "true",
             };
             // A required column can be null under `NOT VALID`, and in a query of the user.
-            if !table.relation.admits(None, Some(&cells)) {
+            if options.adapts_to_nulls && !table.relation.admits(None, Some(&cells)) {
                 table = Table::new(table.relation.admitting(None, Some(&cells)), options, notices)?;
             }
             self.capture.events.read(&mut table, &cells, label)?;
