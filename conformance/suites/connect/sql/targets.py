@@ -18,6 +18,7 @@ def play(site: Site, database: Database) -> None:
         parents(site, database)
         digits(site, database)
     if database.name == "postgres":
+        money(site, database)
         identities(site, database)
         pooled(site, database)
 
@@ -93,6 +94,13 @@ def digits(site: Site, database: Database) -> None:
                 pipe.restart()
             pipe.deliver()
             equal(amounts(), [1.25, 0, 0.0049], "the amounts")
+
+
+def money(site: Site, database: Database) -> None:
+    database.sql("create table prices (id int, amount money)")
+    with case("money is neither rounded nor widened"), site.sink(database, "prices", TOLERANT | {"auto.evolve": "true"}) as pipe:
+        pipe.deliver(fee(1, 1234, 2), fee(2, 49, 4))
+        equal((database.sql("select amount::numeric from prices"), pipe.dead_keys()), (["12.34"], ["2"]), "rows and letters")
 
 
 def identities(site: Site, database: Database) -> None:

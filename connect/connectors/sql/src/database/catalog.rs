@@ -6,7 +6,7 @@ use crate::dialect::Dialect;
 /// A column of a table.
 pub(crate) struct Declared {
     pub(crate) name: String,
-    /// In lower case, such as `timestamp(3) with time zone[]`.
+    /// In lower case, such as `timestamp(3) with time zone[]`. `money` has the digits that it keeps, like a decimal.
     pub(crate) type_name: String,
     pub(crate) is_required: bool,
     /// Whether the database counts its values up.
@@ -35,7 +35,8 @@ impl Session {
         let table = parts.pop().unwrap_or_default();
         let query = match dialect {
             Dialect::Postgres => format!(
-                "SELECT attname, format_type(coalesce(nullif(typbasetype, 0), atttypid), greatest(typtypmod, atttypmod)), attnotnull,
+                "SELECT attname, regexp_replace(format_type(coalesce(nullif(typbasetype, 0), atttypid), greatest(typtypmod, atttypmod)),
+                    '^money(?=$|[[])', 'money(19,' || scale(0::money::numeric) || ')'), attnotnull,
                     attidentity <> '' OR pg_get_expr(adbin, adrelid) LIKE 'nextval(%', attgenerated <> '',
                     attidentity = 'a', typbasetype <> 0
                 FROM pg_attribute JOIN pg_type t ON t.oid = atttypid

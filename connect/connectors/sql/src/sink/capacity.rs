@@ -34,7 +34,7 @@ impl Capacity {
             (Dialect::Sqlite, "real" | "float" | "double", _) => Self::Double,
             (Dialect::Sqlite, ..) => Self::LongOrDouble,
             (Dialect::MySql, ..) if word.ends_with("int") => Self::Digits(20, 0),
-            (_, "numeric" | "decimal" | "float" | "double", &[precision, scale]) => {
+            (_, "numeric" | "decimal" | "float" | "double" | "money", &[precision, scale]) => {
                 Self::Digits(i32::from(precision) - i32::from(scale), scale.into())
             }
             (_, "real" | "float", _) => Self::Single,

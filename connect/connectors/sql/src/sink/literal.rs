@@ -71,6 +71,17 @@ pub(super) fn literal(schema: &Schema, value: &Value, slot: &Slot, url: &Url) ->
         (_, Slot::Integer, _) if text.contains('.') => {
             Some(Decimal::parse(&text)?.with_scale(0)?.to_string())
         }
+        // As a text of `money`, 12.34 is 1234 where lc_monetary has a decimal comma.
+        (Dialect::Postgres, ..) if slot.is("money") && Decimal::parse(&text).is_some() => {
+            Some(dialect.text(&text) + "::numeric::money")
+        }
+        (Dialect::Postgres, Slot::Array(item), _)
+            if item.is("money")
+                && text.split('"').skip(1).step_by(2).all(|it| Decimal::parse(it).is_some())
+                && value.as_str().is_none() =>
+        {
+            Some(dialect.text(&text) + "::numeric[]::money[]")
+        }
         // A column without a type keeps a text, which is never equal to a number.
         (Dialect::Sqlite, Slot::Other(_), _)
             if value.as_str().is_none() && Decimal::parse(&text).is_some() =>
@@ -231,6 +242,20 @@ mod tests {
         ] {
             let schema = Schema::from(Type::Int64).named(format!("io.debezium.{meaning}"));
             assert_eq!(literal(&schema, &value, &Slot::of(column, url.dialect), &url).as_deref(), expected);
+        }
+    }
+
+    #[test]
+    fn an_amount_of_money_does_not_depend_on_the_locale() {
+        let url = Url::parse("jdbc:postgresql://db", Default::default(), Zone::UTC).unwrap();
+        let amount = Value::from(Decimal::new(1234, 2));
+        for (column, value, end) in [
+            ("money", amount.clone(), "'12.34'::numeric::money"),
+            ("money[]", Value::Array(vec![amount, Value::Null]), "'::numeric[]::money[]"),
+            ("money", "$12.34".into(), "'$12.34'"),
+        ] {
+            let text = literal(&Type::Bytes.into(), &value, &Slot::of(column, url.dialect), &url).unwrap();
+            assert!(text.ends_with(end), "{text}");
         }
     }
 }

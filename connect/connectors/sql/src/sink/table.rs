@@ -158,7 +158,9 @@ impl Table {
                 capacity: Capacity::of(&it.type_name, dialect),
                 is_computed: it.is_computed,
                 is_identity: it.is_identity,
-                can_widen: dialect == Dialect::Postgres && !it.has_domain,
+                can_widen: dialect == Dialect::Postgres
+                    && !it.has_domain
+                    && it.type_name.starts_with("numeric"),
                 has_warned: AtomicBool::new(false),
             };
             (it.name, column)
