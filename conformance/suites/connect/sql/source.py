@@ -10,10 +10,12 @@ BY_BOTH = BY_TIME | {"mode": "timestamp+incrementing", "incrementing.column.name
 
 
 def play(site: Site, database: Database) -> None:
-    for part in (counters, clocks, others, replaced):
+    for part in (counters, clocks, late, others, replaced):
         part(site, database)
     if database.name == "postgres":
         locked(site, database)
+    elif database.name != "sqlite":
+        floats(site, database)
 
 
 def partition(database: Database, table: str) -> dict[str, str]:
@@ -69,7 +71,7 @@ def clocks(site: Site, database: Database) -> None:
                 "timestamp_nanos": micros * 1000,
             }
             [stored] = site.rest.offsets(source.name)["offsets"]
-            del stored["offset"]["milena_table"]
+            del stored["offset"]["milena_table"], stored["offset"]["milena_trail"]
             equal(stored, {"partition": partition(database, "stamped"), "offset": offset | {"milena_rows": 3}}, "the offsets")
             database.sql("update stamped set at = '2020-01-01 01:00:01' where id = 2")
             site.rest.change(source.name, "resume")
@@ -85,6 +87,28 @@ def clocks(site: Site, database: Database) -> None:
             equal(sorted(source.ids(5)), [1, 2, 2, 3, 4], "the rows")
             database.sql("insert into tied select 5, at, day from tied where id = 4")
             equal(sorted(source.ids(9)[5:]), [2, 3, 4, 5], "the rows after a late one with the same time")
+
+
+def late(site: Site, database: Database) -> None:
+    stamp = database.pick("timestamptz", "datetime(6)", "timestamp")
+    for table, mode in (("slow1", "incrementing"), ("slow2", "timestamp"), ("slow3", "timestamp+incrementing")):
+        insert = f"insert into {table} values ({{0}}, '2020-01-01 01:00:00.{{0}}');".format
+        database.sql(f"create table {table} (id int not null, at {stamp} not null); {insert(1)} {insert(4)}")
+        config = BY_BOTH | {"mode": mode, "db.timezone": database.zone}
+        with case(f"{mode} reads a late row once, also after a stop"), site.source(database, table, config) as source:
+            source.ids(2)
+            database.sql(insert(3))
+            source.ids(3)
+            site.rest.change(source.name, "stop")
+            database.sql(f"delete from {table} where id = 1; {insert(2)} {insert(5)}")
+            site.rest.change(source.name, "resume")
+            equal(source.ids(5), [1, 4, 3, 2, 5], "the rows")
+
+
+def floats(site: Site, database: Database) -> None:
+    config = {"mode": "bulk", "query": "select cast(1.2345678 as float) f"}
+    with case("a float that the server rounds gives a warning"), site.source(database, "floats", config) as source:
+        site.tells(source.name, "f: the server rounds")
 
 
 def others(site: Site, database: Database) -> None:

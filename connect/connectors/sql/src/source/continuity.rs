@@ -2,7 +2,7 @@
 //!
 //! | what has happened | its sign | what follows |
 //! |---|---|---|
-//! | a late row has the last time or count, or a limit has cut such rows apart | more ties than were sent | all ties are sent again |
+//! | a late row has the last time or count, or a limit has cut such rows apart | more ties than were sent | the trail finds them, or all ties are sent again |
 //! | the last rows are gone, so their numbers can be used again | a lower last row | the position goes back to that row |
 //! | the table was created again or emptied, or another server has it | another identity, and another last row | the task fails |
 //!
@@ -24,8 +24,8 @@ pub(super) struct Survey<'a> {
 }
 
 impl Survey<'_> {
-    /// Corrects the place, and returns whether its ties have to be sent again.
-    pub(super) async fn check(&mut self, place: &mut Place) -> Result<bool, Fault> {
+    /// Corrects the place, and returns the number of its ties if some of them are not sent.
+    pub(super) async fn check(&mut self, place: &mut Place) -> Result<Option<i64>, Fault> {
         let identity = self.session.identity(self.table).await?.map(|it| it.checksum);
         let found = if let Some(query) = self.cursor.last_rows(place.position).filter(|_| identity.is_some())
         {
@@ -45,7 +45,7 @@ impl Survey<'_> {
         if !has_more && (found > 0 || place.ties.is_some()) {
             place.ties = Some(found);
         }
-        Ok(has_more)
+        Ok(has_more.then_some(found))
     }
 
     /// Returns the number of rows at the new position.

@@ -136,12 +136,44 @@ impl Cursor {
         format!("SELECT count(*) FROM {} q WHERE {}", self.relation, join(nulls.chain(zeros), " OR "))
     }
 
-    /// The query for the number of rows behind `from`, up to and with `to`.
+    /// The query for the rows behind `from`, up to and with `to`; `None` if there can be none, or `to` is not of this mode.
+    pub(super) fn rows_between(&self, from: Position, to: Position) -> Option<String> {
+        Some(self.select(&self.is_between(from, to)?))
+    }
+
+    /// The query for the number of those rows.
     pub(super) fn count_between(&self, from: Position, to: Position) -> Option<String> {
+        Some(format!("SELECT count(*) FROM {} q WHERE {}", self.relation, self.is_between(from, to)?))
+    }
+
+    /// The query for their positions, each after its number of rows.
+    pub(super) fn positions_between(&self, from: Position, to: Position) -> Option<String> {
+        let order = self.order();
+        let condition = self.is_between(from, to)?;
+        Some(format!(
+            "SELECT count(*), {order} FROM {} q WHERE {condition} GROUP BY {order} ORDER BY {order}",
+            self.relation
+        ))
+    }
+
+    /// Whether a row can have this position. An offset can be from a user, or from another mode.
+    pub(super) fn fits(&self, at: Position) -> bool {
+        at.time.is_some() == self.time.is_some() && at.count.is_some() == self.count.is_some()
+    }
+
+    /// The position without the parts that this mode ignores.
+    pub(super) fn reduced(&self, at: Position) -> Position {
+        Position { time: self.time.as_ref().and(at.time), count: self.count.as_ref().and(at.count) }
+    }
+
+    fn is_between(&self, from: Position, to: Position) -> Option<String> {
         let mut conditions = vec![format!("NOT ({})", self.is_behind(to)?)];
         conditions.extend(self.is_behind(from));
+        // This bound serves an index, and leaves out the rows without a time.
+        conditions
+            .extend(self.time.iter().zip(to.time).map(|(time, at)| format!("{time} <= {}", self.moment(at))));
         conditions.extend(self.count.iter().map(|count| format!("{count} IS NOT NULL")));
-        Some(format!("SELECT count(*) FROM {} q WHERE {}", self.relation, conditions.join(" AND ")))
+        (from < to && self.fits(to)).then(|| conditions.join(" AND "))
     }
 
     fn is_behind(&self, from: Position) -> Option<String> {
@@ -173,12 +205,16 @@ impl Cursor {
     /// The position of a row follows its columns.
     fn select(&self, condition: &str) -> String {
         let Self { columns, relation, .. } = self;
-        match join(self.time.iter().chain(&self.count).map(String::as_str), ", ").as_str() {
+        match self.order().as_str() {
             "" => format!("SELECT {columns} FROM {relation} q"),
             order => {
                 format!("SELECT {columns}, {order} FROM {relation} q WHERE {condition} ORDER BY {order}")
             }
         }
+    }
+
+    fn order(&self) -> String {
+        join(self.time.iter().chain(&self.count).map(String::as_str), ", ")
     }
 
     fn moment(&self, time: Micros) -> String {

@@ -1,76 +1,67 @@
-//! The polls of one table, or of the query. Rows are sent while they arrive, so a table can have any size.
+//! The polls of one table, or of the query.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use connect_model::{Map, Record};
+use connect_model::Type;
 use connector::{Batch, Commit, Fault, Notices, Offsets, Outlet};
 use tokio::time::Instant;
 
 use super::continuity::Survey;
 use super::cursor::Cursor;
-use super::place::{Place, Position, Witness};
+use super::lookback::Lookback;
+use super::place::{Place, Position, TRAIL};
+use super::progress::{Progress, Rows};
 use super::records::Records;
-use super::recount::Recount;
 use super::rules::Rules;
 use super::tables;
-use crate::database::{Row, Session};
+use super::trail::Trail;
+use crate::database::{CellType, Session};
 use crate::dialect::Dialect;
 use crate::times::{Micros, read_moment};
 
 /// How often the rows without a position are counted.
 const CENSUS_INTERVAL: Duration = Duration::from_secs(3600);
-/// A batch takes no further row above this size.
-const BATCH_BYTES: usize = 4 << 20;
 
 pub(super) struct Feed {
     rules: Arc<Rules>,
     /// Empty for the query.
     table: Vec<String>,
-    partition: Map,
-    records: Records,
     /// The offset at the start of the task, until the first poll.
     stored: Option<Place>,
+    stored_trail: Option<String>,
     has_begun: bool,
-    /// Behind the rows that are sent.
-    place: Place,
+    pub(super) progress: Progress,
     next_census: Instant,
-    pub(super) recount: Recount,
     notices: Notices,
 }
 
-/// The last one of some rows, and the number of its ties.
-struct End {
-    row: Row,
-    position: Position,
-    ties: i64,
-}
-
-#[derive(Clone, Copy, PartialEq)]
-enum Rows {
-    New,
-    /// They lie up to the position, and so do not move it.
-    Ties,
-}
-
 impl Feed {
+    /// `table_count` is that of the task.
     pub(super) fn new(
         rules: Arc<Rules>,
         table: Vec<String>,
+        table_count: usize,
         offsets: &Offsets,
         notices: Notices,
     ) -> Result<Self, Fault> {
         let partition = tables::partition(&table, &rules, offsets);
         Ok(Self {
             stored: offsets.get(&partition).map(Place::read).transpose()?,
-            records: Records::new(rules.clone(), table.last().cloned()),
+            stored_trail: offsets
+                .get(&partition)
+                .and_then(|offset| offset.get(TRAIL)?.as_str().map(String::from)),
             has_begun: false,
-            place: Place::default(),
+            progress: Progress {
+                rules: rules.clone(),
+                partition,
+                records: Records::new(rules.clone(), table.last().cloned()),
+                place: Place::default(),
+                lookback: Lookback::new(rules.late_commit_time, table_count),
+            },
             next_census: Instant::now(),
-            recount: Recount::new(Position::default()),
             rules,
             table,
-            partition,
             notices,
         })
     }
@@ -92,21 +83,33 @@ impl Feed {
         let mut shape = session.describe(&format!("SELECT * FROM {relation} q")).await?;
         let cursor = Cursor::new(&self.table, relation, &shape, &declared, &rules)?;
         shape.iter_mut().for_each(|column| column.1 = rules.numerics.apply(column.1));
-        self.records.adopt(shape, &declared, session)?;
+        self.progress.records.adopt(shape, &declared, session)?;
         let now = if rules.clock.is_some() { now(session).await? } else { 0 };
         if !self.has_begun {
             self.begin(&cursor, now, outlet).await;
         }
         if rules.checks_continuity {
             self.check(session, &cursor, outlet).await?;
+            self.count_unread(session, &cursor).await?;
         }
         let query = match &rules.query {
             // MySQL ignores the order of an inner query.
-            Some(query) if rules.clock.is_none() && rules.counter.is_none() => query.clone(),
-            _ => cursor.query(self.place.position, now - Micros::from(rules.delay_ms) * 1000),
+            Some(query) if rules.clock.is_none() && rules.counter.is_none() => {
+                let float =
+                    self.progress.records.shape.iter().find(|it| it.1 == CellType::Plain(Type::Float32));
+                if let Some((name, _)) = float.filter(|_| dialect == Dialect::MySql) {
+                    self.notices.warn(
+                        name,
+                        "the server rounds a FLOAT to six digits; multiply it by 1e0 in the query",
+                    );
+                }
+                query.clone()
+            }
+            _ => cursor.query(self.progress.place.position, now - Micros::from(rules.delay_ms) * 1000),
         };
-        session.start(&format!("{query}\n{}", rules.query_suffix)).await?;
-        self.send(Rows::New, session, &cursor, outlet).await
+        self.progress
+            .send(Rows::New, &format!("{query}\n{}", rules.query_suffix), session, &cursor, outlet)
+            .await
     }
 
     /// Sets the place of the first poll.
@@ -115,27 +118,64 @@ impl Feed {
             self.rules.initial_time_ms.filter(|_| self.rules.clock.is_some() && self.stored.is_none());
         let time = initial_ms.map(|ms| if ms == -1 { now } else { Micros::from(ms) * 1000 });
         let position = Position { time, count: self.rules.initial_count };
-        self.place = self.stored.take().unwrap_or(Place { position, ..Place::default() });
-        self.place.position.time = self.place.position.time.map(|time| cursor.zone.local(time));
-        self.recount = Recount::new(self.place.position);
+        let Progress { place, lookback, .. } = &mut self.progress;
+        *place = self.stored.take().unwrap_or(Place { position, ..Place::default() });
+        place.position.time = place.position.time.map(|time| cursor.zone.local(time));
+        let end = cursor.reduced(place.position);
+        let trail =
+            self.stored_trail.take().filter(|_| cursor.fits(end)).and_then(|text| Trail::read(&text, end));
+        lookback.trail = trail.unwrap_or(Trail::behind(end));
+        lookback.resume_at(end);
         self.has_begun = true;
         // Without an offset, a restart would begin at a later present. Without the checks, their members leave the offset.
-        if initial_ms == Some(-1) || !self.rules.checks_continuity && self.place.position != position {
-            outlet.send(Batch { commit: Commit::Now, ..self.batch(Vec::new(), cursor) }).await;
+        if initial_ms == Some(-1) || !self.rules.checks_continuity && place.position != position {
+            outlet.send(Batch { commit: Commit::Now, ..self.progress.batch(Vec::new(), cursor) }).await;
         }
     }
 
-    /// Sends the rows that the next query would skip, or tells of them.
+    /// Sends the rows that the next query would skip.
     async fn check(
         &mut self,
         session: &mut Session,
         cursor: &Cursor,
         outlet: &mut Outlet,
     ) -> Result<(), Fault> {
+        let Self { table, notices, progress, .. } = self;
+        let mut place = progress.place.clone();
+        let more_ties = Survey { session, cursor, shape: &progress.records.shape, table, notices }
+            .check(&mut place)
+            .await?;
+        let end = place.position;
+        // Ties with counts have their own positions, so the trail can tell which of them are sent.
+        let knows_ties =
+            cursor.fits(end) && end.count.is_some() && progress.lookback.trail.start().time < end.time;
+        let repeats = more_ties.is_some() && !knows_ties;
+        if repeats || end != progress.place.position {
+            progress.lookback.resume_at(end);
+        }
+        if std::mem::replace(&mut progress.place, place) != progress.place && progress.place.ties.is_some() {
+            outlet.send(progress.batch(Vec::new(), cursor)).await;
+        }
+        if let Some(query) = cursor.ties(end).filter(|_| repeats) {
+            progress.send(Rows::Ties, &query, session, cursor, outlet).await?;
+        }
+        let late_ties = more_ties.filter(|_| knows_ties);
+        if (late_ties.is_some() || progress.lookback.due <= Instant::now())
+            && let Some(late) = progress.lookback.search(session, cursor, end).await?
+            && let Some(query) = cursor.rows_between(late.from, late.to)
+        {
+            progress.send(Rows::Late(&late.shared), &query, session, cursor, outlet).await?;
+        }
+        if late_ties.is_some() {
+            progress.place.ties = late_ties;
+            outlet.send(progress.batch(Vec::new(), cursor)).await;
+        }
+        Ok(())
+    }
+
+    /// Tells of the rows that no query finds.
+    async fn count_unread(&mut self, session: &mut Session, cursor: &Cursor) -> Result<(), Fault> {
         let Self { rules, table, notices, .. } = &*self;
-        let mut place = self.place.clone();
-        let repeats =
-            Survey { session, cursor, shape: &self.records.shape, table, notices }.check(&mut place).await?;
         let has_zero_dates = session.dialect == Dialect::MySql && rules.clock.is_some();
         if (table.is_empty() || !rules.forbids_null || has_zero_dates) && self.next_census <= Instant::now() {
             let subject = format!("rows of {}", self.subject());
@@ -148,79 +188,18 @@ impl Feed {
             }
             self.next_census = Instant::now() + CENSUS_INTERVAL;
         }
-        if repeats || place.position != self.place.position {
-            self.recount = Recount::new(place.position);
-        } else if let Some(span) = self.recount.take_due(place.position)
+        let Lookback { recount, trail, .. } = &mut self.progress.lookback;
+        if let Some(span) = recount.take_due(trail.start())
             && let Some(query) = cursor.count_between(span.from, span.to)
         {
             let missed = session.count(&query).await?.unsigned_abs().saturating_sub(span.sent_rows);
-            self.notices.dropped("a row was committed after a later row was read", missed, self.subject());
-        }
-        if std::mem::replace(&mut self.place, place) != self.place && self.place.ties.is_some() {
-            outlet.send(self.batch(Vec::new(), cursor)).await;
-        }
-        if let Some(query) = cursor.ties(self.place.position).filter(|_| repeats) {
-            session.start(&query).await?;
-            self.send(Rows::Ties, session, cursor, outlet).await?;
+            self.notices.dropped(
+                "a row was committed too long after a later row was read",
+                missed,
+                self.subject(),
+            );
         }
         Ok(())
-    }
-
-    /// Sends the rows of the started query. Rows can share a position, which becomes an offset only when all of them are sent.
-    async fn send(
-        &mut self,
-        rows: Rows,
-        session: &mut Session,
-        cursor: &Cursor,
-        outlet: &mut Outlet,
-    ) -> Result<(), Fault> {
-        let ties = self.place.ties.filter(|_| rows == Rows::New).unwrap_or(0);
-        let mut last = End { row: Row::new(), position: self.place.position, ties };
-        let mut complete = None;
-        let mut records = Vec::new();
-        let mut size_bytes = 0;
-        while let Some(mut row) = session.next_row().await? {
-            let position = cursor.take(&mut row)?;
-            let position = if rows == Rows::New { position } else { last.position };
-            let ties = if position.ties_with(last.position) { last.ties.saturating_add(1) } else { 1 };
-            let former = std::mem::replace(&mut last, End { row, position, ties });
-            if former.position != position && !records.is_empty() {
-                complete = Some(former);
-            }
-            if records.len() >= self.rules.batch_rows || size_bytes >= BATCH_BYTES {
-                if let Some(end) = complete.take() {
-                    self.advance(&end);
-                }
-                outlet.send(self.batch(std::mem::take(&mut records), cursor)).await;
-                size_bytes = 0;
-            }
-            let record = self.records.of(&last.row)?;
-            size_bytes += record.value.value.size_bytes();
-            records.push(record);
-            self.recount.sent_rows += u64::from(rows == Rows::New);
-        }
-        if !records.is_empty() {
-            self.advance(&last);
-            outlet.send(self.batch(records, cursor)).await;
-        }
-        Ok(())
-    }
-
-    fn advance(&mut self, end: &End) {
-        let needs_witness = self.place.table.is_some() && end.position.time.is_none();
-        self.place.position = end.position;
-        self.place.ties = Some(end.ties);
-        self.place.witness = needs_witness.then(|| Witness::of(&end.row, &self.records.shape));
-    }
-
-    fn batch(&self, records: Vec<Record>, cursor: &Cursor) -> Batch {
-        let Position { time, count } = self.place.position;
-        let position = Position { time: time.map(|time| cursor.zone.instant(time)), count };
-        let rest = if self.rules.checks_continuity { self.place.clone() } else { Place::default() };
-        let offset = Place { position, ..rest }.offset();
-        let offsets =
-            if offset.is_empty() { Offsets::default() } else { Offsets::of(self.partition.clone(), offset) };
-        Batch { records, offsets, commit: Commit::Later }
     }
 }
 

@@ -12,6 +12,7 @@ use crate::database::{Access, Session};
 
 const TABLE: &str =
     "CREATE TABLE t (id integer NOT NULL, at timestamp NOT NULL DEFAULT '2020-01-01', note text);";
+const MODES: [&str; 3] = ["mode=incrementing", "mode=timestamp", "mode=timestamp+incrementing"];
 
 struct Site {
     _directory: TempDir,
@@ -49,11 +50,12 @@ impl Site {
     }
 
     fn feed(&self) -> Feed {
-        Feed::new(self.rules.clone(), vec!["t".into()], &self.offsets, self.notices.clone()).unwrap()
+        Feed::new(self.rules.clone(), vec!["t".into()], 1, &self.offsets, self.notices.clone()).unwrap()
     }
 
     async fn poll(&mut self, feed: &mut Feed, statements: &str) -> Result<String, Fault> {
         self.session.transact(statements).await.unwrap();
+        feed.progress.lookback.due = tokio::time::Instant::now();
         let (mut outlet, mut batches, _durable) = Outlet::new();
         let session = &mut self.session;
         let mut ids = String::new();
@@ -84,7 +86,7 @@ impl Site {
 
 #[tokio::test]
 async fn a_late_row_with_the_last_time_is_read() {
-    for (mode, again) in [("mode=timestamp", "31"), ("mode=timestamp+incrementing", "13")] {
+    for (mode, again) in [("mode=timestamp", "31"), ("mode=timestamp+incrementing", "1")] {
         let steps = [
             ("", "23"),
             ("DELETE FROM t WHERE id = 2", ""),
@@ -145,14 +147,69 @@ async fn rows_that_no_poll_finds_give_a_warning() {
 }
 
 #[tokio::test]
-async fn a_row_that_comes_too_late_is_counted_once() {
-    for mode in ["mode=incrementing", "mode=timestamp", "mode=timestamp+incrementing"] {
+async fn a_late_row_is_read_once_with_or_without_restarts() {
+    let steps = [
+        ("INSERT INTO t (id, at) VALUES (5, '2020-01-05'), (8, '2020-01-08')", "2358"),
+        ("DELETE FROM t WHERE id = 2; INSERT INTO t (id, at) VALUES (1, '2019-01-01')", "1"),
+        ("INSERT INTO t (id, at) VALUES (4, '2020-01-04'), (7, '2020-01-07'), (9, '2020-01-09')", "479"),
+        ("", ""),
+    ];
+    for mode in MODES {
+        Site::new(mode, "").await.play(&steps).await;
         let mut site = Site::new(mode, "").await;
         let mut feed = site.feed();
+        for (statements, ids) in steps {
+            assert_eq!(site.poll(&mut feed, statements).await.unwrap(), ids, "{mode}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_late_row_repeats_only_the_rows_with_its_position() {
+    let steps = [("", "23"), ("INSERT INTO t (id) VALUES (2)", "22"), ("", "")];
+    Site::new("mode=incrementing", "").await.play(&steps).await;
+}
+
+#[tokio::test]
+async fn a_late_row_is_read_although_all_sent_rows_are_deleted() {
+    let steps = [("", "23"), ("DELETE FROM t; INSERT INTO t (id) VALUES (1)", "1"), ("", "")];
+    Site::new("mode=incrementing", "").await.play(&steps).await;
+}
+
+#[tokio::test]
+async fn late_rows_can_outnumber_the_trail() {
+    let mut site = Site::new("mode=incrementing", "").await;
+    // So many tables leave each one a trail of two positions.
+    let mut feed =
+        Feed::new(site.rules.clone(), vec!["t".into()], 250_000, &site.offsets, site.notices.clone())
+            .unwrap();
+    for (values, ids) in [("(6), (8)", "2368"), ("(4), (5), (7)", "457"), ("(9)", "9")] {
+        assert_eq!(site.poll(&mut feed, &format!("INSERT INTO t (id) VALUES {values}")).await.unwrap(), ids);
+    }
+    assert_eq!(feed.progress.lookback.trail.start().count, Some(7));
+}
+
+#[tokio::test]
+async fn another_mode_takes_no_sent_row_for_a_late_one() {
+    for mode in MODES {
+        let mut site = Site::new("mode=timestamp+incrementing", "").await;
+        site.play(&[("UPDATE t SET at = '2019-01-01' WHERE id = 2", "23")]).await;
+        site.rules = Site::new(mode, "").await.rules;
+        site.play(&[("", ""), ("INSERT INTO t (id, at) VALUES (4, '2021-01-01')", "4"), ("", "")]).await;
+    }
+}
+
+#[tokio::test]
+async fn a_row_that_comes_too_late_is_counted_once() {
+    for mode in MODES {
+        let mut site = Site::new(&format!("{mode} milena.late.commit.ms=0"), "").await;
+        let mut feed = site.feed();
         let late = "INSERT INTO t (id, at) VALUES (1, '2019-01-01'), (4, '2021-01-01')";
-        for (statements, ids) in [("", "23"), (late, "4"), ("", ""), ("", ""), ("", "")] {
+        for (statements, ids) in
+            [("", "23"), ("", ""), ("", ""), (late, "4")].into_iter().chain([("", ""); 4])
+        {
             assert_eq!(site.poll(&mut feed, statements).await.unwrap(), ids);
-            feed.recount.due = tokio::time::Instant::now();
+            feed.progress.lookback.recount.due = tokio::time::Instant::now();
         }
         assert_eq!(site.notices.dropped_count(), 1, "{mode}");
     }

@@ -16,7 +16,7 @@ macro_rules! source_keys {
                 .required(),
             Key::string("incrementing.column.name", "A column of rising integers; by default the one that the database counts up.").default(""),
             Key::list("timestamp.column.name", "Columns with the time of the last change. The first one that is not null counts.").default(""),
-            Key::long("timestamp.delay.interval.ms", "How old a timestamp must be. It should exceed the longest transaction.").default("0"),
+            Key::long("timestamp.delay.interval.ms", "How old a timestamp must be. Rows keep their order if it exceeds the longest transaction.").default("0"),
             Key::boolean("validate.non.null", "Whether these columns of a table must be `NOT NULL`.").default("true"),
             Key::string("topic.prefix", "It precedes the name of a table, and is the whole topic of a query.").default(""),
             Key::string("query", "A `SELECT` that is read instead of tables."),
@@ -33,7 +33,8 @@ macro_rules! source_keys {
             Key::string("numeric.mapping", "Whether a `NUMERIC` of up to 18 digits becomes an integer or, with `best_fit`, a double. The last value makes doubles of longer fractions, too.")
                 .one_of(&["none", "precision_only", "best_fit", "best_fit_eager_double"]),
             Key::boolean("numeric.precision.mapping", "The former way to choose `precision_only`.").default("false"),
-            Key::boolean("milena.check.continuity", "Whether each poll first looks for unread rows at its position, and for a replaced table.").default("true"),
+            Key::boolean("milena.check.continuity", "Whether each poll first looks for unread rows up to its position, and for a replaced table.").default("true"),
+            Key::long("milena.late.commit.ms", "For how long after a row was read, polls look for earlier rows that are committed late.").default("300000").range(0, TIME_MS_MAX),
             $($key,)*
         ]
     };

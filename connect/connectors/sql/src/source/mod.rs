@@ -6,12 +6,17 @@ mod feed;
 #[cfg(test)]
 mod feed_test;
 mod keys;
+mod lookback;
 mod place;
+mod progress;
 mod records;
 mod recount;
 mod rules;
 mod tables;
 mod task;
+mod trail;
+#[cfg(test)]
+mod trail_test;
 mod values;
 
 use std::sync::Arc;
@@ -66,8 +71,9 @@ impl Connector for SqlSource {
             let session = Session::open(&self.0.url, Access::Read, &task.connector.directories).await?;
             let notices = task.connector.notices.clone();
             let feeds = tables::of_share(&self.0, task.share).into_iter();
+            let count = feeds.len();
             let feeds = feeds
-                .map(|table| Feed::new(self.0.clone(), table, &task.offsets, notices.clone()))
+                .map(|table| Feed::new(self.0.clone(), table, count, &task.offsets, notices.clone()))
                 .collect::<Result<_, _>>()?;
             Ok(Task::Source(Box::new(Reader { session, feeds, pause: self.0.poll_interval, notices })))
         })

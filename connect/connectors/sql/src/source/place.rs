@@ -8,10 +8,11 @@ use crate::times::{Micros, SECOND};
 
 const NUMBERS: [&str; 5] = ["incrementing", "timestamp", "timestamp_nanos", "milena_rows", "milena_table"];
 const WITNESS: &str = "milena_last_row";
+pub(super) const TRAIL: &str = "milena_trail";
 const WITNESS_COLUMNS_MAX: usize = 32;
 
 /// The values of a row in the columns of a cursor. The time is an instant in an offset, and otherwise that of the column.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) struct Position {
     pub(super) time: Option<Micros>,
     pub(super) count: Option<i64>,
@@ -34,6 +35,11 @@ pub(super) struct Place {
 pub(super) struct Witness(String);
 
 impl Position {
+    /// The same time with a higher count, if there is a count.
+    pub(super) fn plus(self, steps: i64) -> Self {
+        Self { count: self.count.map(|count| count.saturating_add(steps)), ..self }
+    }
+
     /// Whether both have the same time or, in a mode without times, the same count.
     pub(super) fn ties_with(self, other: Self) -> bool {
         self.time == other.time && (self.time.is_some() || self.count == other.count)
@@ -44,11 +50,12 @@ impl Place {
     pub(super) fn read(offset: &Map) -> Result<Self, Fault> {
         let numbers @ [count, ms, nanos, ties, table] = NUMBERS.map(|name| offset.get(name)?.as_i64());
         let witness = offset.get(WITNESS).and_then(Value::as_str).map(|text| Witness(text.into()));
-        if numbers.iter().flatten().count() + witness.iter().len() < offset.len()
+        let trail = offset.get(TRAIL).and_then(Value::as_str);
+        if numbers.iter().flatten().count() + witness.iter().len() + trail.iter().len() < offset.len()
             || nanos.is_some_and(|it| !(0..1_000_000_000).contains(&it))
         {
             let cause = format!(
-                "an offset can have only the integers {}, and the text {WITNESS}",
+                "an offset can have only the integers {}, and the texts {WITNESS} and {TRAIL}",
                 NUMBERS.join(", ")
             );
             return Err(Fault::lasting(cause, "stop the connector, and set valid offsets"));
@@ -60,13 +67,14 @@ impl Place {
         Ok(Self { position: Position { time, count }, ties, table, witness })
     }
 
-    pub(super) fn offset(&self) -> Map {
+    pub(super) fn offset(&self, trail: Option<String>) -> Map {
         let Position { time, count } = self.position;
         let ms = time.map(|time| time.div_euclid(1000) as i64);
         let nanos = time.map(|time| time.rem_euclid(SECOND) as i64 * 1000);
         let numbers = NUMBERS.into_iter().zip([count, ms, nanos, self.ties, self.table]);
         let numbers = numbers.filter_map(|(name, number)| Some((name, Value::from(number?))));
-        numbers.chain(self.witness.iter().map(|witness| (WITNESS, witness.0.as_str().into()))).collect()
+        let texts = [(WITNESS, self.witness.clone().map(|witness| witness.0)), (TRAIL, trail)];
+        numbers.chain(texts.into_iter().filter_map(|(name, text)| Some((name, text?.into())))).collect()
     }
 }
 
@@ -94,7 +102,7 @@ mod tests {
         let place = Place { position: Position { time: Some(-1), count: Some(7) }, ..Place::default() };
         let offset =
             Map::from_iter([("incrementing", 7_i64), ("timestamp", -1), ("timestamp_nanos", 999_999_000)]);
-        assert_eq!((Place::read(&offset), place.offset()), (Ok(place), offset));
+        assert_eq!((Place::read(&offset), place.offset(None)), (Ok(place), offset));
         assert!(Place::read(&Map::from_iter([("incrementing", "7")])).is_err());
     }
 }

@@ -1,5 +1,5 @@
-//! No poll finds a row that is committed after a later row was read. To tell of such rows, each span of sent rows is counted again
-//! in the table after a while. Deletes and updates in the span can hide them.
+//! No poll finds a row that is committed before the start of the trail. To tell of such rows, each span that has left the trail is
+//! counted again in the table after a while. Deletes and updates in the span can hide them.
 
 use std::time::Duration;
 

@@ -27,6 +27,7 @@ pub(super) struct Rules {
     pub(super) keeps_case: bool,
     pub(super) forbids_null: bool,
     pub(super) checks_continuity: bool,
+    pub(super) late_commit_time: Duration,
     pub(super) initial_count: Option<i64>,
     /// -1 is the present.
     pub(super) initial_time_ms: Option<i64>,
@@ -115,6 +116,7 @@ impl Rules {
             forbids_null: settings.get("validate.non.null")?,
             checks_continuity: settings.get::<bool>("milena.check.continuity")?
                 && settings.text("mode") != Some("bulk"),
+            late_commit_time: Duration::from_millis(settings.get("milena.late.commit.ms")?),
             initial_count: None,
             initial_time_ms: None,
             delay_ms: settings.get("timestamp.delay.interval.ms")?,
