@@ -3,9 +3,9 @@
 use std::sync::{Arc, mpsc};
 
 use client::consumer::RecordView;
-use schemas::Codec;
 use schemas::avro::JsonStyle;
 use schemas::payload::{Payload, SchemaId};
+use schemas::{Codec, Note, SchemaType};
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use types::Mutex;
@@ -38,6 +38,8 @@ pub struct Decoded {
     pub json: String,
     /// The schema that the record names.
     pub id: SchemaId,
+    /// The positions in `json`, ascending, of the strings that stand for numbers of Protobuf, such as an int64.
+    pub quoted_numbers: Vec<usize>,
 }
 
 /// What readers have learnt. Misses are kept by subject, so that binary data in one topic does not affect the readers of others.
@@ -176,6 +178,12 @@ impl Codecs {
 fn decoded(codec: &Codec, encoded: Encoded<'_>, style: JsonStyle) -> Outcome<Decoded> {
     let payload = Payload::read(encoded.header, encoded.bytes)?;
     let mut json = String::new();
-    codec.decode(&payload, style, &mut json)?;
-    Ok(Decoded { json, id: payload.id })
+    let mut notes = Vec::new();
+    match codec.schema_type() == SchemaType::Protobuf {
+        true => codec.decode_with_notes(&payload, style, &mut json, &mut notes)?,
+        false => codec.decode(&payload, style, &mut json)?,
+    }
+    let quoted_numbers =
+        notes.into_iter().filter(|(_, note)| *note == Note::Quoted).map(|(at, _)| at).collect();
+    Ok(Decoded { json, id: payload.id, quoted_numbers })
 }

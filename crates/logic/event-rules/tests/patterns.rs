@@ -128,3 +128,27 @@ fn the_index_finds_each_of_many_patterns() {
         );
     }
 }
+
+#[test]
+fn an_integer_that_a_schema_has_quoted_matches_as_a_number_and_as_a_string() {
+    let data = r#"{"long":["7","9007199254740993"],"text":"7","double":"Infinity"}"#;
+    let quoted = ["\"7", "\"9", "\"I"].map(|start| data.find(start).unwrap());
+    for (field, item, matches) in [
+        ("long", r#"{"numeric":[">",6,"<",8]}"#, true),
+        ("long", r#"{"numeric":["<",7]}"#, false),
+        ("long", r#""7""#, true),
+        ("long", "9007199254740993", true),
+        ("long", "9007199254740992", false),
+        ("long", r#"{"anything-but":[7,9007199254740993]}"#, false),
+        ("text", "7", false),
+        ("double", r#"{"numeric":[">",0]}"#, false),
+    ] {
+        for name in ["data", "detail"] {
+            let event = format!(r#"{{"id":"1","{name}": {data},"type":"t"}}"#);
+            let pattern = Pattern::parse(&format!(r#"{{"id":["1"],"{name}.{field}":[{item}]}}"#)).unwrap();
+            let found = Matcher::new([&pattern]).find_decoded(&event, &quoted).unwrap();
+            assert_eq!(found.matched == [0], matches, "{field} {item}");
+            assert_eq!(pattern.judge_decoded(&event, &quoted).unwrap() == Verdict::Matches, matches);
+        }
+    }
+}

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use record::RecordView;
-use registry_client::{Encoded, JsonStyle, Part, RegistryClient, RegistryError};
+use registry_client::{Decoded, Encoded, JsonStyle, Part, RegistryClient, RegistryError};
 use terminal::failure::Failure;
 use terminal::log_output;
 use terminal::output::words;
@@ -94,7 +94,7 @@ impl Decoder {
         partition: &TopicPartition,
         part: Part,
         record: &RecordView<'_>,
-    ) -> Result<Option<String>, Failure> {
+    ) -> Result<Option<Decoded>, Failure> {
         let Some(encoded) = Encoded::of(&partition.topic, part, record) else { return Ok(None) };
         let needs_id = self.demand == Demand::Required && part == Part::Value;
         if self.demand == Demand::GivenUp || (!needs_id && encoded.id().is_none()) {
@@ -108,7 +108,7 @@ impl Decoder {
                 if demand == Demand::Hoped {
                     self.demand = Demand::Expected;
                 }
-                return Ok(Some(decoded.json));
+                return Ok(Some(decoded));
             }
             (Err(error), _) if error.is_about_record() => {
                 let count = if part == Part::Key { &self.undecoded.keys } else { &self.undecoded.values };

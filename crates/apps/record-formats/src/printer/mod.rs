@@ -160,7 +160,7 @@ impl Printer {
     ) -> Result<(), Stop> {
         let mut json =
             |part| self.decoder.as_mut().map_or(Ok(None), |decoder| decoder.json(partition, part, record));
-        let key = json(Part::Key)?;
+        let key = json(Part::Key)?.map(|it| it.json);
         let is_wanted = |wanted: &String| match &key {
             Some(json) => json == wanted || *json == Quoted(wanted).to_string(),
             None => record.key == Some(wanted.as_bytes()),
@@ -168,11 +168,12 @@ impl Printer {
         if !self.key.as_ref().is_none_or(is_wanted) {
             return Ok(());
         }
-        let value = json(Part::Value)?;
-        let (key, value) = (key.as_deref().map(str::as_bytes), value.as_deref().map(str::as_bytes));
+        let decoded = json(Part::Value)?;
+        let key = key.as_deref().map(str::as_bytes);
+        let value = decoded.as_ref().map(|it| it.json.as_bytes());
         let record = &RecordView { key: key.or(record.key), value: value.or(record.value), ..*record };
         match &self.selection {
-            Some(selection) if !selection.wants(partition, record, value.is_some())? => Ok(()),
+            Some(selection) if !selection.wants(partition, record, decoded.as_ref())? => Ok(()),
             _ => self.write(partition, batch, record),
         }
     }

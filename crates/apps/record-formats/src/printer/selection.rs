@@ -5,7 +5,7 @@ use std::fmt::Display;
 
 use event_rules::{Condition, Matcher, Pattern, Record, TooCostly};
 use record::RecordView;
-use registry_client::{Encoded, JsonStyle, Part, RegistryClient};
+use registry_client::{Decoded, Encoded, JsonStyle, Part, RegistryClient};
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
 use types::TopicPartition;
@@ -45,24 +45,26 @@ impl Selection {
         &self,
         place: &TopicPartition,
         record: &RecordView<'_>,
-        is_decoded: bool,
+        printed: Option<&Decoded>,
     ) -> Result<bool, Failure> {
         let (topic, partition, offset) = (&*place.topic, place.partition.0, record.offset.0);
         let failed = |reason: &dyn Display| {
             Failure::runtime("rule", reason).about(format!("offset {offset} of {place}"))
         };
         check_headers(partition, record)?;
-        let json = if is_decoded { None } else { self.json(place, record)? };
+        let own = if printed.is_some() { None } else { self.json(place, record)? };
+        let decoded = printed.or(own.as_ref());
         let mut headers = Vec::from_iter(record.headers.iter().map(|header| (header.key, header.value)));
-        if is_decoded || json.is_some() {
+        if decoded.is_some() {
             headers.retain(|(key, _)| *key != CONTENT_TYPE);
             headers.push((CONTENT_TYPE, Some(b"application/json")));
         }
         let RecordView { timestamp: timestamp_ms, key, value, .. } = *record;
-        let value = json.as_deref().map(str::as_bytes).or(value);
+        let value = decoded.map(|it| it.json.as_bytes()).or(value);
         let record = Record { topic, partition, offset, timestamp_ms, key, value, headers: &headers };
         let event = record.event();
-        let found = self.matcher.find(&event).map_err(|error| failed(&error))?;
+        let quoted_numbers = decoded.map(|it| &it.quoted_numbers[..]).unwrap_or_default();
+        let found = self.matcher.find_decoded(&event, quoted_numbers).map_err(|error| failed(&error))?;
         match &self.condition {
             _ if !found.undecided.is_empty() => Err(failed(&TooCostly)),
             Some(condition) if !found.matched.is_empty() => condition.holds(&event).map_err(|error| {
@@ -74,12 +76,12 @@ impl Selection {
     }
 
     /// `None` for a value without a schema id.
-    fn json(&self, place: &TopicPartition, record: &RecordView<'_>) -> Result<Option<String>, Failure> {
+    fn json(&self, place: &TopicPartition, record: &RecordView<'_>) -> Result<Option<Decoded>, Failure> {
         let encoded = Encoded::of(&place.topic, Part::Value, record).filter(|it| it.id().is_some());
         let Some((encoded, (client, runtime))) = encoded.zip(self.registry.as_ref()) else { return Ok(None) };
         let client = client.as_ref().map_err(Failure::clone)?;
         let failure = match client.decode_blocking(runtime, encoded, JsonStyle::Plain) {
-            Ok(decoded) => return Ok(Some(decoded.json)),
+            Ok(decoded) => return Ok(Some(decoded)),
             Err(error) if error.is_about_record() => {
                 Failure::runtime("not-decoded", error).with("--decode warns and goes on")
             }

@@ -9,7 +9,7 @@ use foldhash::fast::FixedState;
 use hashbrown::HashMap;
 
 use super::Branch;
-use super::leaves::Leaves;
+use super::leaves::{Leaf, Leaves};
 use super::paths::PathId;
 use crate::json::Scalar;
 use crate::pattern::{Case, Field, Number, Pattern, Test, address};
@@ -68,7 +68,7 @@ impl Index {
         // An event can have one value many times, so each list is taken once.
         let mut hashes = Vec::new();
         for leaf in &leaves.all {
-            let keys = self.shapes[leaf.path.0].iter().filter_map(|shape| shape.key(&leaf.value));
+            let keys = self.shapes[leaf.path.0].iter().filter_map(|shape| shape.key(leaf));
             hashes
                 .extend(keys.map(|key| key.hash_at(leaf.path)).filter(|hash| self.filed.contains_key(hash)));
         }
@@ -139,15 +139,15 @@ impl<'a> Key<'a> {
 }
 
 impl Shape {
-    fn key<'a>(self, value: &'a Scalar<'_>) -> Option<Key<'a>> {
-        Some(match (self, value) {
+    fn key<'a>(self, leaf: &'a Leaf<'_>) -> Option<Key<'a>> {
+        Some(match (self, &leaf.value) {
             (Self::Whole, Scalar::Text(text)) => Key::Whole(text.as_bytes()),
             (Self::Whole, Scalar::Word(word)) => Key::Whole(word.as_bytes()),
             (Self::Prefix(length), Scalar::Text(text)) => Key::Prefix(text.as_bytes().get(..length)?),
             (Self::Suffix(length), Scalar::Text(text)) => {
                 Key::Suffix(&text.as_bytes()[text.len().checked_sub(length)?..])
             }
-            (Self::Number, Scalar::Number(text)) => Key::Number(Number::double(text).to_bits()),
+            (Self::Number, _) => Key::Number(Number::double(leaf.number()?).to_bits()),
             (Self::Address, Scalar::Text(text)) => Key::Address(address(text)?),
             _ => return None,
         })

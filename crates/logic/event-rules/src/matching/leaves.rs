@@ -15,11 +15,15 @@ pub(super) struct Leaves<'a> {
     /// Whether an array has both elements and leaves directly in it.
     pub has_mixed_arrays: bool,
     pub event_bytes: usize,
+    /// The position of the object in `data` or `detail`, if a pattern looks into it.
+    data_start: Option<usize>,
 }
 
 pub(super) struct Leaf<'a> {
     pub path: PathId,
     pub value: Scalar<'a>,
+    /// Whether the value is a string that stands for a number.
+    is_quoted_number: bool,
     /// Its bytes in the event.
     pub span: Range<usize>,
     /// The innermost element around it.
@@ -32,15 +36,38 @@ pub(super) struct Element {
     pub parent: Option<usize>,
 }
 
+impl Leaf<'_> {
+    /// The text of the value, if that counts as a number. `"NaN"` and `"Infinity"` do not.
+    pub fn number(&self) -> Option<&str> {
+        match &self.value {
+            Scalar::Number(text) => Some(text),
+            Scalar::Text(text) if self.is_quoted_number && text.parse::<i128>().is_ok() => Some(text),
+            _ => None,
+        }
+    }
+}
+
 impl<'a> Leaves<'a> {
-    pub fn read(paths: &Paths, event: &'a str) -> Read<Self> {
+    pub fn read(paths: &Paths, event: &'a str, quoted_numbers: &[usize]) -> Read<Self> {
         let (all, elements, array_ends) = (Vec::with_capacity(8), Vec::new(), Vec::new());
         let (mut leaves, mut reader) = (
-            Self { all, elements, array_ends, has_mixed_arrays: false, event_bytes: event.len() },
+            Self {
+                all,
+                elements,
+                array_ends,
+                has_mixed_arrays: false,
+                event_bytes: event.len(),
+                data_start: None,
+            },
             Reader::new(event),
         );
         leaves.object(paths, &mut reader, ROOT, None)?;
         reader.end()?;
+        if let Some(start) = leaves.data_start {
+            for leaf in leaves.all.iter_mut().filter(|leaf| leaf.span.start > start) {
+                leaf.is_quoted_number = quoted_numbers.binary_search(&(leaf.span.start - start)).is_ok();
+            }
+        }
         leaves.all.sort_unstable_by_key(|leaf| (leaf.path, leaf.span.start));
         Ok(leaves)
     }
@@ -62,9 +89,12 @@ impl<'a> Leaves<'a> {
         path: PathId,
         element: Option<usize>,
     ) -> Read {
-        reader.object(|reader, name, _| match paths.child(path, &name) {
-            Some(child) => self.value(paths, reader, child, element),
-            None => reader.skip(),
+        reader.object(|reader, name, _| {
+            let Some(child) = paths.child(path, &name) else { return reader.skip() };
+            if path == ROOT && matches!(&*name, "data" | "detail") && reader.peek() == b'{' {
+                self.data_start = Some(reader.position());
+            }
+            self.value(paths, reader, child, element)
         })
     }
 
@@ -80,7 +110,13 @@ impl<'a> Leaves<'a> {
             b'[' => self.array(paths, reader, path, element),
             _ if paths.is_tested(path) => {
                 let (start, value) = (reader.position(), reader.scalar()?);
-                self.all.push(Leaf { path, value, span: start..reader.position(), element });
+                self.all.push(Leaf {
+                    path,
+                    value,
+                    is_quoted_number: false,
+                    span: start..reader.position(),
+                    element,
+                });
                 Ok(())
             }
             _ => reader.skip(),

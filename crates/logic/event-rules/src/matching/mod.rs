@@ -59,7 +59,16 @@ impl Matcher {
     /// # Errors
     /// If the event is no JSON object, or is nested more than 128 deep.
     pub fn find(&self, event: &str) -> Result<Found, SyntaxError> {
-        let leaves = Leaves::read(&self.paths, event).map_err(|error| *error)?;
+        self.find_decoded(event, &[])
+    }
+
+    /// [`Self::find`] for data whose JSON has integers as strings, as that of Protobuf does. Those match as strings and as numbers.
+    /// `quoted_numbers` are their positions, ascending, in bytes from the start of the object in `data` or `detail`.
+    ///
+    /// # Errors
+    /// As [`Self::find`].
+    pub fn find_decoded(&self, event: &str, quoted_numbers: &[usize]) -> Result<Found, SyntaxError> {
+        let leaves = Leaves::read(&self.paths, event, quoted_numbers).map_err(|error| *error)?;
         let (mut search, mut found) = (Search::new(&leaves), Found::default());
         let pattern_of = |branch: &usize| self.branches[*branch].pattern;
         for candidates in self.index.candidates(&leaves).chunk_by(|a, b| pattern_of(a) == pattern_of(b)) {

@@ -79,7 +79,7 @@ impl<'a> Search<'a> {
             is_absent = false;
             self.blocked_absences += usize::from(field.may_be_absent && leaf.element.is_some());
             self.spend(field.tests.iter().map(|test| test.steps(leaf.span.len())).sum())?;
-            if field.tests.iter().any(|test| test.passes(&leaf.value)) {
+            if field.tests.iter().any(|test| test.passes(&leaf.value, leaf.number())) {
                 let (before, blocked_absences) = (self.chosen.len(), self.blocked_absences);
                 self.choose(leaf);
                 if self.matches(later)? {

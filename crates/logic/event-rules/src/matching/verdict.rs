@@ -42,8 +42,16 @@ impl Pattern {
     /// # Errors
     /// As [`Matcher::find`].
     pub fn judge(&self, event: &str) -> Result<Verdict, SyntaxError> {
+        self.judge_decoded(event, &[])
+    }
+
+    /// [`Self::judge`] with the `quoted_numbers` of [`Matcher::find_decoded`].
+    ///
+    /// # Errors
+    /// As [`Matcher::find`].
+    pub fn judge_decoded(&self, event: &str, quoted_numbers: &[usize]) -> Result<Verdict, SyntaxError> {
         let matcher = Matcher::new([self]);
-        let leaves = Leaves::read(&matcher.paths, event).map_err(|error| *error)?;
+        let leaves = Leaves::read(&matcher.paths, event, quoted_numbers).map_err(|error| *error)?;
         let branches = || matcher.branches.iter().map(|branch| &branch.fields[..]);
         let mut search = Search::new(&leaves);
         let reasons = |search: &mut Search<'_>| {

@@ -43,12 +43,15 @@ impl Test {
         }
     }
 
-    pub fn passes(&self, value: &Scalar<'_>) -> bool {
+    /// `number` is the text of the value, if that counts as a number.
+    pub fn passes(&self, value: &Scalar<'_>, number: Option<&str>) -> bool {
         match (self, value) {
-            (Self::NoneOf(tests), _) => !tests.iter().any(|test| test.passes(value)),
+            (Self::NoneOf(tests), _) => !tests.iter().any(|test| test.passes(value, number)),
             (Self::Word(wanted), Scalar::Word(word)) => wanted == word,
-            (Self::Number(wanted), Scalar::Number(text)) => wanted.equals(text),
-            (Self::Range(low, high), Scalar::Number(text)) => (*low, *high).contains(&Number::double(text)),
+            (Self::Number(wanted), _) => number.is_some_and(|text| wanted.equals(text)),
+            (Self::Range(low, high), _) => {
+                number.is_some_and(|text| (*low, *high).contains(&Number::double(text)))
+            }
             (_, Scalar::Text(text)) => self.passes_text(text),
             _ => false,
         }
