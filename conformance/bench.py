@@ -96,10 +96,11 @@ streams-start     exec to the first result, without and with state
 streams-restore   time, CPU time and memory for a restore of 10 million keys (--keys N)
 streams-move      the pause of a task that moves to its standby
 streams-calls     the rate of one task with 64 async calls of 50 ms at once
-bus         the next four, in a table of their own (bus_costs.py and matching_costs.py in harness/costs/connect)
+bus         the next five, in a table of their own (bus_costs.py and matching_costs.py in harness/costs/connect)
 bus-matching      events of 1 KB that Milena's matcher and AWS's warm one match in a CPU second, with 10 and with 10,000 patterns
 bus-rules         a worker's CPU time and the bytes that it reads for a routed event, with 10 and with 10,000 rules
 bus-delivery      the time from publishing to a webhook, at 1,000 events a second
+bus-isolation     the same for 99 webhooks, while another is well, down or slow
 bus-idle          memory and CPU for 1,000 idle webhooks
 """
 

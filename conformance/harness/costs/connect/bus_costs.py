@@ -14,10 +14,12 @@ from harness.nodes import brokers
 from harness.rules import buses, latency, orders
 from harness.rules.scenes import Scene
 from harness.rules.topics import Record
+from harness.rules.webhooks import Reply
 
 RULES, EVENTS, ROUNDS = 10_000, 50_000, 5
 RATE, LATENCY_SECONDS = 1000, 20
 WEBHOOKS = 1000
+NEIGHBOURS = 99
 # Longer than a webhook keeps its connections.
 REST_SECONDS = 20
 IDLE_SECONDS = 5
@@ -90,6 +92,32 @@ def delivery() -> Iterator[Figure]:
                 yield f"from publishing {title}, p{percent}", latency.percentile_ms(got, percent), "ms"
 
 
+def isolation() -> Iterator[Figure]:
+    """The states of one target take turns. A busy machine only adds time, so the best round of each state counts."""
+    with started() as bus:
+        good = bus.listener()
+        bad = bus.listener()
+        kinds = [str(number) for number in range(NEIGHBOURS + 1)]
+        for kind in kinds[1:]:
+            bus.put_rule(kind, good.target(), pattern={"type": [kind]})
+        states = {"well": Reply(200), "down": Reply(0), "slow": Reply(200, byte_seconds=0.1)}
+        waits_ms: dict[str, list[float]] = {state: [] for state in states}
+        for state, reply in [*states.items()] * 3:
+            bad.answer = lambda _, reply=reply: reply
+            bus.put_rule("0", bad.target(), pattern={"type": ["0"]})
+            if state == "well":
+                bus.await_idle()
+            else:
+                bus.send(*range(1100 if state == "down" else 1), type="0")
+                bus.await_target("0", state="down" if state == "down" else "ok")
+                bus.await_report(lag=0)
+            good.deliveries.clear()
+            latency.send_evenly(bus, kinds * 10, per_second=200, per_request=1)
+            waits_ms[state].append(latency.percentile_ms(good.await_accepted(NEIGHBOURS * 10), 99))
+        for state, waits in waits_ms.items():
+            yield f"p99 of {NEIGHBOURS} targets while another is {state}", min(waits), "ms"
+
+
 def idle() -> Iterator[Figure]:
     """Each webhook has its own rule, and has delivered one event. The first one is not counted."""
     with started() as bus:
@@ -108,4 +136,4 @@ def idle() -> Iterator[Figure]:
             yield f"share of one core of the {name} with {WEBHOOKS:,} idle webhooks", share * 100, "%"
 
 
-PARTS = {"bus-rules": rules, "bus-delivery": delivery, "bus-idle": idle}
+PARTS = {"bus-rules": rules, "bus-delivery": delivery, "bus-isolation": isolation, "bus-idle": idle}

@@ -1,15 +1,18 @@
 """One target or one event fails, and the others do not suffer."""
 
 import bisect
+import threading
 
 from harness import processes
 from harness.checks import equal, true
-from harness.rules import latency
+from harness.rules.buses import event
 from harness.rules.scenes import Scene, ids, scene
 from harness.rules.topics import Record
 from harness.rules.webhooks import Listener, Reply
 
-TARGETS, ROUNDS_MAX = 100, 8
+TARGETS = 100
+# More events than a worker keeps in memory for one webhook.
+BACKLOG = 1100
 
 
 @scene("an event that always gets 500 is one dead letter, and the others arrive once")
@@ -24,35 +27,33 @@ def poisoned(bus: Scene) -> None:
     equal((sorted(ids(hooks["none"].accepted())), ids(hooks["key"].accepted())), (others, others), "the events")
 
 
-@scene("beside a target that is down or answers byte by byte, 99 others keep their p99 within 1.2 times", is_alone=True)
+@scene("beside a target that is silent, answers byte by byte or is down, 99 others get all their events", is_alone=True)
 def isolated(bus: Scene) -> None:
-    """The states take turns. A busy machine only adds time, so the best round of each state counts."""
-    good, bad, kinds = bus.listener(), bus.listener(), [str(number) for number in range(TARGETS)]
-    for kind in kinds[1:]:
+    """The bad target takes no event before the end, and its requests outlast each wait here. So nobody can have waited for it."""
+    good = bus.listener()
+    kinds = [str(number) for number in range(1, TARGETS)]
+    for kind in kinds:
         bus.put_rule(kind, good.target(), pattern={"type": [kind]})
-    states = {"well": Reply(200), "down": Reply(0), "slow": Reply(200, byte_seconds=0.1)}
-    rounds: dict[str, list[float]] = {state: [] for state in states}
-    holds = lambda: max(map(min, rounds.values())) <= 1.2 * min(rounds["well"])
-    while len(rounds["well"]) < (ROUNDS_MAX if rounds["well"] and not holds() else 3):
-        for state, reply in states.items():
-            bad.answer = lambda _, reply=reply: reply
-            bus.put_rule("0", bad.target(), pattern={"type": ["0"]})
-            if state == "well":
-                bus.await_idle()
-            else:
-                bus.send(*range(1100 if state == "down" else 1), type="0")
-                bus.await_target("0", state="down" if state == "down" else "ok")
-                bus.await_report(lag=0)
-            good.deliveries.clear()
-            latency.send_evenly(bus, kinds * 10, per_second=200, per_request=1)
-            rounds[state].append(round(latency.percentile_ms(good.await_accepted((TARGETS - 1) * 10), 99), 1))
-    print(f"       p99 in ms: {rounds}", flush=True)
-    true(holds(), "the others wait longer")
+    ended = threading.Event()
+    bus.ending.callback(ended.set)
+    endless = Reply(200, {"x-filler": "a" * 4000}, byte_seconds=0.1)
+    answers = {"silent": lambda _: ended.wait() and 500, "slow": lambda _: endless, "down": lambda _: Reply(0)}
+    for state, answer in answers.items():
+        bad = bus.listener(answer)
+        bus.put_rule(state, bad.target(timeout_ms=300_000), pattern={"type": [state]})
+        bus.send(*range(BACKLOG), type=state)
+        bad.await_requests(1)
+        bus.await_target(state, state="down" if state == "down" else "ok")
+        good.deliveries.clear()
+        bus.publish(*(event(kind, kind) for kind in kinds))
+        equal(sorted(ids(good.await_accepted(len(kinds)))), list(range(1, TARGETS)), f"the events beside a {state} target")
+        if state != "down":
+            bus.await_target(state, state="ok", lag=BACKLOG, retrying=0, dead_letters=0)
 
 
 @scene("the backlog of a target that is down stays out of memory, and is caught up within the rate", is_alone=True)
 def backlog(bus: Scene) -> None:
-    """7,200 events are those of an hour for one target of `isolated`."""
+    """7,200 events are those of an hour for one target of 100, at 200 events a second."""
     hook, rate, megabytes = Listener(), 300, []
     bus.put_rule("all", hook.target(rate=rate) | {"input": "0"})
     for _ in range(12):
