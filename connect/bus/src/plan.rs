@@ -4,11 +4,13 @@ use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use event_rules::{Condition, Pattern, Transform, Trigger};
+use event_rules::{Condition, Pattern, TYPED, Transform, Trigger};
 use serde_json::json;
 
 use crate::error::{Error, Outcome};
-use crate::event::{Account, BATCH, Event, HOPS, JSON, Members, Message, STRUCTURED, TRACE, is_json};
+use crate::event::{
+    Account, BATCH, Decoded, Event, HOPS, JSON, Members, Message, STRUCTURED, TRACE, is_json,
+};
 use crate::model::{Mode, Rule, Target, View};
 use crate::names::{self, NAME_BYTES_MAX, TOPIC_BYTES_MAX};
 use crate::schedule::Schedule;
@@ -50,21 +52,44 @@ pub(crate) struct Viewed<'a> {
     pub original: &'a Event,
     /// The same, but with JSON in place of a value that has a schema.
     pub decoded: &'a Event,
+    /// See [`Decoded::quoted_numbers`].
+    pub quoted_numbers: &'a [usize],
     json: OnceCell<String>,
+    untyped: OnceCell<String>,
     envelope: OnceCell<Result<String, String>>,
 }
 
 impl<'a> Viewed<'a> {
-    pub fn new(bus: &'a str, account: &'a Account, original: &'a Event, decoded: Option<&'a Event>) -> Self {
-        let (json, envelope) = Default::default();
-        Self { bus, account, original, decoded: decoded.unwrap_or(original), json, envelope }
+    pub fn new(
+        bus: &'a str,
+        account: &'a Account,
+        original: &'a Event,
+        decoded: Option<&'a Decoded>,
+    ) -> Self {
+        Self {
+            bus,
+            account,
+            original,
+            decoded: decoded.map_or(original, |it| &it.event),
+            quoted_numbers: decoded.map(|it| &it.quoted_numbers[..]).unwrap_or_default(),
+            json: OnceCell::new(),
+            untyped: OnceCell::new(),
+            envelope: OnceCell::new(),
+        }
     }
 
     pub fn json(&self, view: View) -> Result<&str, String> {
-        let json = self.json.get_or_init(|| self.decoded.json(self.bus));
-        let wrap = || self.account.envelope(json, self.original.ticket.timestamp_ms);
+        let json = || self.json.get_or_init(|| self.decoded.json(self.bus));
+        let wrap = || self.account.envelope(json(), self.original.ticket.timestamp_ms);
         match view {
-            View::CloudEvents => Ok(json),
+            View::TextAttributes if self.decoded.message.header(TYPED).is_some() => {
+                Ok(self.untyped.get_or_init(|| {
+                    let mut event = self.decoded.clone();
+                    event.message.remove(TYPED);
+                    event.json(self.bus)
+                }))
+            }
+            View::CloudEvents | View::TextAttributes => Ok(json()),
             View::EventBridge => self.envelope.get_or_init(wrap).as_deref().map_err(String::clone),
         }
     }
@@ -76,16 +101,20 @@ impl Plan {
             |part: &str, reason: &dyn ToString| Error::Invalid(format!("{part}: {}", reason.to_string()));
         let schedule = rule.schedule.as_deref().map(Schedule::parse).transpose();
         let condition = rule.condition.as_deref().map(Condition::parse).transpose();
+        let view = match (rule.view, rule.text_attributes) {
+            (View::CloudEvents, Some(true)) => View::TextAttributes,
+            (view, _) => view,
+        };
         let mut patterns = Vec::new();
         if let Some(text) = &rule.pattern {
-            patterns.push((rule.view, pattern(text)?));
+            patterns.push((view, pattern(text)?));
         }
         if rule.schedule.is_some() {
             patterns
                 .push((View::CloudEvents, pattern(&json!({ TICK: [format!("{bus}/{name}")] }).to_string())?));
         }
         if patterns.is_empty() {
-            patterns.push((rule.view, Pattern::default()));
+            patterns.push((view, Pattern::default()));
         }
         if rule.targets.len() > TARGETS_MAX {
             return Err(Error::Limit(format!("a rule has at most {TARGETS_MAX} targets")));
@@ -100,7 +129,7 @@ impl Plan {
             targets.push(plan.map_err(|reason| about(&format!("the target {}", target.id), &reason))?);
         }
         Ok(Self {
-            view: rule.view,
+            view,
             patterns,
             condition: condition.map_err(|error| about("the condition", &error))?,
             schedule: schedule.map_err(|reason| about("the schedule", &reason))?,

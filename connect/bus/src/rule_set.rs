@@ -69,7 +69,10 @@ impl RuleSet {
             let (patterns, owners): (Vec<&Pattern>, Vec<usize>) = patterns.unzip();
             (!owners.is_empty()).then(|| (view, Matcher::new(patterns), owners))
         };
-        let matchers = [View::CloudEvents, View::EventBridge].into_iter().filter_map(matcher).collect();
+        let matchers = [View::CloudEvents, View::EventBridge, View::TextAttributes]
+            .into_iter()
+            .filter_map(matcher)
+            .collect();
         Self { bus, versions, matchers }
     }
 
@@ -120,7 +123,9 @@ impl RuleSet {
     fn matches(&self, event: &Viewed<'_>) -> Vec<(usize, Option<String>)> {
         let mut all = Vec::new();
         for (view, matcher, owners) in &self.matchers {
-            match event.json(*view).and_then(|json| matcher.find(json).map_err(|error| error.to_string())) {
+            match event.json(*view).and_then(|json| {
+                matcher.find_decoded(json, event.quoted_numbers).map_err(|error| error.to_string())
+            }) {
                 Ok(found) => {
                     all.extend(found.matched.iter().map(|at| (owners[*at], None)));
                     all.extend(found.undecided.iter().map(|at| (owners[*at], Some(TooCostly.to_string()))));

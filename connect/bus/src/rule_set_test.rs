@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::*;
-use crate::event::HOPS;
+use crate::event::{HOPS, Members};
 use crate::fixtures::{account, event, rule_set};
 
 fn to(topic: &str) -> Value {
@@ -117,5 +117,30 @@ fn a_template_keeps_hard_values_and_can_tell_a_missing_one_from_null() {
             let Some(Output::Topic(_, message, _)) = routed else { panic!("{routed:?}") };
             assert_eq!(message.value.unwrap(), format!("[{json},{missing}]"));
         }
+    }
+}
+
+#[test]
+fn a_rule_of_the_first_release_still_compares_attributes_with_strings() {
+    let sent = r#"{"specversion":"1.0","id":"1","source":"s","type":"t","priority":5,"note":null}"#;
+    let sent = Event { message: Members::parse(sent).unwrap().binary().unwrap(), ..event(0, "", "") };
+    for (member, text, expected) in [
+        ("pattern", r#"{"priority":["5"]}"#, ["", "out"]),
+        ("pattern", r#"{"priority":[{"anything-but":"5"}]}"#, ["out", ""]),
+        ("pattern", r#"{"$or":[{"note":[{"exists":false}]},{"id":["2"]}]}"#, ["", "out"]),
+        ("condition", "event.priority == '5'", ["", "out"]),
+        ("pattern", r#"{"type":["t"]}"#, ["out", "out"]),
+    ] {
+        let mut rule = to("out");
+        rule[member] = text.into();
+        let new = rule_set(&[("a", &[(0, rule)])]);
+        let mut bus = BusState::clone(&new.bus);
+        let mut entry = bus.rules["a"].entry.clone();
+        entry.versions[0].is_explicit = false;
+        let stored = StoredRule::new("shop", "a", entry).unwrap();
+        assert_eq!(stored.current().rule.text_attributes.is_some(), expected[0] != expected[1], "{text}");
+        bus.rules.insert("a".into(), Arc::new(stored));
+        let old = RuleSet::new(Arc::new(bus), None);
+        assert_eq!([new, old].map(|rules| outputs(&rules, &sent, Scope::Live)), expected, "{text}");
     }
 }

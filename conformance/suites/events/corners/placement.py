@@ -65,6 +65,25 @@ def interrupted(bus: Scene) -> None:
     equal(by_key(ids(bus.routed())), by_key(accepted), "the events")
 
 
+@scene("a target that fails within a transaction delays only its own events, also the next time", is_alone=True, partitions=1)
+def tied(bus: Scene) -> None:
+    """Under load, the router writes to a topic more often than it asks about it."""
+    bus.node.create_topic(bus.out, [[2, 3]], min_insync_replicas=1)
+    bus.put_rule("all", bus.to(), bus.to("other"))
+    bus.rest.await_state(bus.connector, "RUNNING")
+    with bus.node.broker(3).away():
+        with sending(bus) as accepted:
+            for _ in range(3):
+                bus.topics.await_records(bus.out, len(accepted) + 20)
+                bus.topics.configure(bus.out, "min.insync.replicas", 2)
+                bus.await_target("all", state="down")
+                bus.topics.await_records(f"{bus.name}-other", len(accepted) + 20)
+                bus.topics.configure(bus.out, "min.insync.replicas", 1)
+        bus.await_report(lag=0, waiting=0, lost=0, dead_letters=0)
+        for suffix in ("out", "other"):
+            equal(by_key(ids(bus.routed(suffix))), by_key(accepted), f"the events in {suffix}")
+
+
 def outage(bus: Scene, cause: str) -> None:
     hook = bus.listener()
     bus.put_rule("all", bus.to(), bus.to("other"), hook.target(), pattern={"type": ["order"]})

@@ -8,6 +8,7 @@ from harness.nodes.registries import Registry
 from harness.rules.buses import eventually
 from harness.rules.scenes import Scene, scene
 from harness.rules.topics import Record
+from suites.connect.parts import plain
 
 REGISTRY = Registry()
 AVRO = json.dumps({"type": "record", "name": "Order", "fields": [{"name": "total", "type": "int"}]})
@@ -71,3 +72,22 @@ def undecodable(bus: Scene) -> None:
         equal(bus.await_replay("again")["events"], 2, "the events of the replay")
         search("9997", bus.await_letters(1, rule="all")[0]["error"])
         equal([it.value for it in bus.routed()], [records[2].value], "the records")
+
+
+@scene("an int64 of Protobuf matches as a number and as a string, and a string only as a string", is_alone=True, partitions=1)
+def wide(bus: Scene) -> None:
+    schema = {"schemaType": "PROTOBUF", "schema": 'syntax = "proto3"; message Order { int64 total = 1; string code = 2; }'}
+    large = {"total": [{"numeric": [">", 10]}]}
+    with REGISTRY.alone({}, "-b", bus.node.bootstrap):
+        head = struct.pack(">bib", 0, REGISTRY.call("POST", "/subjects/wide/versions", schema)["id"], 0)
+        bus.put_rule("number", bus.to(input_path="$.data.total"), pattern={"data": large})
+        bus.put_rule("aws", bus.to(input_path="$.detail.total"), pattern={"detail": large}, view="eventbridge")
+        bus.put_rule("text", bus.to(input_path="$.data.total"), pattern={"data": {"total": ["50"]}})
+        bus.put_rule("code", bus.to(input="0"), pattern={"data": {"code": [7]}})
+        bus.topics.write(bus.name, [Record(head + bytes([8, total, 18, 1]) + b"7") for total in (5, 50)])
+        bus.call("POST", "/replays", {"name": "again", "pattern": {"data": large}})
+        equal(bus.await_replay("again")["events"], 1, "the events of the replay")
+        equal([it.json() for it in bus.routed()], ["50"] * 6, "the results")
+        equal([it["matches"] for it in bus.call("GET", "/rules/number/preview")["events"]], [True, False], "the preview")
+        consume = ["consume", bus.name, "-e", "--registry", REGISTRY.url, "-f", "%o", "--pattern", json.dumps({"data": large})]
+        equal([plain.milena(bus.node, *consume, *more) for more in ([], ["--decode"])], ["1", "1"], "what milena consume selects")

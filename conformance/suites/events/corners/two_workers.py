@@ -3,9 +3,11 @@
 from concurrent.futures import ThreadPoolExecutor
 
 from harness.checks import equal, true
+from harness.connect.rest import Rest
 from harness.connect.workers import Worker
-from harness.rules.buses import Bus, event
+from harness.rules.buses import Bus, event, eventually
 from harness.rules.scenes import Shared, ids, scene
+from suites.events.aws.clients import ARN
 
 
 @scene("a rule that one worker has confirmed applies to the next event at the other", partitions=3)
@@ -47,6 +49,19 @@ def counted(bus: Shared) -> None:
         statuses = list(pool.map(count, [*bus.group] * 20))
     saved, confirmed = bus.rule("n")["rule"]["notes"]["n"], statuses.count(200)
     true(0 < confirmed <= saved <= confirmed + statuses.count(503), f"{saved} changes after {statuses}")
+
+
+@scene("of two archives that two workers create at once, the longer decides the retention", is_alone=True)
+def archived(bus: Shared) -> None:
+    def create(worker: Worker, days: int) -> None:
+        rest = Rest(worker.rest.port)
+        rest.headers = {"x-amz-target": "AWSEvents.CreateArchive", "content-type": "application/x-amz-json-1.1"}
+        rest.call("POST", "/", {"ArchiveName": f"a{days}", "EventSourceArn": f"{ARN}event-bus/{bus.name}", "RetentionDays": days})
+
+    for days in ((11, 10), (20, 21), (31, 30), (40, 41), (51, 50), (60, 61)):
+        with ThreadPoolExecutor(2) as pool:
+            list(pool.map(create, bus.group, days))
+        eventually(lambda: int(bus.topics.setting(bus.name, "retention.ms")), max(days) * 86_400_000, "the retention")
 
 
 @scene("the router's topics have three replicas, and it goes on without its worker and a broker", is_alone=True, partitions=3)

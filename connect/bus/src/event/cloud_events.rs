@@ -133,6 +133,12 @@ impl Message {
     }
 }
 
+/// Whether a pattern may test an attribute that need not be a string.
+pub(crate) fn names_extension(pattern: &str) -> bool {
+    Members::parse(pattern)
+        .is_ok_and(|it| it.0.keys().any(|name| name != "data" && !STRINGS.contains(&&name[..])))
+}
+
 fn is_attribute(name: &str) -> bool {
     !matches!(name, "" | "data") && name.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9'))
 }

@@ -8,6 +8,13 @@ use registry_client::{Encoded, JsonStyle, Part};
 use super::{CONTENT_TYPE, Event, JSON};
 use crate::settings::BusSettings;
 
+/// An event with JSON in place of a value that has a schema.
+pub(crate) struct Decoded {
+    pub event: Event,
+    /// Where that JSON has numbers as strings.
+    pub quoted_numbers: Vec<usize>,
+}
+
 impl BusSettings {
     /// The event with JSON as its value; `None` if the value has no schema. The inner error is about this event, the outer one about the
     /// registry.
@@ -15,7 +22,7 @@ impl BusSettings {
         &self,
         topic: &str,
         event: &Event,
-    ) -> Result<Result<Option<Event>, String>, Fault> {
+    ) -> Result<Result<Option<Decoded>, String>, Fault> {
         static WARNING: Once = Once::new();
         let (message, part) = (&event.message, Part::Value);
         let encoded = message.value.as_deref().map(|bytes| Encoded {
@@ -41,7 +48,8 @@ impl BusSettings {
                 let mut message = message.clone().with(CONTENT_TYPE, JSON);
                 message.remove(part.header());
                 message.value = Some(decoded.json.into());
-                Ok(Ok(Some(Event { message, ticket: event.ticket.clone() })))
+                let event = Event { message, ticket: event.ticket.clone() };
+                Ok(Ok(Some(Decoded { event, quoted_numbers: decoded.quoted_numbers })))
             }
             Err(error) if !error.is_about_record() => {
                 Err(Fault::temporary(&error).about("the schema registry").after(error.retry_after()))

@@ -14,7 +14,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{Route, to_json};
 use crate::names::{hex, random};
-pub(crate) use cloud_events::{BATCH, CONTENT_TYPE, JSON, Members, STRUCTURED, is_json};
+pub(crate) use cloud_events::{BATCH, CONTENT_TYPE, JSON, Members, STRUCTURED, is_json, names_extension};
+pub(crate) use decoding::Decoded;
 pub use envelope::Account;
 pub(crate) use http::{header_text, messages_of};
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use connect_model::topics::Encoded;
 use serde::{Deserialize, Serialize};
 
-use super::{NewReplay, Notes, Route, Rule, SourceKind, to_json};
-use crate::event::Ticket;
+use super::{NewReplay, Notes, Route, Rule, SourceKind, View, to_json};
+use crate::event::{Ticket, names_extension};
 use crate::rights::Author;
 
 /// With the name of the bus, and then the own name.
@@ -91,20 +91,26 @@ pub(crate) struct Version {
     pub since: Mark,
     pub author: Author,
     pub rule: Rule,
-    /// False in the records of 0.1.0, which percent-encoded every variable in a header.
+    /// False in the records of 0.1.0, which knew neither `encode_headers` nor `text_attributes`, and acted as if both were true.
     #[serde(default)]
-    pub knows_encode_headers: bool,
+    pub is_explicit: bool,
 }
 
 impl Version {
     pub fn new(since: Mark, author: Author, rule: Rule) -> Self {
-        Self { since, author, rule, knows_encode_headers: true }
+        Self { since, author, rule, is_explicit: true }
     }
 
-    /// Spells out what a record of 0.1.0 meant, because its receivers still decode their headers.
+    /// Spells out what a record of 0.1.0 meant, because its receivers still decode their headers, and its pattern compares with strings.
     pub fn upgrade(&mut self) {
-        if self.knows_encode_headers {
+        if self.is_explicit {
             return;
+        }
+        let Rule { view, pattern, condition, text_attributes, .. } = &mut self.rule;
+        if *view == View::CloudEvents
+            && (condition.is_some() || pattern.as_deref().is_some_and(names_extension))
+        {
+            text_attributes.get_or_insert(true);
         }
         for (_, webhook) in self.rule.webhooks_mut() {
             if webhook.headers.values().any(|text| text.contains('<')) {

@@ -18,6 +18,9 @@ pub struct Rule {
     pub enabled: bool,
     /// The form in which the pattern, the condition and the transforms see an event.
     pub view: View,
+    /// Whether the view of CloudEvents has the attributes of an event from HTTP as strings. `None` keeps what the saved rule has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub text_attributes: Option<bool>,
     /// The text of a pattern. Without a pattern and a schedule, every event matches.
     pub pattern: Option<String>,
     /// An expression in CEL, which must hold, too.
@@ -39,6 +42,9 @@ pub enum View {
     CloudEvents,
     /// With `detail-type` and `detail`.
     EventBridge,
+    /// What [`Rule::text_attributes`] makes of `CloudEvents`. No request names it.
+    #[serde(skip)]
+    TextAttributes,
 }
 
 /// A topic or a webhook. It has at most one of `mode`, `input`, `input_path` and `template`.
@@ -180,6 +186,11 @@ impl Target {
 }
 
 impl Rule {
+    /// Takes [`Self::text_attributes`] from the saved rule, so that a file without that member does not change what a pattern means.
+    pub(crate) fn adopt_text_attributes(&mut self, present: &Rule) {
+        self.text_attributes = self.text_attributes.or(present.text_attributes).filter(|it| *it);
+    }
+
     /// Gives each target without an id that of the same destination, so that a webhook keeps its queue when others are removed.
     pub(crate) fn adopt_ids(&mut self, present: &Rule) {
         fn destination(target: &Target) -> Option<&String> {
@@ -230,7 +241,17 @@ impl Rule {
 impl Default for Rule {
     fn default() -> Self {
         let (description, view, pattern, condition, schedule, targets, notes) = Default::default();
-        Self { enabled: true, description, view, pattern, condition, schedule, targets, notes }
+        Self {
+            enabled: true,
+            text_attributes: None,
+            description,
+            view,
+            pattern,
+            condition,
+            schedule,
+            targets,
+            notes,
+        }
     }
 }
 

@@ -2,18 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use client::admin::Admin;
 use client::consumer::{ConsumerGroupMetadata, Offsets};
-use client::producer::{
-    Delivery, Producer, ProducerConfig, ProducerRecord, Transaction, TransactionError, TransactionalProducer,
-};
+use client::producer::{Delivery, Producer, ProducerConfig, ProducerRecord, Transaction, TransactionError};
 use client::{ClientConfig, ClientError};
 use connector::Fault;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
+use super::held::Outages;
 use super::ledger::{Ledger, Outgoing};
+use super::producers::Producers;
 use super::target_topics::TargetTopics;
 use crate::event::Event;
 use crate::topics::{await_deletion, outages, producer, unavailable};
@@ -22,12 +24,14 @@ use crate::topics::{await_deletion, outages, producer, unavailable};
 pub(super) const RECORD_BYTES_MAX: usize = 16 << 20;
 /// How often the router looks for the cause of a commit that does not end.
 const INQUIRY_INTERVAL: Duration = Duration::from_secs(2);
+/// For each step of a transaction.
+const STEP_TIME_MAX: Duration = Duration::from_secs(20);
 /// For the search of the refused results of one topic in one commit.
 const PROBES_MAX: usize = 64;
 
 pub(super) struct Committer {
     group: ConsumerGroupMetadata,
-    transactional: TransactionalProducer,
+    pub transactional: Producers,
     /// Webhooks get events at least once anyway, so their queues need not wait for a commit.
     plain: Producer,
     unacknowledged: Vec<Delivery>,
@@ -39,9 +43,8 @@ pub(super) struct Committer {
 impl Committer {
     /// Fences the last router of this group.
     pub async fn open(client: &ClientConfig, group: String) -> Result<Self, Fault> {
-        let fencing = producer(client, config().transactional_id(&group)).init_transactions();
         Ok(Self {
-            transactional: fencing.await.map_err(|failed| failed.error)?,
+            transactional: Box::pin(Producers::open(client, config(), &group)).await?,
             plain: producer(client, config()),
             group: ConsumerGroupMetadata::of_group(group),
             unacknowledged: Vec::new(),
@@ -60,7 +63,7 @@ impl Committer {
         Ok(())
     }
 
-    /// While one of the own topics holds the commit up, `waits` gets the cause. To end the router instead would stop its webhooks, too.
+    /// While a topic holds the commit up, `waits` gets the cause. To end the router instead would stop its webhooks, too.
     pub async fn commit(
         &mut self,
         admin: &Admin,
@@ -68,48 +71,68 @@ impl Committer {
         waits: &(dyn Fn(Fault) + Sync),
     ) -> Result<(), Fault> {
         self.enqueue(ledger).await?;
+        let mut interval = INQUIRY_INTERVAL;
         loop {
             self.targets.sift(admin, ledger).await?;
-            self.attempt(admin, ledger, waits).await?;
+            let outages = self.attempt(admin, ledger, interval, waits).await?;
+            if let Some(cause) = outages.values().next() {
+                if !(ledger.take_back(&outages) && self.transactional.swap()) {
+                    return Err(Fault::temporary(cause));
+                }
+                waits(held_up(cause));
+                // A transaction that is only slow must not be given up for ever.
+                interval = (interval * 2).min(STEP_TIME_MAX * 3 / 4);
+            }
             if ledger.is_empty() {
                 return Ok(());
             }
         }
     }
 
+    /// Asks for the cause after each `interval`. Returns the outages of target topics for which it has aborted its transaction.
     async fn attempt(
         &mut self,
         admin: &Admin,
         ledger: &mut Ledger,
+        interval: Duration,
         waits: &(dyn Fn(Fault) + Sync),
-    ) -> Result<(), Fault> {
+    ) -> Result<Outages, Fault> {
         let queues = std::mem::take(&mut self.queues);
         let mut written = BTreeSet::from_iter(ledger.results.iter().map(|(it, _)| &it.topic));
-        let targets = Vec::from_iter(written.iter().copied().cloned());
+        let targets = BTreeSet::from_iter(written.iter().copied().cloned());
+        let watched = self.transactional.aim_at(&targets);
         written.extend(ledger.own.iter().map(|it| &it.topic).chain(&queues));
         let written = Vec::from_iter(written.into_iter().cloned());
+        let may_abort = AtomicBool::new(false);
         let explain = async {
             loop {
-                sleep(INQUIRY_INTERVAL).await;
-                if let Some((_, cause)) = outages(admin, &targets).await.unwrap_or_default().pop_first() {
-                    break Fault::temporary(cause);
+                sleep(interval).await;
+                let found = outages(admin, &watched).await.unwrap_or_default();
+                if !found.is_empty() && may_abort.load(Relaxed) {
+                    break found;
                 }
                 if let Some(cause) = unavailable(admin, &written).await {
-                    waits(Fault::temporary(format!("all rules of the bus wait for a commit: {cause}")));
+                    waits(held_up(&cause));
                 }
             }
         };
-        // A producer would wait for minutes. The next router creates its own topics, and holds or gives up the results for the others.
+        // A producer would wait for minutes. After a deletion, the next router creates its own topics, and gives up the results for others.
         tokio::select! {
             biased;
-            ended = self.write(ledger) => ended,
+            ended = self.write(ledger, targets, &may_abort) => ended.map(|()| Outages::new()),
             fault = await_deletion(admin, &written) => Err(fault),
-            fault = explain => Err(fault),
+            found = explain => Ok(found),
         }
     }
 
-    /// Commits the ledger, or else makes dead letters of the results that are refused.
-    async fn write(&mut self, ledger: &mut Ledger) -> Result<(), Fault> {
+    /// Commits the ledger, or else makes dead letters of the results that are refused. If the future is dropped while `may_abort` is true,
+    /// nothing is committed, and the ledger can be written again.
+    async fn write(
+        &mut self,
+        ledger: &mut Ledger,
+        targets: BTreeSet<String>,
+        may_abort: &AtomicBool,
+    ) -> Result<(), Fault> {
         for delivery in self.unacknowledged.drain(..) {
             delivery.wait().await?;
         }
@@ -117,9 +140,13 @@ impl Committer {
             let (statuses, offsets) = ledger.changes();
             let results = ledger.results.iter().map(|(outgoing, _)| outgoing);
             let records = Vec::from_iter(results.chain(&ledger.own).chain(&statuses));
-            match refusal(self.transact(&records, offsets).await)? {
-                None => ledger.committed(),
+            match refusal(self.transact(&records, offsets, may_abort).await)? {
+                None => {
+                    self.transactional.committed(targets);
+                    ledger.committed();
+                }
                 Some(error) => {
+                    may_abort.store(true, Relaxed);
                     ledger.results.sort_by(|(a, _), (b, _)| a.topic.cmp(&b.topic));
                     let mut refused = self.search(&ledger.results, &error).await?;
                     if refused.is_empty() {
@@ -132,12 +159,23 @@ impl Committer {
         Ok(())
     }
 
-    async fn transact(&mut self, records: &[&Outgoing], offsets: Offsets) -> Result<(), TransactionError> {
+    async fn transact(
+        &mut self,
+        records: &[&Outgoing],
+        offsets: Offsets,
+        may_abort: &AtomicBool,
+    ) -> Result<(), TransactionError> {
+        may_abort.store(true, Relaxed);
         let transaction = self.transactional.begin().await?;
         send(&transaction, records).await?;
         if !offsets.is_empty() {
             transaction.send_offsets(offsets, &self.group).await?;
         }
+        // The commit would flush, too, but cannot be taken back.
+        let flushed = timeout(STEP_TIME_MAX, transaction.flush()).await;
+        flushed
+            .map_err(|_| TransactionError::Unfinished { what: "sending records", after: STEP_TIME_MAX })?;
+        may_abort.store(false, Relaxed);
         transaction.commit().await
     }
 
@@ -192,10 +230,14 @@ impl Outgoing {
     }
 }
 
+fn held_up(cause: &str) -> Fault {
+    Fault::temporary(format!("all rules of the bus wait for a commit: {cause}"))
+}
+
 fn config() -> ProducerConfig {
     let mut config = ProducerConfig::default().linger(Duration::from_millis(1));
     (config.max_request_size, config.buffer_memory) = (RECORD_BYTES_MAX, 4 * RECORD_BYTES_MAX);
-    (config.batch_size, config.max_block) = (64 << 10, Duration::from_secs(20));
+    (config.batch_size, config.max_block) = (64 << 10, STEP_TIME_MAX);
     config
 }
 

@@ -53,6 +53,22 @@ impl Ledger {
         }
     }
 
+    /// Undoes the release of results whose topic has failed again. Returns false if one of them has become a dead letter since; the
+    /// ledger must then not be committed.
+    pub fn take_back(&mut self, outages: &Outages) -> bool {
+        let dropped =
+            self.results.extract_if(.., |(it, _)| it.is_released && outages.contains_key(&it.topic)).count();
+        let taken =
+            Vec::from_iter(self.taken_out.extract_if(.., |(_, topic), _| outages.contains_key(topic)));
+        let is_whole = taken.iter().map(|(_, it)| it.count).sum::<u64>() == dropped as u64;
+        for ((route, topic), earlier) in taken {
+            let held = self.tally(&route).held.entry(topic.clone()).or_default();
+            *held = Held { count: earlier.count + held.count, ..earlier };
+            self.held_topics.insert(topic);
+        }
+        is_whole
+    }
+
     fn held(&mut self, (route, topic): &(Route, String)) -> &mut Held {
         self.tally(route).held.get_mut(topic).expect("only the end of a review removes it")
     }
@@ -174,7 +190,11 @@ impl<'a> Review<'a> {
         }
         match held.trouble.clone() {
             Some(trouble) => self.ledger.give_up(result, event, &trouble.error),
-            None => self.released.push((Outgoing { is_released: true, ..result }, event)),
+            None => {
+                let first = Held { count: 0, ..held.clone() };
+                self.ledger.taken_out.entry(key).or_insert(first).count += 1;
+                self.released.push((Outgoing { is_released: true, ..result }, event));
+            }
         }
     }
 }

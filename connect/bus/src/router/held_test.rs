@@ -15,6 +15,8 @@ struct Run {
     status: BusStatus,
     log: Vec<Message>,
     log_start: i64,
+    /// The topic that fails within each transaction.
+    failing: &'static str,
     arrived: BTreeMap<String, Vec<i64>>,
 }
 
@@ -22,7 +24,14 @@ impl Run {
     fn new() -> Self {
         let hasty = json!({ "targets": [{ "id": "1", "topic": "a", "max_wait_ms": 10 }] });
         let rules = rule_set(&[("hasty", &[(0, hasty)])]);
-        Self { rules, status: BusStatus::default(), log: Vec::new(), log_start: 0, arrived: BTreeMap::new() }
+        Self {
+            rules,
+            status: BusStatus::default(),
+            log: Vec::new(),
+            log_start: 0,
+            failing: "",
+            arrived: BTreeMap::new(),
+        }
     }
 
     /// `new` has a rule and a topic. The review reads at most `records_max`.
@@ -44,8 +53,11 @@ impl Run {
             review.finish(is_at_end);
         }
         ledger.hold(&outages, &end);
+        let late = Outages::from([(self.failing.into(), "no leader".into())]);
+        assert!(ledger.take_back(&late));
+        ledger.hold(&late, &end);
         for (result, event) in ledger.results {
-            assert!(!down.contains(&&*result.topic));
+            assert!(!down.contains(&&*result.topic) && result.topic != self.failing);
             assert_eq!(result.message, message(event.ticket.routed_ms));
             self.arrived.entry(result.topic).or_default().push(event.ticket.routed_ms);
         }
@@ -66,8 +78,10 @@ fn with_any_outages_each_topic_gets_its_results_once_and_in_order() {
             let topic = either(["a", "b"]);
             sent.entry(topic.into()).or_default().push(now_ms);
             let down = [either(["a", ""]), either(["b", ""])];
+            run.failing = either([either(["a", "b"]), ""]);
             run.commit(now_ms, Some((either(["x", "y"]), topic)), &down, random.below(12) as usize);
         }
+        run.failing = "";
         run.commit(60, None, &[], usize::MAX);
         assert_eq!(run.arrived, sent, "seed {seed}");
         assert!(run.status.routes.values().all(|it| it.held.is_empty() && it.lost == 0), "seed {seed}");

@@ -8,7 +8,7 @@ use connector::Positions;
 
 use super::letter_topics::LetterTopics;
 use crate::event::{Event, Failure, Message};
-use crate::model::{Progress, Route, StatusKey, Tally, Trouble, TroubleKind, to_json};
+use crate::model::{Held, Progress, Route, StatusKey, Tally, Trouble, TroubleKind, to_json};
 use crate::names::{self, STATUS_TOPIC};
 use crate::rule_set::{NO_TARGET, Output};
 use crate::store::{BusState, BusStatus};
@@ -62,6 +62,8 @@ pub(super) struct Ledger {
     pub letter_topics: Option<LetterTopics>,
     /// [`BusStatus::held_topics`], which each result is compared with.
     pub held_topics: BTreeSet<String>,
+    /// Where the released ones among the results were held, by route and topic.
+    pub taken_out: BTreeMap<(Route, String), Held>,
     /// For the retries, the held results and the dead letters.
     pub own: Vec<Outgoing>,
     /// For the queues, which take no part in transactions.
@@ -265,6 +267,7 @@ impl Ledger {
     pub fn committed(&mut self) {
         self.round.results += self.results.len();
         self.round.commits += 1;
+        self.taken_out.clear();
         (self.results, self.own, self.changed, self.moved, self.bytes) = Default::default();
     }
 

@@ -8,6 +8,7 @@ mod held;
 mod ledger;
 mod letter_topics;
 mod letters;
+mod producers;
 mod replays;
 mod stall;
 mod target_topics;
@@ -90,7 +91,13 @@ pub async fn route(
         opened = Box::pin(Router::open(buses, name, waits)) => opened?,
     };
     let (status, mut tasks) = (router.store.status(&router.rules.bus), TaskSet::new());
-    let courier = Courier::new(buses.settings.clone(), router.admin.client(), status, router.outbox.clone());
+    let courier = Courier::new(
+        buses.settings.clone(),
+        router.admin.client(),
+        status,
+        router.store.rules.table.clone(),
+        router.outbox.clone(),
+    );
     tasks.spawn(courier.run(router.roster.subscribe()));
     let ended = loop {
         if router.ledger.is_urgent() || router.due.commit <= Instant::now() {
@@ -231,7 +238,7 @@ impl<'a> Router<'a> {
     }
 }
 
-/// Brokers end a transaction only when each of its partitions has taken a marker, and begin no other for its producer.
+/// A producer that an unavailable topic ties up cannot be fenced.
 async fn open_transaction(admin: &Admin, bus: &BusState) -> Option<Fault> {
     let targets = BTreeSet::from_iter(bus.present_rules().flat_map(|it| it.current().rule.topics()));
     let targets = Vec::from_iter(targets.into_iter().map(String::from));

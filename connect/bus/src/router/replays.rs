@@ -201,7 +201,9 @@ impl Replay {
             // The filter cannot judge what is not decoded, so that goes on to become a dead letter.
             let is_left_out = decoded.is_ok_and(|decoded| {
                 let viewed = Viewed::new(bus, &settings.account, &event, decoded.as_ref());
-                viewed.json(*view).is_ok_and(|json| filter.find(json) == Ok(Default::default()))
+                viewed.json(*view).is_ok_and(|json| {
+                    filter.find_decoded(json, viewed.quoted_numbers) == Ok(Default::default())
+                })
             });
             if is_left_out {
                 return Ok(None);

@@ -32,7 +32,7 @@ impl Ticks {
                 continue;
             }
             let (source, kind, resources) = match rule.plan().view {
-                View::CloudEvents => ("milena.schedule", "milena.tick", Vec::new()),
+                View::CloudEvents | View::TextAttributes => ("milena.schedule", "milena.tick", Vec::new()),
                 View::EventBridge => ("aws.events", "Scheduled Event", vec![account.rule_arn(bus, &name)]),
             };
             let message =

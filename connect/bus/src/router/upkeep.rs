@@ -153,6 +153,10 @@ impl Router<'_> {
         if self.due.renewal <= now {
             self.due.renewal = now + RENEWAL_INTERVAL;
             self.ledger.renew();
+            // An unused transactional id expires, too. During an outage, the other producer may be tied up.
+            if self.ledger.held_topics.is_empty() {
+                self.committer.transactional.swap();
+            }
         }
         if self.due.topics <= now {
             self.due.topics = now + TOPICS_INTERVAL;

@@ -2,6 +2,7 @@
 
 mod access;
 mod buses;
+mod leases;
 mod letters;
 mod new_topics;
 mod objects;
@@ -49,7 +50,7 @@ pub struct Buses {
     producer: OnceLock<Producer>,
     /// For sources, with the time at which they were read.
     acls: Mutex<Option<(Acls, Instant)>>,
-    /// Changes of rules and retentions at one worker take turns, so that none overtakes another.
+    /// Changes of rules at one worker take turns, so that none overtakes another.
     turn: Mutex<()>,
 }
 

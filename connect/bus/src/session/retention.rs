@@ -32,12 +32,18 @@ impl Session {
     /// Raises [`Self::retention_ms`] to `wanted_ms`, where −1 is for ever, if it is known and shorter. That needs AlterConfigs on the topic.
     #[io::boxed]
     pub async fn lengthen_retention(&self, name: &str, wanted_ms: i64) -> Outcome {
-        let is_shorter = |ms: i64| ms >= 0 && (wanted_ms < 0 || ms < wanted_ms);
-        let _turn = self.buses.turn.lock().await;
-        if !self.retention_ms(name).await?.is_some_and(is_shorter) {
+        if !self.keeps_less(name, wanted_ms).await? {
             return Ok(());
         }
         self.require(&[(AclOperation::AlterConfigs, name)]).await?;
+        // Without the lease, the shorter of two retentions could be set last.
+        self.with_lease(name, Box::pin(self.raise_retention(name, wanted_ms))).await
+    }
+
+    async fn raise_retention(&self, name: &str, wanted_ms: i64) -> Outcome {
+        if !self.keeps_less(name, wanted_ms).await? {
+            return Ok(());
+        }
         let change = ConfigChange {
             name: "retention.ms".into(),
             operation: ConfigOperation::Set(wanted_ms.to_string()),
@@ -53,12 +59,13 @@ impl Session {
             "a retention was lengthened"
         );
         // Brokers learn of the change a moment later, and the next request must not compare with the former value.
-        for _ in 0..100 {
-            if !self.retention_ms(name).await?.is_some_and(is_shorter) {
-                return Ok(());
-            }
+        while self.keeps_less(name, wanted_ms).await? {
             sleep(Duration::from_millis(100)).await;
         }
-        Err(Error::Unavailable(format!("the brokers do not show the new retention of {name} yet")))
+        Ok(())
+    }
+
+    async fn keeps_less(&self, name: &str, wanted_ms: i64) -> Outcome<bool> {
+        Ok(self.retention_ms(name).await?.is_some_and(|ms| ms >= 0 && (wanted_ms < 0 || ms < wanted_ms)))
     }
 }

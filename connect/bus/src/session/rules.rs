@@ -145,7 +145,10 @@ impl Session {
             .filter(|_| is_foreign)
             .flat_map(Rule::webhooks_mut)
             .for_each(|(_, it)| secrets::hide_login(it));
-        let changed = change(given)?;
+        let mut changed = change(given)?;
+        if let Some((rule, present)) = changed.as_mut().zip(present) {
+            rule.adopt_text_attributes(&present.rule);
+        }
         if changed.is_none() && !bus.exists() {
             return Ok(Saved::default());
         }

@@ -104,7 +104,10 @@ fn trial(name: &str, rule: &Rule, plan: &Plan, event: &Viewed<'_>) -> Value {
 fn reasons(plan: &Plan, event: &Viewed<'_>) -> Result<Vec<String>, String> {
     let mut reasons = Vec::new();
     for (view, pattern) in &plan.patterns {
-        match pattern.judge(event.json(*view)?).map_err(|error| error.to_string())? {
+        match pattern
+            .judge_decoded(event.json(*view)?, event.quoted_numbers)
+            .map_err(|error| error.to_string())?
+        {
             Verdict::Matches if plan.condition_holds(event)? => return Ok(Vec::new()),
             Verdict::Matches => return Ok(vec!["the condition is false".into()]),
             Verdict::Differs(mismatches) => reasons.extend(mismatches.iter().map(ToString::to_string)),

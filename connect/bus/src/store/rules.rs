@@ -14,6 +14,7 @@ use crate::error::{Error, Outcome};
 use crate::event::Ticket;
 use crate::model::{BusEntry, Key, Queue, ReplayEntry, Route, RuleEntry, SourceEntry, Version};
 use crate::plan::Plan;
+use crate::rates::{Callers, Destination};
 
 #[derive(Default)]
 pub(crate) struct Rules {
@@ -21,6 +22,7 @@ pub(crate) struct Rules {
     buses: BTreeMap<String, Arc<BusState>>,
     /// By kind and name.
     pub objects: BTreeMap<(String, String), Value>,
+    pub callers: Callers,
     pub(super) receipt: Receipt,
 }
 
@@ -75,7 +77,9 @@ impl Table for Rules {
         };
         let new = || Arc::new(BusState { name: name.clone(), ..BusState::default() });
         let bus = Arc::make_mut(self.buses.entry(name.clone()).or_insert_with(new));
+        bus.destinations(&key).iter().for_each(|it| self.callers.remove(it, name));
         let applied = bus.apply(&key, record.value);
+        bus.destinations(&key).into_iter().for_each(|it| self.callers.add(it, name));
         set(&mut bus.unreadable, key, applied.as_ref().err().map(ToString::to_string));
         applied
     }
@@ -110,6 +114,13 @@ impl BusState {
     pub fn has_route(&self, Route { rule, target }: &Route) -> bool {
         rule.is_empty()
             || self.rule(rule).is_ok_and(|it| target.is_empty() || it.target_number(target).is_some())
+    }
+
+    /// Those of the rule with this key.
+    fn destinations(&self, key: &Key) -> Vec<Destination> {
+        let Key::Rule(_, name) = key else { return Vec::new() };
+        let Some(rule) = self.rules.get(name) else { return Vec::new() };
+        (0..rule.plan().targets.len()).filter_map(|number| rule.destination(number)).collect()
     }
 
     fn apply(&mut self, key: &Key, value: Option<&[u8]>) -> Result<(), DataError> {
@@ -155,6 +166,13 @@ impl StoredRule {
         self.current().rule.targets.iter().position(|target| target.id == id)
     }
 
+    /// `None` unless the target with this number is an API destination.
+    pub fn destination(&self, number: usize) -> Option<Destination> {
+        let Version { author, rule, .. } = self.current();
+        let target = &rule.targets[number];
+        Some((author.user.clone(), target.webhook.as_ref().and(target.arn())?.into()))
+    }
+
     /// `None` unless the rule is enabled, and has a schedule with a further tick.
     pub fn next_tick_ms(&self, last_ms: i64) -> Option<i64> {
         let schedule = self.plan().schedule.as_ref().filter(|_| self.current().rule.enabled)?;
@@ -196,7 +214,7 @@ mod tests {
             let target = json!({"id": "1", "webhook": webhook, "variables": {"a": "$.id"}});
             let mut record = json!(version(0, rule(json!({"targets": [target]}))));
             assert_eq!(encodes(&record), None);
-            record.as_object_mut().unwrap().remove("knows_encode_headers");
+            record.as_object_mut().unwrap().remove("is_explicit");
             assert_eq!(encodes(&record), expected);
         }
     }

@@ -1,7 +1,7 @@
 //! What the status of an answer means for an event.
 
 use client::Clock;
-use web::client::header::HeaderMap;
+use web::client::header::{HeaderMap, RETRY_AFTER};
 use web::client::{StatusCode, Verdict, retry_after};
 
 use super::window::Answer;
@@ -26,6 +26,7 @@ impl Receiver {
         };
         match (Verdict::of(status, headers), status.as_u16(), self) {
             (Verdict::Done, ..) => Answer::Delivered,
+            (.., Self::Destination) if forbids_retry(headers) => Answer::Refused(failure()),
             // A token can be renewed, and a conflict can be one with another event that is under way.
             (Verdict::Again, ..) | (_, 401 | 407 | 409 | 500.., _) => {
                 Answer::Failed(failure(), pause_ms(headers))
@@ -43,10 +44,14 @@ pub(super) fn pause_ms(headers: &HeaderMap) -> Option<i64> {
     retry_after(headers, Clock::System.now_ms()).map(|pause| pause.as_millis() as i64)
 }
 
+/// In EventBridge, a negative pause ends the attempts for an event.
+fn forbids_retry(headers: &HeaderMap) -> bool {
+    let seconds = headers.get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse::<i64>().ok());
+    seconds.is_some_and(i64::is_negative)
+}
+
 #[cfg(test)]
 mod tests {
-    use web::client::header::RETRY_AFTER;
-
     use super::*;
 
     fn effects(status: u16, headers: &HeaderMap) -> [&'static str; 3] {
@@ -73,6 +78,13 @@ mod tests {
         ] {
             statuses.iter().for_each(|it| assert_eq!(effects(*it, &HeaderMap::new()), expected, "{it}"));
         }
+    }
+
+    #[test]
+    fn a_negative_pause_ends_the_attempts_only_of_a_destination() {
+        let headers = HeaderMap::from_iter([(RETRY_AFTER, "-1".parse().unwrap())]);
+        assert_eq!(effects(503, &headers), ["again", "again", "letter"]);
+        assert_eq!(effects(200, &headers), ["done"; 3]);
     }
 
     #[test]

@@ -20,7 +20,7 @@ use super::window::Answer;
 use crate::names;
 use crate::reader::Reader;
 use crate::settings::{BusSettings, RETRY_STEPS};
-use crate::store::{BusState, BusStatus};
+use crate::store::{BusState, BusStatus, Rules};
 
 const WINDOW_BYTES_MAX: usize = 8 << 20;
 /// For all windows of a bus. Each can exceed its share by one poll.
@@ -42,6 +42,8 @@ pub(crate) struct Courier {
     settings: Arc<BusSettings>,
     /// That of the start.
     status: Arc<BusStatus>,
+    /// The rules of all buses, for the rates that they share.
+    table: watch::Receiver<Rules>,
     reader: Reader,
     outbox: Arc<Mutex<Outbox>>,
     lanes: BTreeMap<TopicPartition, Lane>,
@@ -55,13 +57,14 @@ impl Courier {
         settings: Arc<BusSettings>,
         client: &NetworkClient,
         status: Arc<BusStatus>,
+        table: watch::Receiver<Rules>,
         outbox: Arc<Mutex<Outbox>>,
     ) -> Self {
         let mut config = Reader::config();
         config.fetch_max_wait = Duration::from_millis(FETCH_WAIT_MS as u64);
         config.max_partition_fetch_bytes = 256 << 10;
         let (reader, (lanes, timers, requests)) = (Reader(Consumer::new(client, config)), Default::default());
-        Self { settings, status, reader, outbox, lanes, timers, requests, began: Instant::now() }
+        Self { settings, status, table, reader, outbox, lanes, timers, requests, began: Instant::now() }
     }
 
     /// Runs until there is a fault, or the router has gone.
@@ -121,7 +124,7 @@ impl Courier {
                 (Some(route), Some(known)) if Arc::ptr_eq(&known.rule, &bus.rules[&route.rule]) => {}
                 (Some(route), _) => {
                     let stored = self.status.tally(&route).trouble;
-                    queue.adopt(Endpoint::new(self.settings.clone(), bus, route), stored);
+                    queue.adopt(Endpoint::new(self.settings.clone(), self.table.clone(), bus, route), stored);
                 }
                 (None, _) => queue.endpoint = None,
             }

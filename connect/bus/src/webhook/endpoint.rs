@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use client::Clock;
+use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use types::Mutex;
 use web::client::header::{AUTHORIZATION, HeaderValue};
@@ -20,7 +21,7 @@ use crate::model::{Login, Route, Webhook};
 use crate::plan::Viewed;
 use crate::rates::Turns;
 use crate::settings::{ALLOWED, BusSettings};
-use crate::store::{BusState, StoredRule};
+use crate::store::{BusState, Rules, StoredRule};
 
 /// The body of an answer is read only so that its connection can be used again.
 const BODY_BYTES_MAX: usize = 64 << 10;
@@ -37,7 +38,8 @@ pub(super) struct Endpoint {
     pub share: Share,
     number: usize,
     /// `None` unless the webhook is that of an API destination.
-    turns: Option<Arc<Turns>>,
+    turns: Option<Turns>,
+    table: watch::Receiver<Rules>,
     pool: Mutex<Option<Arc<Pool<Full<Bytes>>>>>,
     /// The header `Authorization`, and until when it is used.
     token: tokio::sync::Mutex<Option<(Result<HeaderValue, Setback>, Instant)>>,
@@ -55,14 +57,17 @@ impl From<String> for Setback {
 
 impl Endpoint {
     /// The route is one of [`BusState::queues`].
-    pub fn new(settings: Arc<BusSettings>, bus: &BusState, route: Route) -> Self {
+    pub fn new(
+        settings: Arc<BusSettings>,
+        table: watch::Receiver<Rules>,
+        bus: &BusState,
+        route: Route,
+    ) -> Self {
         let (rule, (pool, token)) = (bus.rules[&route.rule].clone(), Default::default());
         let number = rule.target_number(&route.target).expect("a queue has a target");
         let share = Share::of(&settings.connections);
-        let version = rule.current();
-        let arn = version.rule.targets[number].arn();
-        let turns = arn.map(|arn| settings.rates.of((version.author.user.clone(), arn.into())));
-        Self { settings, bus: bus.name.clone(), rule, route, share, number, turns, pool, token }
+        let turns = rule.destination(number).map(|it| settings.rates.of(it, &bus.name));
+        Self { settings, bus: bus.name.clone(), rule, route, share, number, turns, table, pool, token }
     }
 
     pub fn webhook(&self) -> &Webhook {
@@ -75,7 +80,8 @@ impl Endpoint {
 
     pub async fn deliver(&self, event: Event) -> Answer {
         if let Some((turns, rate)) = self.turns.as_ref().zip(self.webhook().rate) {
-            turns.take(rate).await;
+            let part = turns.part(&self.table.borrow().callers);
+            turns.take(rate * part).await;
         }
         let _turn = self.share.turn().await;
         let answer = match self.request(&event) {
