@@ -18,6 +18,7 @@ def play(shell: Shell) -> None:
     with Listener() as hook:
         with_events(shell, shell.bus("hooks"), hook)
     logins(shell, shell.bus("logins"))
+    members(shell, shell.bus("members"))
     at_once(shell, shell.bus("busy"))
 
 
@@ -114,6 +115,29 @@ def with_events(shell: Shell, bus: Bus, hook: Listener) -> None:
         equal(bus.rule("shaped")["rule"]["pattern"], None, "the saved pattern")
 
 
+def members(shell: Shell, bus: Bus) -> None:
+    with case("each option reaches the targets of its kind, and --unset removes it"), Listener() as hook:
+        shell.run(f"rule create both --bus members --to keyed --to {hook.url}")
+        plain = bus.rule("both")["rule"]
+        shell.run("rule set both --key k --max-wait 1m --dead-letter-topic late --empty-if-missing --encode-headers false")
+        topic, webhook = (it | {"dead_letter_topic": "late", "empty_if_missing": True} for it in plain["targets"])
+        webhook["webhook"] = webhook["webhook"] | {"encode_headers": False}
+        equal(bus.rule("both")["rule"]["targets"], [topic | {"key": "k", "max_wait_ms": 60_000}, webhook], "the targets")
+        shell.run("rule set both --target 2 --key k", 2, "a target that is a topic")
+        shell.run("rule set both --unset key,max-wait,dead-letter-topic,empty-if-missing,encode-headers")
+        equal(bus.rule("both")["rule"], plain, "the rule")
+        shell.run("rule set both --key k")
+        shell.run(f"rule set both --target 1 --to {hook.url}/other")
+        search(r'\[""\]', shell.run("rule test - --template [<a>] --variable a=$.a --empty-if-missing", stdin="{}"))
+    with case("a rule sees attributes as strings until that is unset, also after it is put again"):
+        shell.save("five.json", json.dumps(event(1, priority=5)))
+        shell.run("rule create five --bus members --to fives --text-attributes")
+        bus.put_rule("five", {"topic": "fives"}, pattern={"priority": ["5"]})
+        shell.run("rule test five five.json")
+        shell.run("rule set five --unset text-attributes")
+        shell.run("rule test five five.json", 1, "priority is 5, but")
+
+
 def logins(shell: Shell, bus: Bus) -> None:
     password, token = secrets.token_hex(8), secrets.token_hex(8)
     issued = json.dumps({"access_token": token, "token_type": "Bearer", "expires_in": 600}).encode()
@@ -128,11 +152,15 @@ def logins(shell: Shell, bus: Bus) -> None:
         to = lambda name: f"--target {name} --to {hook.url}/{name} --secret-file secret --login {name}"
         shell.run(f"rule create guarded --bus logins {to('basic')}:ann", stdin=password + "\n")
         shell.run(f"rule set guarded {to('header')}:authorization --password-file password")
-        shell.run(f"rule set guarded {to('oauth')}:app --token-url {issuer.url} --token-parameter scope=a", stdin=password)
+        tenant = "--token-header x-tenant=7"
+        shell.run(
+            f"rule set guarded {to('oauth')}:app --token-url {issuer.url} --token-parameter scope=a {tenant}", stdin=password
+        )
         bus.publish(event(1))
         basic = base64.b64encode(f"ann:{password}".encode()).decode()
         expected = {"/basic": f"Basic {basic}", "/header": password, "/oauth": f"Bearer {token}"}
         equal({got.path: got.headers["authorization"] for got in hook.await_accepted(3)}, expected, "the logins")
+        equal(issuer.deliveries[0].headers["x-tenant"], "7", "the header for the issuer")
         search(b"scope=a", issuer.deliveries[0].body)
         true(password not in shell.run("rule describe guarded -o yaml"), "the password is hidden")
         shell.both("rule rotate-secret guarded", 2, "--target")

@@ -47,6 +47,10 @@ pub(super) struct TransformArguments {
     /// A variable of the template, or of a webhook's URL and headers, and its part of the event, such as 'total=$.data.total'; may be repeated.
     #[arg(long = "variable", value_name = "NAME=PATH", value_parser = key_value::parse)]
     pub(super) variables: Vec<(String, String)>,
+
+    /// In a template of JSON, write "" in place of null for a variable without a value.
+    #[arg(long)]
+    pub(super) empty_if_missing: bool,
 }
 
 impl SelectionArguments {
@@ -72,7 +76,11 @@ impl TransformArguments {
         let variables =
             Vec::from_iter(self.variables.iter().map(|(name, path)| (name.as_str(), path.as_str())));
         let transform = match self.texts(caller)? {
-            [.., Some(template)] => Transform::template(&template, &variables),
+            [.., Some(template)] => Transform::template(&template, &variables)
+                .map(|it| if self.empty_if_missing { it.with_empty_if_missing() } else { it }),
+            _ if self.empty_if_missing => {
+                return Err(Failure::unparsed("--empty-if-missing needs --template"));
+            }
             _ if !variables.is_empty() => return Err(Failure::unparsed("--variable needs --template")),
             [Some(json), ..] => Transform::constant(&json),
             [_, Some(path), _] => Transform::part(&path),

@@ -22,6 +22,7 @@ pub(super) struct Edit {
     pub(super) only: Option<String>,
     pub(super) of_rule: Members,
     pub(super) of_targets: Members,
+    pub(super) of_topics: Members,
     pub(super) of_webhooks: Members,
 }
 
@@ -30,22 +31,29 @@ impl Edit {
     pub(super) fn apply(&self, present: &Json) -> Result<Json, String> {
         let mut rule = self.file.as_ref().unwrap_or(present).clone();
         let mut targets = self.addressed(items(&rule, "targets"))?;
-        let (mut has_target, mut has_webhook) = (false, false);
+        let mut has_topic = false;
+        let mut has_webhook = false;
         for target in &mut targets {
             if self.only.as_ref().is_some_and(|id| id != text(target, "id")) {
                 continue;
             }
-            has_target = true;
             set_all(target, &self.of_targets);
             if is_webhook(target) {
                 has_webhook = true;
                 set_in_webhook(target, &self.of_webhooks);
+            } else {
+                has_topic = true;
+                set_all(target, &self.of_topics);
             }
         }
+        let has_target = has_topic || has_webhook;
         match &self.only {
             Some(id) if !has_target => return Err(format!("the rule has no target {id}; --to adds it")),
             _ if !has_target && !self.of_targets.is_empty() => {
-                return Err("a transform needs a target: add --to".into());
+                return Err("a transform or a topic for dead letters needs a target: add --to".into());
+            }
+            _ if !has_topic && !self.of_topics.is_empty() => {
+                return Err("--key and --max-wait need a target that is a topic".into());
             }
             _ if !has_webhook && !self.of_webhooks.is_empty() => {
                 return Err("the settings for webhooks need a target that is a URL".into());
@@ -115,7 +123,7 @@ fn number(targets: &mut [Json], former: &[Json]) {
 fn aimed(target: &Json, to: &str) -> Json {
     let mut target = target.clone();
     if to.contains([':', '/']) {
-        set(&mut target, "topic", Json::Null);
+        set_all(&mut target, &["topic", "key", "max_wait_ms"].map(|name| (name, Json::Null)));
         set_in_webhook(&mut target, &[("url", to.into())]);
     } else {
         set_all(&mut target, &[("webhook", Json::Null), ("topic", to.into())]);

@@ -1,8 +1,10 @@
 //! All options that define a rule. They are read before the first request, because a password may have to be typed.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use clap::{Args, ValueHint};
+use record_formats::duration;
 use schemas::json::{Comments, Json};
 use terminal::failure::Failure;
 
@@ -10,11 +12,11 @@ use super::definition::{SelectionArguments, TransformArguments};
 use super::edit::{Edit, Members, TRANSFORMS};
 use super::webhook::WebhookArguments;
 use crate::bus::client::parse_name;
-use crate::bus::json::{pairs_or_null, text_or_null};
+use crate::bus::json::{milliseconds, pairs_or_null, text_or_null};
 use crate::caller::Caller;
 use crate::connector::session::text_of;
 
-const OPTIONAL: [&str; 10] = [
+const OPTIONAL: [&str; 16] = [
     "pattern",
     "condition",
     "schedule",
@@ -25,6 +27,12 @@ const OPTIONAL: [&str; 10] = [
     "login",
     "rate",
     "max-attempts",
+    "encode-headers",
+    "empty-if-missing",
+    "key",
+    "max-wait",
+    "dead-letter-topic",
+    "text-attributes",
 ];
 
 #[derive(Args, Clone, Debug)]
@@ -33,7 +41,7 @@ pub(super) struct DefinitionArguments {
     #[arg(long, value_name = "URL_OR_TOPIC")]
     to: Vec<String>,
 
-    /// The id of the one target that --to, the transform and the options for webhooks are for [default: all targets].
+    /// The id of the one target that --to, the transform and the options for topics and webhooks are for [default: all targets].
     #[arg(long, value_name = "ID", value_parser = parse_name)]
     target: Option<String>,
 
@@ -44,6 +52,22 @@ pub(super) struct DefinitionArguments {
     /// The JSON that the rule sees: with type and data, or with detail-type and detail.
     #[arg(long, value_parser = ["cloudevents", "eventbridge"])]
     view: Option<String>,
+
+    /// See the attributes of an event from HTTP as strings, also numbers and booleans.
+    #[arg(long)]
+    text_attributes: bool,
+
+    /// For topics: the key of all records [default: that of each event].
+    #[arg(long, value_name = "TEXT")]
+    key: Option<String>,
+
+    /// For topics: a result that waits so long for an unavailable topic becomes a dead letter [default: 7d].
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
+    max_wait: Option<Duration>,
+
+    /// A topic that gets a copy of each dead letter.
+    #[arg(long, value_name = "TOPIC")]
+    dead_letter_topic: Option<String>,
 
     /// A text for people.
     #[arg(long, value_name = "TEXT")]
@@ -98,6 +122,13 @@ impl DefinitionArguments {
                 "variables" => edit.of_targets.push((part, Json::Null)),
                 "headers" | "login" | "rate" => edit.of_webhooks.push((part, Json::Null)),
                 "max-attempts" => edit.of_webhooks.push(("max_attempts", Json::Null)),
+                "encode-headers" => edit.of_webhooks.push(("encode_headers", Json::Null)),
+                "empty-if-missing" => edit.of_targets.push(("empty_if_missing", Json::Null)),
+                "dead-letter-topic" => edit.of_targets.push(("dead_letter_topic", Json::Null)),
+                "key" => edit.of_topics.push((part, Json::Null)),
+                "max-wait" => edit.of_topics.push(("max_wait_ms", Json::Null)),
+                // Without the member, the worker would keep the saved value.
+                "text-attributes" => edit.of_rule.push(("text_attributes", Json::Bool(false))),
                 _ => edit.of_rule.push((part, Json::Null)),
             }
         }
@@ -106,15 +137,27 @@ impl DefinitionArguments {
                 edit.of_targets.push((name, text_or_null(text.as_deref())));
             }
         }
+        let flag = |is_given| if is_given { Json::Bool(true) } else { Json::Null };
         let of_rule = [
             ("pattern", text_or_null(pattern.as_deref())),
             ("condition", text_or_null(condition.as_deref())),
             ("schedule", text_or_null(self.schedule.as_deref())),
             ("view", text_or_null(self.view.as_deref())),
+            ("text_attributes", flag(self.text_attributes)),
             ("description", text_or_null(self.description.as_deref())),
         ];
         add_given(&mut edit.of_rule, &of_rule);
-        add_given(&mut edit.of_targets, &[("variables", pairs_or_null(&self.transform.variables))]);
+        let of_targets = [
+            ("variables", pairs_or_null(&self.transform.variables)),
+            ("empty_if_missing", flag(self.transform.empty_if_missing)),
+            ("dead_letter_topic", text_or_null(self.dead_letter_topic.as_deref())),
+        ];
+        add_given(&mut edit.of_targets, &of_targets);
+        let of_topics = [
+            ("key", text_or_null(self.key.as_deref())),
+            ("max_wait_ms", self.max_wait.map_or(Json::Null, milliseconds)),
+        ];
+        add_given(&mut edit.of_topics, &of_topics);
         add_given(&mut edit.of_webhooks, &self.webhook.members(caller)?);
         Ok(edit)
     }

@@ -31,7 +31,7 @@ pub struct TestArguments {
     first: PathBuf,
 
     /// The file with the event, which is a JSON object; - is standard input.
-    #[arg(value_hint = ValueHint::FilePath, conflicts_with_all = PARTS, conflicts_with = "variables")]
+    #[arg(value_hint = ValueHint::FilePath, conflicts_with_all = PARTS, conflicts_with_all = ["variables", "empty_if_missing"])]
     file: Option<PathBuf>,
 
     /// The bus of the rule [default: the only one that has a rule of this name].

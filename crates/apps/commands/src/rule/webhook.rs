@@ -27,6 +27,10 @@ pub(super) struct WebhookArguments {
     #[arg(short = 'H', long = "header", value_name = "NAME=VALUE", value_parser = key_value::parse)]
     headers: Vec<(String, String)>,
 
+    /// Whether variables in headers are percent-encoded [default: only those that a header cannot carry].
+    #[arg(long, value_name = "BOOLEAN")]
+    encode_headers: Option<bool>,
+
     /// With key, the events of one key arrive in their order [default: none].
     #[arg(long, value_parser = ["none", "key"])]
     order: Option<String>,
@@ -67,6 +71,10 @@ pub(super) struct WebhookArguments {
     #[arg(long = "token-parameter", value_name = "NAME=VALUE", requires = "token_url", value_parser = key_value::parse)]
     token_parameters: Vec<(String, String)>,
 
+    /// For oauth: a header of that request, without a secret; may be repeated.
+    #[arg(long = "token-header", value_name = "NAME=VALUE", requires = "token_url", value_parser = key_value::parse)]
+    token_headers: Vec<(String, String)>,
+
     /// A file with the secret for signatures, which begins with whsec_ [default: a new one, which is printed].
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     secret_file: Option<PathBuf>,
@@ -79,6 +87,7 @@ impl WebhookArguments {
         Ok(vec![
             ("method", text_or_null(self.method.as_deref())),
             ("headers", pairs_or_null(&self.headers)),
+            ("encode_headers", self.encode_headers.map_or(Json::Null, Json::Bool)),
             ("order", text_or_null(self.order.as_deref())),
             ("rate", self.rate.clone().map_or(Json::Null, Json::Number)),
             ("concurrency", self.concurrency.map_or(Json::Null, Json::from)),
@@ -104,6 +113,9 @@ impl WebhookArguments {
         };
         if !self.token_parameters.is_empty() {
             members.push(("parameters", pairs_or_null(&self.token_parameters)));
+        }
+        if !self.token_headers.is_empty() {
+            members.push(("headers", pairs_or_null(&self.token_headers)));
         }
         let secret = match caller {
             Caller::Shell => password::read(self.password_file.as_deref(), name)?,
