@@ -4,7 +4,7 @@
 //! named after the id. The name is abstract: it leaves no file, and is free again however the process ends. Between machines, the
 //! controller decides, and one broker calls [`take_another_id`](super::take_another_id).
 
-use std::io::{self, ErrorKind};
+use std::io::ErrorKind;
 use std::os::unix::net::UnixDatagram;
 
 use types::NodeId;
@@ -15,17 +15,8 @@ use super::cluster_facts::ClusterFacts;
 pub(super) fn claim(facts: &ClusterFacts, id: NodeId) -> bool {
     // The port tells a cluster from a copy with the same id.
     let port = facts.controllers.iter().flat_map(|it| &it.listeners).map(|it| it.port).min().unwrap_or(0);
-    let bound = bind(&format!("milena-join/{}/{port}/{id}", facts.cluster_id)).map(std::mem::forget);
+    let name = format!("milena-join/{}/{port}/{id}", facts.cluster_id);
+    let address = io::sockets::abstract_address(name.as_bytes());
+    let bound = address.and_then(|address| UnixDatagram::bind_addr(&address)).map(std::mem::forget);
     !bound.is_err_and(|error| error.kind() == ErrorKind::AddrInUse)
-}
-
-#[cfg(target_os = "linux")]
-fn bind(name: &str) -> io::Result<UnixDatagram> {
-    use std::os::linux::net::SocketAddrExt;
-    UnixDatagram::bind_addr(&std::os::unix::net::SocketAddr::from_abstract_name(name)?)
-}
-
-#[cfg(not(target_os = "linux"))]
-fn bind(_name: &str) -> io::Result<UnixDatagram> {
-    Err(ErrorKind::Unsupported.into())
 }

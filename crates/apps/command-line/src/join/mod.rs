@@ -54,7 +54,7 @@ const FIRST_ANSWER: Duration = Duration::from_secs(15);
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// How long a broker that has just joined waits for its id: who has it meanwhile has joined at the same time, and keeps it.
-const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(10);
+const REGISTRATION_TIMEOUT: Duration = Duration::ZERO;
 
 /// Makes the data directory that of a new broker, unless an earlier start has done so. Returns how long the broker may wait for
 /// its id, where it may as well have another one ([`take_another_id`]).

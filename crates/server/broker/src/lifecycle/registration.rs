@@ -13,6 +13,9 @@ use super::{LifecycleError, error_of};
 /// How long to wait after a temporary refusal.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
+/// How long a broker that does not wait for its id waits for a controller.
+const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(60);
+
 /// The description of a broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Registration {
@@ -36,7 +39,7 @@ pub struct Registration {
 }
 
 /// Registers the broker and returns its epoch. The broker is fenced until [`super::unfence`]. If another process still uses the
-/// id, this waits for it, but no longer than `timeout`.
+/// id, this waits for it, but no longer than `timeout`. With zero, it waits only for a controller.
 ///
 /// # Errors
 /// See [`LifecycleError`].
@@ -47,12 +50,13 @@ pub async fn register(
     timeout: Duration,
 ) -> Result<BrokerEpoch, LifecycleError> {
     let request = request(new);
-    let deadline = Instant::now() + timeout;
+    let waits_for_id = !timeout.is_zero();
+    let deadline = Instant::now() + if waits_for_id { timeout } else { CONTROLLER_TIMEOUT };
     let mut has_told = false;
     loop {
         let left = deadline.saturating_duration_since(Instant::now());
         let response = match controller.call(&request, left).await {
-            // The last attempt may have had little time. A joining node takes the next id after this refusal.
+            // The last attempt may have had little time.
             Err(controller_channel::ChannelError::NoController { .. }) if has_told && left < timeout / 2 => {
                 return Err(LifecycleError::Refused { error: ErrorCode::DuplicateBrokerRegistration });
             }
@@ -62,7 +66,7 @@ pub async fn register(
         let is_in_time = Instant::now() + RETRY_INTERVAL < deadline;
         match error {
             ErrorCode::None => return Ok(BrokerEpoch(response.broker_epoch)),
-            ErrorCode::DuplicateBrokerRegistration if is_in_time => {
+            ErrorCode::DuplicateBrokerRegistration if waits_for_id && is_in_time => {
                 if !has_told {
                     tracing::warn!(
                         broker = %new.id,
