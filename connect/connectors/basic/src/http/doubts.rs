@@ -16,6 +16,52 @@ pub(super) const FOREIGN_LINK: &str =
     "the next page is on another host, so its link is only used as a cursor";
 pub(super) const NO_CURSOR: &str =
     "no answer has had one; if the service has further pages, correct http.next.page.json.pointer";
+pub(super) const LINK_AS_CURSOR: &str =
+    "the cursor is a link, and brings no further page; to follow links, remove ${offset} from the URL";
+pub(super) const MESSAGE: &str =
+    "an answer that may be an error message was copied as an item, so a real one can be skipped";
+pub(super) const ENVELOPE: &str =
+    "a whole answer counts as one item, although it contains an array; if that has the items, point to it";
+pub(super) const IGNORED_OFFSET: &str =
+    "a page has items before its offset; if the service ignores ${offset}, further pages are not copied";
+
+/// Whether an answer reports an error, or has nothing but the usual members of such a report, as those of RFC 9457.
+pub(super) fn is_message(body: &Value) -> bool {
+    const USUAL: [&str; 11] = [
+        "code",
+        "detail",
+        "documentation_url",
+        "instance",
+        "message",
+        "msg",
+        "ok",
+        "status",
+        "success",
+        "title",
+        "type",
+    ];
+    let Value::Map(members) = body else { return false };
+    let has_error =
+        ["error", "errors"].into_iter().filter_map(|name| members.get(name)).any(|error| match error {
+            Value::Null | Value::Boolean(false) => false,
+            Value::Array(errors) => !errors.is_empty(),
+            other => other.as_i64() != Some(0) && other.as_str() != Some(""),
+        });
+    has_error || USUAL.into_iter().filter_map(|name| members.get(name)).count() == members.len()
+}
+
+/// Whether a member of an answer is an array of objects.
+pub(super) fn is_envelope(body: &Value) -> bool {
+    let Value::Map(members) = body else { return false };
+    members.iter().any(
+        |(_, member)| matches!(member, Value::Array(items) if matches!(items.first(), Some(Value::Map(_)))),
+    )
+}
+
+/// Whether other items precede the first one with the offset that was asked for.
+pub(super) fn begins_before(pointer: &Pointer, offset: &str, items: &[Value]) -> bool {
+    items.iter().position(|item| pointer.text(item).as_deref() == Some(offset)).is_some_and(|at| at > 0)
+}
 
 /// Finds pages that recur, in constant memory (Brent's algorithm).
 #[derive(Clone, Default)]

@@ -17,6 +17,7 @@ use super::paging::{Paging, Position};
 use super::pointer::Pointer;
 
 const OFFSET: &str = "${offset}";
+const ITEMS: &str = "http.response.data.json.pointer";
 const NEXT: &str = "http.next.page.json.pointer";
 
 #[derive(Clone)]
@@ -64,7 +65,7 @@ impl Pages {
             position: Position::at(first_offset.clone()),
             notices: Notices::default(),
             has_fitted: false,
-            items: settings.get("http.response.data.json.pointer")?,
+            items: settings.get(ITEMS)?,
             paging,
             first_offset,
             circle: Circle::default(),
@@ -74,7 +75,7 @@ impl Pages {
     /// The path and the query of the next request.
     pub(super) fn path(&self) -> Result<String, Fault> {
         let offset = &self.position.offset;
-        if matches!(self.paging, Paging::Cursor(_)) && !offset.is_empty() {
+        if self.follows_links() && !offset.is_empty() {
             if let Some(path) = self.endpoint.linked(offset) {
                 return Ok(path);
             }
@@ -123,6 +124,11 @@ impl Pages {
         Ok(Page { new: new.to_vec(), has_moved, has_more })
     }
 
+    /// A cursor for `${offset}` is opaque, even if it looks like a link.
+    fn follows_links(&self) -> bool {
+        matches!(&self.paging, Paging::Cursor(pointer) if pointer.is_none() || !self.endpoint.uses(OFFSET))
+    }
+
     fn is_paged(&self) -> bool {
         self.endpoint.uses(OFFSET) || matches!(self.paging, Paging::Cursor(_))
     }
@@ -131,13 +137,26 @@ impl Pages {
         match self.items.find(body) {
             Some(Value::Array(items)) => Ok(items),
             Some(Value::Null) => Ok(&[]),
-            Some(_) if self.position.lists && self.items.is_root() && self.is_paged() => {
+            // JSON that is made from XML has no array around a single item.
+            Some(_)
+                if self.position.lists
+                    && self.items.is_root()
+                    && self.is_paged()
+                    && !self.can_be_item(body) =>
+            {
                 Err(self.unexpected("the answer is no array, unlike earlier ones"))
             }
             Some(item) => Ok(std::slice::from_ref(item)),
             // JSON that is made from Protobuf leaves out empty arrays.
             None if matches!(body, Value::Map(members) if *members == Map::default()) => Ok(&[]),
             None => Err(self.unexpected("the answer has nothing at http.response.data.json.pointer")),
+        }
+    }
+
+    fn can_be_item(&self, body: &Value) -> bool {
+        match &self.paging {
+            Paging::LastItem(pointer) => pointer.text(body).is_some(),
+            _ => matches!(body, Value::Map(_)) && !doubts::is_message(body),
         }
     }
 
@@ -149,6 +168,16 @@ impl Pages {
 
     fn warn_of_doubts(&self, body: &Value, link: Option<&str>, items: &[Value]) {
         let offset = &self.position.offset;
+        if matches!((&self.paging, body), (Paging::Count, Value::Map(_)))
+            && self.items.is_root()
+            && self.is_paged()
+        {
+            if self.position.lists || doubts::is_message(body) {
+                self.notices.warn("answer", doubts::MESSAGE);
+            } else if doubts::is_envelope(body) {
+                self.notices.warn(ITEMS, doubts::ENVELOPE);
+            }
+        }
         let warn = |text| self.notices.warn("http.offset.mode", text);
         match &self.paging {
             Paging::Count if link.is_some() && !self.is_paged() => warn(doubts::UNUSED_LINK),
@@ -157,6 +186,17 @@ impl Pages {
             }
             Paging::LastItem(pointer) if doubts::is_newest_first(pointer, offset, items) => {
                 warn(doubts::NEWEST_FIRST)
+            }
+            Paging::LastItem(pointer) if doubts::begins_before(pointer, offset, items) => {
+                warn(doubts::IGNORED_OFFSET)
+            }
+            Paging::Cursor(Some(pointer))
+                if !self.follows_links()
+                    && !items.is_empty()
+                    && pointer.text(body).as_ref() == Some(offset)
+                    && self.endpoint.linked(offset).is_some() =>
+            {
+                warn(doubts::LINK_AS_CURSOR)
             }
             Paging::Cursor(pointer) if *offset == self.first_offset && !items.is_empty() => {
                 if pointer.as_ref().map_or(link.is_some(), |pointer| pointer.find(body).is_some()) {

@@ -44,16 +44,49 @@ fn an_empty_object_and_an_unchanged_page_have_no_items() {
 #[test]
 fn a_link_is_followed_only_within_the_service() {
     for (next, path) in [
-        (r#""https://LOCALHOST:8/more?p=2""#, "/more?p=2"),
-        (r#""/items?p=2""#, "/items?p=2"),
-        (r#""/abc""#, "/items?at=%2Fabc"),
-        (r#""http://other/""#, "/items?at=http%3A%2F%2Fother%2F"),
-        ("false", "/items?at="),
+        (r#""https://LOCALHOST:8/more?p=2""#, Some("/more?p=2")),
+        (r#""/items?p=2""#, Some("/items?p=2")),
+        ("false", Some("/items")),
+        (r#""http://other/""#, None),
+        (r#""//other/items?p=2""#, None),
+        (r#""http://localhost@other/""#, None),
     ] {
-        let mut pages = pages(CURSOR);
+        let mut pages = pages(&format!("url=http://localhost/items {CURSOR}"));
         pages.take(&answer(&format!(r#"{{"next":{next}}}"#))).unwrap();
-        assert_eq!(pages.path().unwrap(), path);
-        assert_eq!(warns(&pages, doubts::FOREIGN_LINK), next.contains("other"));
+        assert_eq!(pages.path().ok().as_deref(), path);
+    }
+}
+
+#[test]
+fn a_cursor_that_looks_like_a_link_stays_a_parameter() {
+    for (next, sent) in [("http://localhost/7", "http%3A%2F%2Flocalhost%2F7"), ("/items?7", "%2Fitems%3F7")] {
+        let mut pages = pages(CURSOR);
+        for is_stuck in [false, true] {
+            pages.take(&answer(&format!(r#"{{"next":"{next}"}}"#))).unwrap();
+            assert_eq!(pages.path().unwrap(), format!("/items?at={sent}"));
+            assert_eq!(warns(&pages, doubts::LINK_AS_CURSOR), is_stuck);
+        }
+    }
+}
+
+#[test]
+fn a_link_in_the_header_replaces_no_offset() {
+    for (pairs, body) in [("", "[7]"), (CHAIN, "[[1]]"), (CURSOR, r#"{"next":1}"#)] {
+        let mut linked = answer(body);
+        linked.headers_mut().insert("link", "</items?p=2>; rel=next".parse().unwrap());
+        let mut pages = pages(pairs);
+        pages.take(&linked).unwrap();
+        assert_eq!(pages.path().unwrap(), "/items?at=1");
+    }
+}
+
+#[test]
+fn a_single_item_can_follow_an_array() {
+    for pairs in ["", CHAIN] {
+        let mut pages = pages(pairs);
+        pages.take(&answer(r#"[{"0":1}]"#)).unwrap();
+        assert_eq!(pages.take(&answer(r#"{"0":2}"#)).unwrap().new.len(), 1);
+        assert!(pages.take(&answer(r#"{"message":"busy"}"#)).unwrap_err().is_temporary());
     }
 }
 
@@ -93,6 +126,12 @@ fn settings_that_would_skip_items_give_a_warning() {
         (&from("0"), "[[10],[9]]", Some(doubts::NEWEST_FIRST)),
         (&from("2024-01-01T00:00:00Z"), times, Some(doubts::NEWEST_FIRST)),
         (&from("0"), "[[9],[10]]", None),
+        ("", r#"{"error":"busy","id":1}"#, Some(doubts::MESSAGE)),
+        ("", r#"{"data":[{"id":1}],"took":3}"#, Some(doubts::ENVELOPE)),
+        ("", r#"{"error":null,"tags":["a"]}"#, None),
+        (DATA, r#"{"data":[{"id":1}]}"#, None),
+        (&from("2"), "[[1],[2],[3]]", Some(doubts::IGNORED_OFFSET)),
+        (&from("2"), "[[2],[2],[3]]", None),
         (&from("11"), "[[10],[9]]", None),
     ] {
         let mut pages = pages(pairs);

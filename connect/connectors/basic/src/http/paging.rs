@@ -29,7 +29,7 @@ pub(super) struct Position {
     fingerprint: Option<i64>,
     /// The items of the longest page so far. A shorter page was not cut by the service's limit.
     page_length_max: usize,
-    /// Whether a whole answer has been an array. Any other answer is then a message, and must not count as an item.
+    /// Whether a whole answer has been an array. An answer that looks like a message then does not count as an item.
     pub(super) lists: bool,
 }
 

@@ -60,8 +60,6 @@ impl Refusals {
         match verdict {
             Verdict::Again => Verdict::BadItem,
             Verdict::Absent if self.blames_absence => Verdict::BadItem,
-            // All records have the same media type.
-            Verdict::BadItem if status == 415 => Verdict::BadSettings,
             verdict => verdict,
         }
     }
@@ -106,7 +104,7 @@ mod tests {
 
     #[test]
     fn a_record_is_blamed_for_a_missing_address_only_if_it_has_chosen_it_or_the_settings_say_so() {
-        assert_eq!(verdicts("", &[422, 409, 404, 415]), [BadItem, BadItem, Absent, BadSettings]);
+        assert_eq!(verdicts("", &[422, 409, 404, 415]), [BadItem, BadItem, Absent, BadItem]);
         for pairs in ["http.api.url=http://localhost/${key}", "behavior.on.error=log"] {
             assert_eq!(verdicts(pairs, &[404, 410, 401]), [BadItem, BadItem, Denied]);
         }

@@ -25,7 +25,7 @@ pub(crate) static CLASS: Class = Class {
         class: "io.confluent.connect.http.HttpSinkConnector",
         summary: "Sends values to an HTTP service, in order and at least once. Answers such as 408, 429 and 503, and refusals with \
                   `Retry-After`, are tried again. Answers such as 400, 409 and 422 mean a bad record, and so do 404 and 410 if the URL \
-                  has `${key}`. A refused login, a redirect, or a wrong method or media type fails the task.",
+                  has `${key}`. A refused login, a redirect or a wrong method fails the task.",
         keys: KEYS,
         create: |settings| Ok(Box::new(HttpSink::read(settings)?)),
     },
