@@ -30,3 +30,4 @@ def with_kafka(world: Any) -> None:
         with workers.running(group):
             files.play(apache, group)
         mirror_source.play(apache, node)
+        mirror_source.refusals(node)

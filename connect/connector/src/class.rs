@@ -86,6 +86,12 @@ pub trait Connector: Send + Sync {
         false
     }
 
+    /// Whether a source copies topics. Its producer then takes large records by default, and a refused record leads to
+    /// [`crate::Source::leave_out`].
+    fn copies_topics(&self) -> bool {
+        false
+    }
+
     /// Whether a source sets [`crate::Commit::Boundary`], as `transaction.boundary=connector` demands.
     fn marks_boundaries(&self) -> bool {
         false

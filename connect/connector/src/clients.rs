@@ -151,6 +151,9 @@ impl From<ClientError> for Fault {
             (RecordTooLarge { .. }, _) | (_, Some(MessageTooLarge)) => {
                 Some("raise producer.override.max.request.size, and max.message.bytes of the topic")
             }
+            (_, Some(ErrorCode::InvalidTimestamp)) => Some(
+                "raise message.timestamp.after.max.ms or message.timestamp.before.max.ms of the topic, then restart",
+            ),
             (_, Some(InvalidReplicationFactor)) => {
                 Some("lower the replication factor in the settings; -1 is the default of the cluster")
             }
@@ -160,7 +163,15 @@ impl From<ClientError> for Fault {
             _ => Some("correct the topic or the settings that the cause names, then restart"),
         };
         let code = (error.code() == Some(ErrorCode::InvalidTimestamp)).then(|| INVALID_TIMESTAMP.into());
-        Self { code, ..Self::new(error.to_string(), remedy.map(str::to_owned)) }
+        let topic = match &error {
+            Topic {
+                subject,
+                code: MessageTooLarge | ErrorCode::InvalidTimestamp | ErrorCode::InvalidRecord,
+                ..
+            } => subject.rsplit_once('-').map(|(topic, _)| topic.into()),
+            _ => None,
+        };
+        Self { code, topic, ..Self::new(error.to_string(), remedy.map(str::to_owned)) }
     }
 }
 

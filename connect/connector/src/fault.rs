@@ -20,12 +20,14 @@ pub struct Fault {
     pub code: Option<Box<str>>,
     /// The least time before the next attempt; see [`Self::after`].
     pub pause: Option<Duration>,
+    /// The topic that does not take a record, if that is the cause.
+    pub topic: Option<Box<str>>,
 }
 
 impl Fault {
     /// A fault without a code, which is temporary unless it has a remedy.
     pub fn new(cause: String, remedy: Option<String>) -> Self {
-        Self { cause, remedy, code: None, pause: None }
+        Self { cause, remedy, code: None, pause: None, topic: None }
     }
 
     /// A fault that needs a person. The state becomes FAILED.

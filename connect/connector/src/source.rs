@@ -16,6 +16,15 @@ pub trait Source: Send {
     fn close<'a>(&'a mut self, _durable: &'a Durable) -> Step<'a> {
         done()
     }
+
+    /// Precedes [`Self::run`] for each topic that has refused a record in an earlier attempt. The source sends nothing to it,
+    /// and keeps its offsets.
+    ///
+    /// # Errors
+    /// The refusal, if the source cannot go on without the topic.
+    fn leave_out(&mut self, _topic: &str, refusal: crate::Fault) -> Result<(), crate::Fault> {
+        Err(refusal)
+    }
 }
 
 /// Records, and where the source continues after them. A batch without records is a heartbeat: it only moves offsets.

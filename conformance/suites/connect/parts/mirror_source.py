@@ -1,4 +1,4 @@
-"""The connector for another cluster and Java's MirrorMaker each continue where the other has stopped."""
+"""The connector for another cluster and Java's MirrorMaker each continue where the other has stopped; what a copy refuses."""
 
 import json
 
@@ -67,3 +67,33 @@ def play(apache: brokers.Node, node: brokers.Node) -> None:
         mirror.write(flow, range(150, 160))
         copy_by_java(159)
         compare()
+
+
+def refusals(node: brokers.Node) -> None:
+    for support in ("disabled", "enabled"):
+        with case(f"a large record arrives, and a refused one holds up only its topic; exactly once is {support}"):
+            refuse_and_correct(node, support)
+
+
+def refuse_and_correct(node: brokers.Node, name: str) -> None:
+    """`name` is the worker's support for exactly once, and begins the names of the topics."""
+    value = "x" * 2_000_000
+    roomy = {"max.message.bytes": 3_000_000}
+    limits = {f"{name}-narrow": {"max.message.bytes": 1000}, f"{name}-recent": {"message.timestamp.before.max.ms": 1}}
+    for topic in (*limits, f"{name}-wide"):
+        wire.create_topic(node.port, topic, 1, roomy)
+        wire.create_topic(node.port, f"own.{topic}", 1, roomy | limits.get(topic, {}))
+        kcat.produce(node, topic, [value.encode()], "-X", "message.max.bytes=3000000")
+    config = {"source.cluster.alias": "own", "source.cluster.bootstrap.servers": node.bootstrap, "topics": f"{name}-.*"}
+    settings = plain.topics(f"of-{name}") | {"group.id": name, "exactly.once.source.support": name}
+    with plain.worker(node, settings) as worker:
+        worker.rest.create(plain.connector(name, NAME, config | {"sync.topic.configs.enabled": "false"}))
+        status = lambda: str(worker.rest.statuses(name))
+        worker.rest.wait_until(name, lambda: all(f"{it}: it is no longer copied" in status() for it in limits), "the notices")
+        equal(plain.values(node, f"own.{name}-wide", 1)[0] == value, True, "the large record is whole")
+        for topic, (key,) in limits.items():
+            search(key, status())
+            plain.milena(node, "topic", "alter", f"own.{topic}", "--config", f"{key}=3000000")
+        worker.rest.call("POST", path_of(name, "tasks", "0", "restart"))
+        for topic in limits:
+            equal(plain.values(node, f"own.{topic}", 1) == [value], True, f"{topic} is copied")

@@ -114,7 +114,7 @@ impl Definition {
                 "must have at most 255 bytes, no control characters, and no space at its ends",
             ));
         }
-        let clients = worker.clients.of_connector(&name, &config, transaction_time)?;
+        let clients = worker.clients.of_connector(&name, &config, transaction_time, Some(&*connector))?;
         if class.kind == Kind::Sink
             && clients.consumer.1.group_id.as_ref().is_none_or(|group| *group == worker.member.group_id)
         {

@@ -1,7 +1,7 @@
-//! What a source that skips bad records has learnt by trial. It outlasts the attempts of the task, because a trial can end one.
+//! What a source has learnt by trial. It outlasts the attempts of the task, because a trial can end one.
 //!
-//! A broker refuses a whole batch for one timestamp. If the topic's settings have not foretold that, the next attempt sends each
-//! record alone whose timestamp is outside those that the topic has taken.
+//! A broker refuses a whole batch for one timestamp. If the topic's settings have not foretold that, the next attempt of a
+//! tolerant source sends each record alone whose timestamp is outside those that the topic has taken.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,6 +18,8 @@ pub(super) struct Lessons {
     pub(super) partitions: Refused,
     /// The timestamps that have aborted a transaction.
     pub(super) timestamps: Refused,
+    /// The topics that the task leaves out, each with its refusal.
+    pub(super) topics: BTreeMap<Box<str>, Fault>,
     /// By topic; `None` until a batch is refused.
     taken: Option<BTreeMap<Text, Taken>>,
 }
@@ -45,6 +47,16 @@ impl Lessons {
             "{}; the task starts again to skip this record, which is faster with the right DescribeConfigs",
             fault.cause
         ))
+    }
+
+    /// Turns the first refusal by each topic into a temporary fault. A second one means that the source cannot leave it out.
+    pub(super) fn leave_out(&mut self, fault: Fault) -> Fault {
+        match &fault.topic {
+            Some(topic) if self.topics.insert(topic.clone(), fault.clone()).is_none() => {
+                Fault::temporary(format!("{}; the task starts again without this topic", fault.cause))
+            }
+            _ => fault,
+        }
     }
 
     /// Whether a record with this timestamp has to be sent alone.
@@ -82,6 +94,17 @@ impl Refused {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_topic_that_refuses_a_record_costs_one_attempt() {
+        let mut lessons = Lessons::default();
+        let goes_on = ["a-b-0", "c-0", "a-b-1"].map(|partition| {
+            let code = client::ErrorCode::InvalidTimestamp;
+            let error = client::ClientError::Topic { subject: partition.into(), code, message: None };
+            lessons.leave_out(error.into()).is_temporary()
+        });
+        assert_eq!(goes_on, [true, true, false]);
+    }
 
     #[test]
     fn records_go_alone_only_after_a_refusal_and_outside_what_was_taken() {

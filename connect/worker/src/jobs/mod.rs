@@ -149,7 +149,10 @@ async fn attempt(
         _ if definition.is_router() => router::run(worker, handle).await,
         Direction::Source(settings) => {
             let ended = Box::pin(source::run(task, settings, conversion, commits, lessons)).await;
-            ended.map_err(|fault| if definition.errors.tolerates { lessons.learn_from(fault) } else { fault })
+            let copies_topics = definition.connector.copies_topics();
+            ended
+                .map_err(|fault| if definition.errors.tolerates { lessons.learn_from(fault) } else { fault })
+                .map_err(|fault| if copies_topics { lessons.leave_out(fault) } else { fault })
         }
         Direction::Sink(settings) => Box::pin(sink::run(task, settings, conversion)).await,
     }

@@ -122,6 +122,9 @@ impl<'a> Sender<'a> {
                 (Ok(delivery), Unit::Plain(_)) => self.unacknowledged.push_back(delivery),
                 // A transaction fails as a whole, at its commit at the latest.
                 (Ok(_), Unit::Transaction(_)) => {}
+                (Err(error @ TransactionError::Abortable(ClientError::RecordTooLarge { .. })), _) => self
+                    .unsent(unit, error)
+                    .map_err(|fault| Fault { topic: Some(last_topic.into()), ..fault })?,
                 (Err(error), _) => self.unsent(unit, error)?,
             }
         }

@@ -32,6 +32,9 @@ pub(super) async fn run(
         return Ok(());
     };
     let (mut writer, store, mut source) = opened?;
+    for (topic, refusal) in &lessons.topics {
+        source.leave_out(topic, refusal.clone())?;
+    }
     let (outlet, batches, durable) = Outlet::new();
     let mut pump = Pump {
         task,

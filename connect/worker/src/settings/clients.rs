@@ -8,6 +8,7 @@ use client::group::MemberConfig;
 use client::producer::ProducerConfig;
 use client::settings::{ClientKind, ConfigKey};
 use connect_model::settings::{Config, Problems, Settings, below};
+use connector::Connector;
 use connector::clients::{check_kerberos, pairs, problem};
 
 const SERVERS: &str = "bootstrap.servers";
@@ -15,6 +16,8 @@ const SERVERS: &str = "bootstrap.servers";
 const LOGIN_SERVERS: [&str; 2] = [SERVERS, "sasl.oauthbearer.token.endpoint.url"];
 /// Larger than a producer's default, so that a busy source sends fewer requests. A batch that a topic refuses as too large is divided.
 const BATCH_BYTES: &str = "262144";
+/// The default of `buffer.memory`, so that the limit of a copy decides which records it takes.
+const COPY_REQUEST_BYTES: &str = "33554432";
 /// Another value would break the guarantees of delivery.
 const MANAGED: [(&str, &str); 2] = [("transactional.id", ""), ("enable.auto.commit", "false")];
 
@@ -51,7 +54,7 @@ impl ClientSettings {
             _ => Some(Vec::new()),
         };
         let read = Self { own, own_config, worker: worker.clone(), member: member.clone(), overridable };
-        read.of_connector("", &Config::new(), Duration::ZERO)?;
+        read.of_connector("", &Config::new(), Duration::ZERO, None)?;
         Ok(read)
     }
 
@@ -61,9 +64,13 @@ impl ClientSettings {
         name: &str,
         config: &Config,
         transaction_time: Duration,
+        connector: Option<&dyn Connector>,
     ) -> Result<Clients, Problems> {
         let timeout_ms = (transaction_time.as_millis() + 60_000).to_string();
-        let defaults = [("transaction.timeout.ms", &*timeout_ms), ("batch.size", BATCH_BYTES)];
+        let mut defaults = vec![("transaction.timeout.ms", &*timeout_ms), ("batch.size", BATCH_BYTES)];
+        if connector.is_some_and(Connector::copies_topics) {
+            defaults.push(("max.request.size", COPY_REQUEST_BYTES));
+        }
         let (prefix, keys) = self.layered(ClientKind::Producer, name, config, &defaults)?;
         let producer =
             ProducerConfig::from_settings(pairs(&keys)).map_err(|error| problem(&prefix, error))?;

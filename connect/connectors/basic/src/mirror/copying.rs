@@ -225,6 +225,14 @@ impl Copier {
 }
 
 impl Source for Copier {
+    fn leave_out(&mut self, copy: &str, refusal: Fault) -> Result<(), Fault> {
+        match self.consumer.assignment().iter().find(|it| self.naming.copy_of(&it.topic) == copy) {
+            Some(partition) => self.set_aside(&partition.topic, refusal),
+            // A transform has chosen the topic.
+            None => Err(refusal),
+        }
+    }
+
     fn run<'a>(&'a mut self, outlet: &'a mut Outlet) -> Step<'a> {
         Box::pin(async move {
             loop {

@@ -119,6 +119,10 @@ impl Connector for Mirror {
         Box::pin(async { Ok(Task::Source(Box::new(copying::Copier::new(self, task)?))) })
     }
 
+    fn copies_topics(&self) -> bool {
+        true
+    }
+
     fn is_exactly_once(&self) -> bool {
         self.consumer.1.isolation_level == IsolationLevel::ReadCommitted
     }
