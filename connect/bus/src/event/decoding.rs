@@ -43,7 +43,8 @@ impl BusSettings {
             });
             return Ok(Ok(None));
         };
-        match Box::pin(registry.decode(encoded, JsonStyle::Plain)).await {
+        let codec = Box::pin(registry.codec_of(encoded)).await;
+        match codec.and_then(|codec| encoded.matchable(&codec, JsonStyle::Plain)) {
             Ok(decoded) => {
                 let mut message = message.clone().with(CONTENT_TYPE, JSON);
                 message.remove(part.header());

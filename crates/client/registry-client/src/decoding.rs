@@ -38,6 +38,14 @@ pub struct Decoded {
     pub json: String,
     /// The schema that the record names.
     pub id: SchemaId,
+}
+
+/// A key or a value as JSON, with what an event pattern needs to know about it.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Matchable {
+    /// As [`Decoded::json`].
+    pub json: String,
     /// The positions in `json`, ascending, of the strings that stand for numbers of Protobuf, such as an int64.
     pub quoted_numbers: Vec<usize>,
 }
@@ -63,6 +71,23 @@ impl<'a> Encoded<'a> {
     /// The schema id that the bytes appear to have.
     pub fn id(&self) -> Option<SchemaId> {
         Payload::read(self.header, self.bytes).ok().map(|payload| payload.id)
+    }
+
+    /// Decodes the bytes with the result of [`RegistryClient::codec_of`].
+    ///
+    /// # Errors
+    /// The bytes do not fit the schema.
+    pub fn matchable(&self, codec: &Codec, style: JsonStyle) -> Outcome<Matchable> {
+        let payload = Payload::read(self.header, self.bytes)?;
+        let mut json = String::new();
+        let mut notes = Vec::new();
+        if codec.schema_type() == SchemaType::Protobuf {
+            codec.decode_with_notes(&payload, style, &mut json, &mut notes)?;
+        } else {
+            codec.decode(&payload, style, &mut json)?;
+        }
+        let quoted = notes.into_iter().filter(|(_, note)| *note == Note::Quoted);
+        Ok(Matchable { json, quoted_numbers: quoted.map(|(at, _)| at).collect() })
     }
 
     fn wanted(&self) -> Outcome<Wanted> {
@@ -116,9 +141,17 @@ impl RegistryClient {
         encoded: Encoded<'_>,
         style: JsonStyle,
     ) -> Outcome<Decoded> {
+        decoded(&self.codec_of_blocking(runtime, encoded)?, encoded, style)
+    }
+
+    /// [`Self::codec_of`] for a thread that may block. Other threads must drive `runtime`, which sends the requests.
+    ///
+    /// # Errors
+    /// As [`Self::decode`].
+    pub fn codec_of_blocking(&self, runtime: &Handle, encoded: Encoded<'_>) -> Outcome<Codec> {
         let wanted = encoded.wanted()?;
         if let Some(codec) = self.codecs.known(&wanted)? {
-            return decoded(&codec, encoded, style);
+            return Ok(codec);
         }
         let ((sender, fetched), client, _entered) = (mpsc::channel(), self.clone(), runtime.enter());
         let _task = io::spawn(async move { drop(sender.send(client.fetch(wanted).await)) });
@@ -128,7 +161,7 @@ impl RegistryClient {
                 self.transport.settings.addresses[0]
             ))
         };
-        decoded(&fetched.recv().map_err(cancelled)??, encoded, style)
+        fetched.recv().map_err(cancelled)?
     }
 
     #[io::boxed]
@@ -178,12 +211,6 @@ impl Codecs {
 fn decoded(codec: &Codec, encoded: Encoded<'_>, style: JsonStyle) -> Outcome<Decoded> {
     let payload = Payload::read(encoded.header, encoded.bytes)?;
     let mut json = String::new();
-    let mut notes = Vec::new();
-    match codec.schema_type() == SchemaType::Protobuf {
-        true => codec.decode_with_notes(&payload, style, &mut json, &mut notes)?,
-        false => codec.decode(&payload, style, &mut json)?,
-    }
-    let quoted_numbers =
-        notes.into_iter().filter(|(_, note)| *note == Note::Quoted).map(|(at, _)| at).collect();
-    Ok(Decoded { json, id: payload.id, quoted_numbers })
+    codec.decode(&payload, style, &mut json)?;
+    Ok(Decoded { json, id: payload.id })
 }

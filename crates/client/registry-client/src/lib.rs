@@ -31,7 +31,7 @@ use std::fmt;
 use std::sync::Arc;
 
 pub use calls::{Deleted, Deletion, Setting};
-pub use decoding::{Decoded, Encoded};
+pub use decoding::{Decoded, Encoded, Matchable};
 pub use encoding::{Encoder, SchemaChoice, SchemaSource};
 pub use entities::{Reference, Registered, SchemaText, SubjectOptions, Version};
 pub use error::RegistryError;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use record::RecordView;
-use registry_client::{Decoded, Encoded, JsonStyle, Part, RegistryClient, RegistryError};
+use registry_client::{Encoded, JsonStyle, Matchable, Part, RegistryClient, RegistryError};
 use terminal::failure::Failure;
 use terminal::log_output;
 use terminal::output::words;
@@ -94,7 +94,7 @@ impl Decoder {
         partition: &TopicPartition,
         part: Part,
         record: &RecordView<'_>,
-    ) -> Result<Option<Decoded>, Failure> {
+    ) -> Result<Option<Matchable>, Failure> {
         let Some(encoded) = Encoded::of(&partition.topic, part, record) else { return Ok(None) };
         let needs_id = self.demand == Demand::Required && part == Part::Value;
         if self.demand == Demand::GivenUp || (!needs_id && encoded.id().is_none()) {
@@ -103,7 +103,12 @@ impl Decoder {
         let Some(registry) = &*self.registry else { return Ok(None) };
         let place =
             || format!("the {} at offset {} of {partition} is not decoded", part.name(), record.offset);
-        match (registry.decode_blocking(&self.runtime, encoded, self.style), self.demand) {
+        match (
+            registry
+                .codec_of_blocking(&self.runtime, encoded)
+                .and_then(|codec| encoded.matchable(&codec, self.style)),
+            self.demand,
+        ) {
             (Ok(decoded), demand) => {
                 if demand == Demand::Hoped {
                     self.demand = Demand::Expected;

@@ -5,7 +5,7 @@ use std::fmt::Display;
 
 use event_rules::{Condition, Matcher, Pattern, Record, TooCostly};
 use record::RecordView;
-use registry_client::{Decoded, Encoded, JsonStyle, Part, RegistryClient};
+use registry_client::{Encoded, JsonStyle, Matchable, Part, RegistryClient};
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
 use types::TopicPartition;
@@ -45,7 +45,7 @@ impl Selection {
         &self,
         place: &TopicPartition,
         record: &RecordView<'_>,
-        printed: Option<&Decoded>,
+        printed: Option<&Matchable>,
     ) -> Result<bool, Failure> {
         let (topic, partition, offset) = (&*place.topic, place.partition.0, record.offset.0);
         let failed = |reason: &dyn Display| {
@@ -76,11 +76,14 @@ impl Selection {
     }
 
     /// `None` for a value without a schema id.
-    fn json(&self, place: &TopicPartition, record: &RecordView<'_>) -> Result<Option<Decoded>, Failure> {
+    fn json(&self, place: &TopicPartition, record: &RecordView<'_>) -> Result<Option<Matchable>, Failure> {
         let encoded = Encoded::of(&place.topic, Part::Value, record).filter(|it| it.id().is_some());
         let Some((encoded, (client, runtime))) = encoded.zip(self.registry.as_ref()) else { return Ok(None) };
         let client = client.as_ref().map_err(Failure::clone)?;
-        let failure = match client.decode_blocking(runtime, encoded, JsonStyle::Plain) {
+        let failure = match client
+            .codec_of_blocking(runtime, encoded)
+            .and_then(|codec| encoded.matchable(&codec, JsonStyle::Plain))
+        {
             Ok(decoded) => return Ok(Some(decoded)),
             Err(error) if error.is_about_record() => {
                 Failure::runtime("not-decoded", error).with("--decode warns and goes on")

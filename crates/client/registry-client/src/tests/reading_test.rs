@@ -84,8 +84,7 @@ fn serde_reads_quoted_integers_and_exact_decimals() {
         Bare,
         Wrapped(Option<u8>),
     }
-    let decoded =
-        |json: &str| Decoded { json: json.into(), id: SchemaId::Number(1), quoted_numbers: Vec::new() };
+    let decoded = |json: &str| Decoded { json: json.into(), id: SchemaId::Number(1) };
     let json = decoded(r#"["9007199254740993",1.10,{"1":"Bare","2":{"Wrapped":null}}]"#);
     let choices = BTreeMap::from([(1, Choice::Bare), (2, Choice::Wrapped(None))]);
     assert_eq!(json.deserialize().ok(), Some((9_007_199_254_740_993_i64, "1.10".to_owned(), choices)));
