@@ -19,7 +19,7 @@ fn manifest() -> String {
 /// What the page `path` answers: the first line, such as `HTTP/1.1 200 OK`.
 fn status_of(address: &str, path: &str) -> String {
     let mut stream = TcpStream::connect(address).expect("the pages are served");
-    write!(stream, "GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").expect("it reads");
+    write!(stream, "GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n").expect("it reads");
     let mut status = String::new();
     BufReader::new(stream).read_line(&mut status).expect("it answers");
     status.trim_end().to_owned()

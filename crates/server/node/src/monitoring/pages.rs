@@ -11,7 +11,7 @@ use io::{Blocking, BoxFuture};
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
-use web_api::{Limits, Method, Refusal, Request, Response, Service, Settings, StatusCode};
+use web_api::{Method, Refusal, Request, Response, Service, Settings, StatusCode};
 
 use super::health::{self, Health};
 use super::sources::Sources;
@@ -35,9 +35,8 @@ const SCRAPE_TIME_MAX: Duration = Duration::from_secs(30);
 pub(super) fn settings() -> Settings {
     let mut settings = Settings::for_pages();
     settings.limits.head_bytes_max = 16 << 10;
-    // A connection lasts from one scrape to the next, which is a minute by Prometheus' default.
-    settings.serves_one_request = false;
-    settings.limits.idle_time = Limits::default().idle_time;
+    // No keep-alive: health checks in a shell send a request by hand, and read until the connection ends.
+    settings.limits.idle_time = Duration::from_secs(5);
     // Every page is answered within this time.
     settings.limits.half_closed_time = SCRAPE_TIME_MAX;
     settings

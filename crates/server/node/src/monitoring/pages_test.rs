@@ -83,11 +83,12 @@ async fn a_node_tells_that_it_lives_and_is_ready_and_what_it_measures() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_connection_serves_several_scrapes_with_gzip_for_those_that_ask() {
+async fn a_scrape_gets_gzip_only_if_it_asks_for_that() {
     const SERIES: &str = "\nkafka_controller_kafkacontroller_activecontrollercount 1\n";
     let node = start(&[]).await;
     let scrape = |encodings| format!("GET /metrics HTTP/1.1\r\nAccept-Encoding: {encodings}\r\n\r\n");
-    let answers = send(&node, scrape("br, gzip;q=0") + &scrape("deflate, gzip")).await;
+    let answers =
+        [send(&node, scrape("br, gzip;q=0")).await, send(&node, scrape("deflate, gzip")).await].concat();
     let magic = answers.windows(2).position(|bytes| bytes == [0x1f, 0x8b]).expect("a body with gzip");
     let text = String::from_utf8_lossy(&answers[..magic]);
     let (plain, head) = text.rsplit_once("HTTP/1.1 200").expect("a status");

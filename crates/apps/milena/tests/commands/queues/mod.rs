@@ -52,8 +52,7 @@ fn queue(count: usize) -> Node {
 fn expect_metrics(node: &Node, lines: &[&str]) {
     let mut stream =
         TcpStream::connect(node.metrics.as_deref().expect("it is announced")).expect("it listens");
-    write!(stream, "GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
-        .expect("it reads");
+    write!(stream, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n").expect("it reads");
     let page = std::io::read_to_string(stream).expect("text");
     for line in lines {
         assert!(page.lines().any(|it| it == *line), "{line} in {page}");
