@@ -103,7 +103,7 @@ def isolation() -> Iterator[Figure]:
         states = {"well": Reply(200), "down": Reply(0), "slow": Reply(200, byte_seconds=0.1)}
         waits_ms: dict[str, list[float]] = {state: [] for state in states}
         for state, reply in [*states.items()] * 3:
-            bad.answer = lambda _, reply=reply: reply
+            bad.answer = lambda _: reply
             bus.put_rule("0", bad.target(), pattern={"type": ["0"]})
             if state == "well":
                 bus.await_idle()
