@@ -101,7 +101,7 @@ async fn transactions_are_no_gaps() {
 
 async fn expire(cluster: &Cluster, before: i64) {
     let offsets = [(TopicPartition::new(TOPIC, 0), Some(Offset(before)))].into();
-    Admin::new(cluster.node.client("test")).delete_records(&offsets).await.unwrap();
+    Admin::new(cluster.node.client("test")).delete_records(&offsets).await.expect("the node answers");
 }
 
 /// Starts a worker with a sink that has this committed offset.

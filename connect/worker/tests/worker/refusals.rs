@@ -146,8 +146,10 @@ async fn allow_only_reads_and_writes(cluster: &Cluster, topic: &str) {
         operation,
         permission_type: PermissionType::Allow,
     });
-    assert!(admin.create_acls(&acls).await.unwrap().values().all(Result::is_ok));
-    let rights = async || admin.authorized_operations_on_names(&[topic.to_owned()]).await.unwrap()[topic];
+    assert!(admin.create_acls(&acls).await.expect("the node answers").values().all(Result::is_ok));
+    let rights = async || {
+        admin.authorized_operations_on_names(&[topic.to_owned()]).await.expect("the node answers")[topic]
+    };
     awaited("the ACLs", async { while rights().await >> AclOperation::DescribeConfigs.code() & 1 == 1 {} })
         .await;
 }

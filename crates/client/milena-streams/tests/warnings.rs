@@ -29,7 +29,7 @@ impl Log {
     }
 
     fn count(&self, message: &str, subject: &str) -> usize {
-        let text = TEXT.lock().unwrap();
+        let text = TEXT.lock().expect("no writer has panicked");
         String::from_utf8_lossy(&text)
             .lines()
             .filter(|it| it.contains(message) && it.contains(subject))
@@ -39,7 +39,7 @@ impl Log {
 
 impl Write for Log {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        TEXT.lock().unwrap().write(bytes)
+        TEXT.lock().expect("no writer has panicked").write(bytes)
     }
 
     fn flush(&mut self) -> std::io::Result<()> {
