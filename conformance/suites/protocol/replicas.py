@@ -13,7 +13,8 @@ from suites.protocol import wire
 INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
 
 # The high watermark moves at once: answers do not depend on how long a sync takes.
-SETTINGS = {"milena.replica.durability": "page-cache"}
+# The records have a fixed time in the past, so retention would delete them during a slow run.
+SETTINGS = {"milena.replica.durability": "page-cache", "log.retention.ms": -1}
 
 
 def run(world):
