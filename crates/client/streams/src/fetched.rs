@@ -18,7 +18,7 @@ const PORTION_BYTES: usize = 4 << 20;
 /// An empty header has two bytes in a batch, and many more in memory.
 const HEADERS_MAX: usize = (256 << 20) / size_of::<Header>();
 
-/// A record with its offset, or what stands in the place of records.
+/// A record with its offset, or a range of records that cannot be unpacked.
 type Item<'a> = Result<(Offset, RawRecord<'a>), Box<Unreadable>>;
 
 pub(crate) struct Fetched {
