@@ -86,6 +86,8 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("The stores that milena restore may read besides the broker's own, such as s3://bucket/prefix or file:///mnt/tier. The broker reads them with the endpoint, credentials and encryption keys of its own store."),
     implemented("milena.schema.validation.topic", Text, Some("_schemas"), Any)
         .meaning("The topic of the schema registry (its kafkastore.topic), in which the broker looks up ids for topics with confluent.key.schema.validation or confluent.value.schema.validation."),
+    implemented("milena.tiering.disk.reserve.bytes", Long, Some("10737418240"), AtLeast(0)).with(&[Dynamic])
+        .meaning("The space that stays free on a disk when a topic is recalled from remote storage, or when a diskless topic replicates whole batches. At most 15 % of the disk are kept free."),
     implemented("milena.tiering.price.disk", Double, Some("0.08"), PRICE).with(&[Dynamic])
         .meaning("What a GiB of a broker's disk costs a month. The default is that of gp3 in us-east-1, in US dollars."),
     implemented("milena.tiering.price.download", Double, Some("0"), PRICE).with(&[Dynamic])

@@ -40,6 +40,8 @@ pub struct TieringConfig {
     pub custom_metadata_bytes_max: usize,
     /// `follower.fetch.last.tiered.offset.enable` (KIP-1023).
     pub follows_from_tiers_end: bool,
+    /// `milena.tiering.disk.reserve.bytes`.
+    pub disk_reserve_bytes: u64,
     /// `milena.diskless.linger.ms`.
     pub diskless_linger: Duration,
     /// `milena.diskless.fallback.enable`.
@@ -113,6 +115,7 @@ pub(crate) fn tiering(
         cache_bytes: number("remote.log.index.file.cache.total.size.bytes"),
         custom_metadata_bytes_max: count("remote.log.metadata.custom.metadata.max.bytes") as usize,
         follows_from_tiers_end: values.boolean("follower.fetch.last.tiered.offset.enable"),
+        disk_reserve_bytes: number("milena.tiering.disk.reserve.bytes"),
         diskless_linger: Duration::from_millis(count("milena.diskless.linger.ms").into()),
         diskless_fallback: values.boolean("milena.diskless.fallback.enable"),
         catalog_interval: values

@@ -55,11 +55,10 @@ impl Diskless {
         let bytes = pointer.map_or(batch.len(), |pointer| pointer.bytes as usize);
         // A leadership is applied before its metadata count as applied.
         let oldest = diskless::oldest_accepted(&self.metadata().committed().borrow());
+        let is_full = || !has_room(partition.log(), 0, self.tier.config().disk_reserve_bytes);
         let checked = match pointer {
             Some(pointer) if pointer.object.generation < oldest => Err(AppendError::PointerRefused.into()),
-            None if partition.is_diskless() && !has_room(partition.log(), 0) => {
-                Err(PartitionAppendError::NoRoomForFallback)
-            }
+            None if partition.is_diskless() && is_full() => Err(PartitionAppendError::NoRoomForFallback),
             _ => partition.check_relayed(batch, acks, self.ports.clock.now_ms()),
         };
         let mut appends = Appends::default();

@@ -57,7 +57,9 @@ pub enum PartitionAppendError {
     #[error(transparent)]
     Flush(#[from] LogError),
     /// The batch of a diskless topic is not in remote storage, and the disk has too little room for whole batches.
-    #[error("remote storage takes no objects, and the leader's disk is nearly full")]
+    #[error(
+        "remote storage takes no objects, and the leader's disk is nearly full (milena.tiering.disk.reserve.bytes)"
+    )]
     NoRoomForFallback,
     /// The records could never be saved, because the cluster no longer owns its objects in remote storage.
     #[error("{0}")]

@@ -49,10 +49,10 @@ pub(super) fn update_tiered_end(partition: &Partition, shard: &Shard, now_ms: i6
     }
 }
 
-/// Whether the disk of a log can take `bytes` that need not be there. 15 % of the disk stay free, but at most 10 GiB.
-pub(crate) fn has_room(log: &Log, bytes: u64) -> bool {
+/// Whether the disk of a log can take `bytes` that need not be there. 15 % of the disk stay free, but at most `reserve_bytes`.
+pub(crate) fn has_room(log: &Log, bytes: u64, reserve_bytes: u64) -> bool {
     log.space()
-        .is_none_or(|space| space.usable >= bytes + (space.total / 100 * FREE_PERCENT_MIN).min(10 << 30))
+        .is_none_or(|space| space.usable >= bytes + (space.total / 100 * FREE_PERCENT_MIN).min(reserve_bytes))
 }
 
 /// The segments that cleanings of this leader and of earlier ones have begun, and not finished.

@@ -52,10 +52,12 @@ impl TieredStorage {
         let (from, span @ Span { segment, end }) = &source;
         let (log, offsets, bytes, now_ms) =
             (partition.log().clone(), *from..*end, segment.bytes, self.ports.clock.now_ms());
-        let begin = move || match has_room(&log, bytes) {
+        let reserve_bytes = self.config().disk_reserve_bytes;
+        let begin = move || match has_room(&log, bytes, reserve_bytes) {
             true => Ok(RecalledSegment::begin(log, offsets, now_ms)?),
             false => Err(TierError::Disk(format!(
-                "the next segment has {bytes} bytes, and the disk is nearly full"
+                "the next segment has {bytes} bytes, and the disk is nearly full: add space, or lower \
+                 milena.tiering.disk.reserve.bytes"
             ))),
         };
         let recalled = self.ports.blocking.run(begin).await?;

@@ -41,6 +41,8 @@ impl Place {
             "rlmm.config.remote.log.metadata.topic.num.partitions=1",
             "remote.log.manager.task.interval.ms=100",
             "milena.replicate.on.growth=false",
+            // The disk of the developer may be nearly full.
+            "milena.tiering.disk.reserve.bytes=0",
             "milena.http.listener=127.0.0.1:0",
         ];
         let mut command = milena();
