@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
-use crate::commands::node::{Node, Told, milena, run, signal};
+use crate::commands::node::{Node, Told, milena, piped, run, signal};
 use crate::commands::ports;
 
 /// The program by the name of a command, with the other words of the line.
@@ -47,7 +47,7 @@ fn a_command_is_called_by_a_link_by_its_short_name_and_by_its_class() {
         ("JMX_PORT", "1"),
         ("KAFKA_LOG4J_OPTS", "-Dlog4j.configuration=none"),
     ];
-    let Told { out, err, .. } = run(Command::new(links.join("kafka-topics.sh")).args(create).envs(variables));
+    let Told { out, err, .. } = run(piped(links.join("kafka-topics.sh")).args(create).envs(variables));
     assert_eq!((out.as_str(), err.as_str()), ("Created topic orders.\n", ""));
     assert_eq!(done(&node, "milena kafka topics --bootstrap-server BROKER --list"), "orders\n");
     let by_class = "kafka-run-class.sh -name tool kafka.tools.GetOffsetShell --broker-list BROKER --topic orders --time -1";

@@ -1,8 +1,6 @@
 //! `milena connect` and Kafka's scripts for workers become the program `milena-connect`. Here, that program is `echo`.
 
-use std::process::Command;
-
-use crate::commands::node::run;
+use crate::commands::node::{piped, run};
 
 #[test]
 fn the_worker_is_found_beside_the_program_or_in_the_path_and_gets_the_arguments() {
@@ -10,7 +8,7 @@ fn the_worker_is_found_beside_the_program_or_in_the_path_and_gets_the_arguments(
     let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let (program, other) = (folder.path().join("milena"), tempfile::tempdir().unwrap());
     std::fs::hard_link(env!("CARGO_BIN_EXE_milena"), &program).unwrap();
-    let ask = |line: &str| run(Command::new(&program).env("PATH", other.path()).args(line.split(' ')));
+    let ask = |line: &str| run(piped(&program).env("PATH", other.path()).args(line.split(' ')));
     assert!(ask("connect").err.contains("cargo build"));
     assert!(ask("kafka connect-distributed -daemon w").err.contains("cargo build"));
     for place in [&other, &folder].map(|it| it.path().join("milena-connect")) {

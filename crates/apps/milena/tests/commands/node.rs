@@ -1,10 +1,16 @@
 //! A node of the binary, and commands for it.
 
+use std::ffi::OsStr;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
+
+/// Some commands wait for the cluster without end. Such a test has to fail, and not hold up all others.
+const COMMAND_TIME_MAX: Duration = Duration::from_secs(300);
 
 /// A node that ends with the test. Its data is removed.
 pub(crate) struct Node {
@@ -30,7 +36,7 @@ pub(crate) struct Told {
 
 /// The binary without the variables of the developer's shell.
 pub(crate) fn milena() -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_milena"));
+    let mut command = piped(env!("CARGO_BIN_EXE_milena"));
     for (name, _) in std::env::vars_os() {
         let is_ours = |name: &str| {
             name.starts_with("KAFKA_")
@@ -42,25 +48,39 @@ pub(crate) fn milena() -> Command {
         }
     }
     command.env("XDG_CONFIG_HOME", "/nonexistent");
+    command
+}
+
+/// A program without input, whose outputs the test reads.
+pub(crate) fn piped(program: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(program);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     command
 }
 
-/// Runs a command to its end.
+/// Runs a command of [`milena`] or [`piped`] to its end.
 pub(crate) fn run(command: &mut Command) -> Told {
-    told(command.output().expect("the binary runs"))
+    told(command.spawn().expect("the binary runs"))
 }
 
-fn told(output: Output) -> Told {
+fn told(child: Child) -> Told {
+    let (pid, (running, ended)) = (Pid::from_child(&child), channel::<()>());
+    let watch = std::thread::spawn(move || {
+        ended.recv_timeout(COMMAND_TIME_MAX) == Err(RecvTimeoutError::Timeout)
+            && kill_process(pid, Signal::KILL).is_ok()
+    });
+    let output = child.wait_with_output().expect("it is ours");
+    drop(running);
     let text = |bytes| String::from_utf8(bytes).expect("text");
-    Told { code: output.status.code(), out: text(output.stdout), err: text(output.stderr) }
+    let told = Told { code: output.status.code(), out: text(output.stdout), err: text(output.stderr) };
+    assert!(!watch.join().expect("it only waits"), "the command does not end: {told:?}");
+    told
 }
 
 /// Sends a signal to a process that this one started.
 pub(crate) fn signal(child: &Child, signal: Signal) {
-    let pid = i32::try_from(child.id()).ok().and_then(Pid::from_raw).expect("a process has an id");
     // It may have ended, which the test will notice.
-    let _ = kill_process(pid, signal);
+    let _ = kill_process(Pid::from_child(child), signal);
 }
 
 impl Node {
@@ -108,7 +128,7 @@ impl Node {
         let mut child = command.stdout(Stdio::null()).spawn().expect("the binary runs");
         // The log is read to its end: a full pipe would block the node.
         let stderr = BufReader::new(child.stderr.take().expect("it is piped"));
-        let (announced, address) = std::sync::mpsc::channel();
+        let (announced, address) = channel();
         std::thread::spawn(move || {
             let (mut bootstrap, mut console, mut metrics) = (String::new(), None, None);
             let mut log = String::new();
@@ -185,7 +205,7 @@ impl Node {
     pub(crate) fn ask_with_input(&self, words: &[&str], input: &[u8]) -> Told {
         let mut child = self.command(words).stdin(Stdio::piped()).spawn().expect("the binary runs");
         child.stdin.take().expect("it is piped").write_all(input).expect("it reads");
-        told(child.wait_with_output().expect("it ends"))
+        told(child)
     }
 
     /// Runs a command that succeeds, and returns its output.

@@ -1,12 +1,12 @@
 //! Dry runs predict missing rights and refused cancellations, and commands say what they could not see or do.
 
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
 use serde_json::json;
 use tokio::time::Instant;
 
-use crate::commands::node::{Node, Told, run};
+use crate::commands::node::{Node, Told, piped, run};
 use crate::commands::queues::worker::{REJECT, Worker};
 use crate::polling::pause;
 
@@ -246,7 +246,7 @@ fn many_files_are_checked_and_sent_in_order_with_one_descriptor_each() {
     names.iter().for_each(|name| write(name, &line(name)));
     write("torn", "{");
     let produce = |last: &[&str]| {
-        let mut shell = Command::new("/bin/sh");
+        let mut shell = piped("/bin/sh");
         shell.env_clear().env("XDG_CONFIG_HOME", "/nonexistent").current_dir(node.directory());
         shell.args(["-c", "ulimit -n 300; exec \"$0\" \"$@\"", env!("CARGO_BIN_EXE_milena")]);
         run(shell.args(["produce", "t", "--json", "-b", &node.bootstrap]).args(&names).args(last))

@@ -1,9 +1,8 @@
 //! `milena completions` and `milena man`.
 
 use std::path::Path;
-use std::process::Command;
 
-use crate::commands::node::{Node, milena, run};
+use crate::commands::node::{Node, milena, piped, run};
 use crate::commands::ports;
 
 /// The completions of bash for the last of these words.
@@ -84,7 +83,7 @@ fn bash_completes_behind_an_address() {
     let (host, port) = node.bootstrap.rsplit_once(':').expect("host:port");
     let binaries = Path::new(env!("CARGO_BIN_EXE_milena")).parent().expect("a directory");
     let path = format!("{}:{}", binaries.display(), std::env::var("PATH").unwrap_or_default());
-    let told = run(Command::new("bash").args(["-c", SCRIPT, "bash", host, port]).env("PATH", path));
+    let told = run(piped("bash").args(["-c", SCRIPT, "bash", host, port]).env("PATH", path));
     assert_eq!(told.out, "orders\n0 1\norders:0 orders:1\norders-1=\n", "{}", told.err);
 }
 

@@ -5,6 +5,7 @@ use std::io::{Read, Write};
 use std::os::unix::process::ExitStatusExt;
 use std::process::{Child, Command, Stdio};
 
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{Mode, OFlags, open};
 use rustix::process::Signal;
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
@@ -41,6 +42,9 @@ impl Terminal {
     pub(super) fn until(&mut self, text: &str) -> String {
         let (mut seen, mut bytes) = (String::new(), [0; 4096]);
         while !seen.contains(text) {
+            let patience = Timespec { tv_sec: 300, tv_nsec: 0 };
+            let ready = poll(&mut [PollFd::new(&self.person, PollFlags::IN)], Some(&patience));
+            assert_ne!(ready, Ok(0), "no {text:?} in {seen:?}");
             let count = self.person.read(&mut bytes).expect("somebody draws");
             seen.push_str(&String::from_utf8_lossy(&bytes[..count]));
         }
