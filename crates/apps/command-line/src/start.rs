@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::ValueEnum;
-use config::ConfigWarning;
+use config::{ConfigWarning, TakenId};
 use node::NodeError;
 use terminal::failure::{Failure, with_help};
 use terminal::log_format::LogFormat;
@@ -48,17 +48,18 @@ fn start_in(format: LogFormat, arguments: &StartArguments) -> Result<(), Failure
         "info",
     )?);
     let Some(address) = &arguments.join else {
-        return serve(format, arguments, log, None, &mut None)?.map_err(|it| failure(&it));
+        return serve(format, arguments, log, TakenId::Await, &mut None)?.map_err(|it| failure(&it));
     };
-    let timeout = join::join(address, arguments)?;
+    let newcomer = join::join(address, arguments)?;
+    let taken_id = if newcomer.is_some() { TakenId::GiveUp } else { TakenId::Await };
     // They outlast each attempt, so that a signal between two attempts is not lost.
     let mut signals = None;
     loop {
-        match serve(format, arguments, log.clone(), timeout, &mut signals)? {
-            Err(error) if timeout.is_some() && error.is_id_taken() => {
-                join::take_another_id(address, arguments)?
+        match (serve(format, arguments, log.clone(), taken_id, &mut signals)?, &newcomer) {
+            (Err(error), Some(newcomer)) if error.is_id_taken() => {
+                newcomer.take_another_id(address, arguments)?
             }
-            ended => return ended.map_err(|error| failure(&error)),
+            (ended, _) => return ended.map_err(|error| failure(&error)),
         }
     }
 }
@@ -73,12 +74,12 @@ fn log_format(arguments: &StartArguments) -> Result<LogFormat, Failure> {
     Ok(LogFormat::told(&arguments.log)?.or_else(written).unwrap_or_default())
 }
 
-/// Runs the node until it ends. `registration_timeout` overrides how long it waits for an id that another broker has.
+/// Runs the node until it ends.
 fn serve(
     format: LogFormat,
     arguments: &StartArguments,
     log: Arc<LogFilter>,
-    registration_timeout: Option<Duration>,
+    taken_id: TakenId,
     signals: &mut Option<StopSignals>,
 ) -> Result<Result<(), NodeError>, Failure> {
     let NodeSettings { mut config, options, warnings } = settings::resolve(arguments, std::env::vars_os())
@@ -87,10 +88,7 @@ fn serve(
     open_listeners::warn(&config);
     let console = NodeConsole::prepare(&config, arguments.console)?;
     let mut services = NodeServices::prepare(&config, arguments)?;
-    if let Some(timeout) = registration_timeout {
-        let timeout_ms = i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
-        config.lifecycle.initial_broker_registration_timeout_ms = timeout_ms;
-    }
+    config.lifecycle.taken_id = taken_id;
     if let Some(path) = &options.ready_file {
         ready_file::clear(path)
             .map_err(|source| failure(&NodeError::ReadyFile { path: path.clone(), source }))?;
@@ -103,7 +101,7 @@ fn serve(
     let ended = runtime.block_on(run::run(config, options, console, &mut services, signals, format, log));
     match &ended {
         // The next attempt needs the directory and the port.
-        Err(error) if registration_timeout.is_some() && error.is_id_taken() => {
+        Err(error) if taken_id == TakenId::GiveUp && error.is_id_taken() => {
             runtime.shutdown_timeout(RELEASE);
         }
         // What had to be done is done. What is left, such as the look-up of a name, would only hold the process up.

@@ -80,7 +80,7 @@ pub use login_config::{GROUPS_CERTIFICATE_FIELD, GROUPS_CLAIM, TokenTimes};
 pub use monitoring_config::{HttpListener, MetricNames, MonitoringConfig};
 pub use node_config::{
     ClientQuotaConfig, ConnectionConfig, GroupCoordinatorConfig, LifecycleConfig, LogCleanerConfig,
-    LogConfig, MetadataLogConfig, NodeConfig, ProducerConfig, RequestConfig, TopicCreationConfig,
+    LogConfig, MetadataLogConfig, NodeConfig, ProducerConfig, RequestConfig, TakenId, TopicCreationConfig,
 };
 pub use node_error::{ConfigError, ConfigWarning};
 pub use node_groups::ConsumerGroupsConfig;

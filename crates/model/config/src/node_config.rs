@@ -219,6 +219,17 @@ pub struct LifecycleConfig {
     pub controlled_shutdown_enable: bool,
     /// How long the first registration may take.
     pub initial_broker_registration_timeout_ms: i32,
+    /// No key sets this: only a broker that joins may take another id.
+    pub taken_id: TakenId,
+}
+
+/// What a broker does if the controller still has a session with its id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TakenId {
+    /// It waits for the end of that session, which may be that of its own earlier process.
+    Await,
+    /// It gives up at once.
+    GiveUp,
 }
 
 /// How the use of client quotas is measured.
@@ -614,6 +625,7 @@ fn lifecycle(values: &NodeValues) -> LifecycleConfig {
         broker_session_timeout_ms: values.int("broker.session.timeout.ms"),
         controlled_shutdown_enable: values.boolean("controlled.shutdown.enable"),
         initial_broker_registration_timeout_ms: values.int("initial.broker.registration.timeout.ms"),
+        taken_id: TakenId::Await,
     }
 }
 

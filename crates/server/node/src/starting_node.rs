@@ -109,7 +109,7 @@ impl StartingNode {
         let previous_epoch = previous_epoch(&image, config.node_id, &log_dirs);
         let new = registration(&config, &environment, &cluster_id, (&log_dirs, previous_epoch), listeners);
         let timeout = millis(config.lifecycle.initial_broker_registration_timeout_ms.into());
-        let epoch = match lifecycle::register(&channel, &new, timeout).await {
+        let epoch = match lifecycle::register(&channel, &new, timeout, config.lifecycle.taken_id).await {
             Ok(epoch) => epoch,
             Err(error) => return Err(why_not_registered(error, &mut metadata).await),
         };

@@ -53,12 +53,13 @@ const OWN_SETTINGS: &str = "write the settings of the broker into a file: milena
 const FIRST_ANSWER: Duration = Duration::from_secs(15);
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// How long a broker that has just joined waits for its id: who has it meanwhile has joined at the same time, and keeps it.
-const REGISTRATION_TIMEOUT: Duration = Duration::ZERO;
+/// A broker that has just joined, and may as well have another id. Who has its id meanwhile has joined at the same time, and keeps it.
+pub(crate) struct Newcomer {
+    port: u16,
+}
 
-/// Makes the data directory that of a new broker, unless an earlier start has done so. Returns how long the broker may wait for
-/// its id, where it may as well have another one ([`take_another_id`]).
-pub(crate) fn join(address: &str, arguments: &StartArguments) -> Result<Option<Duration>, Failure> {
+/// Makes the data directory that of a new broker, unless an earlier start has done so. Returns `None` if the broker has to keep its id.
+pub(crate) fn join(address: &str, arguments: &StartArguments) -> Result<Option<Newcomer>, Failure> {
     let directory = data_directory(arguments)?;
     if place::look(&Disk::Real, &directory)? == Place::Joined {
         return Ok(None);
@@ -67,8 +68,10 @@ pub(crate) fn join(address: &str, arguments: &StartArguments) -> Result<Option<D
     let (facts, node_id) = choose_id(address, arguments)?;
     std::fs::create_dir_all(&directory).map_err(|error| failed(&error))?;
     let mut locked = [DataDirectory::lock(Disk::Real, &directory).map_err(|error| failed(&error))?];
+    let port = arguments.port.or(settings_file::plaintext_port(&overrides(arguments)?));
+    let port = port.unwrap_or_else(|| claim::free_port(facts.own_address));
     // Before the directory is somebody's: one without settings could not be started again.
-    write_settings(&directory, arguments, &facts, node_id)?;
+    write_settings(&directory, arguments, &facts, node_id, port)?;
     let cluster_id = facts.cluster_id;
     let options = FormatOptions {
         cluster_id: cluster_id.clone(),
@@ -80,23 +83,27 @@ pub(crate) fn join(address: &str, arguments: &StartArguments) -> Result<Option<D
     format_fresh(&Disk::Real, &mut locked, &options, &entropy, Clock::System.now_ms())
         .map_err(|error| failed(&error))?;
     tracing::info!(node = node_id.0, cluster_id, directory = %directory.display(), "joins the cluster");
-    Ok(arguments.replace.is_none().then_some(REGISTRATION_TIMEOUT))
+    Ok(arguments.replace.is_none().then_some(Newcomer { port }))
 }
 
-/// Gives the broker that has just joined the next free id: another one, which joined at the same time, has registered with the
-/// first.
-pub(crate) fn take_another_id(address: &str, arguments: &StartArguments) -> Result<(), Failure> {
-    let directory = data_directory(arguments)?;
-    let failed = |error: &dyn Display| refused_directory(&directory, error);
-    let (facts, node_id) = choose_id(address, arguments)?;
-    write_settings(&directory, arguments, &facts, node_id)?;
-    let meta = MetaProperties::read(&Disk::Real, &directory).map_err(|error| failed(&error))?;
-    let meta = meta.ok_or_else(|| failed(&"it has no meta.properties any more"))?;
-    MetaProperties { node_id, synced_epoch: None, ..meta }
-        .write(&Disk::Real, &directory)
-        .map_err(|error| failed(&error))?;
-    tracing::info!(node = node_id.0, "another broker has joined with the same id: this one takes the next");
-    Ok(())
+impl Newcomer {
+    /// Gives the broker the next free id.
+    pub(crate) fn take_another_id(&self, address: &str, arguments: &StartArguments) -> Result<(), Failure> {
+        let directory = data_directory(arguments)?;
+        let failed = |error: &dyn Display| refused_directory(&directory, error);
+        let (facts, node_id) = choose_id(address, arguments)?;
+        write_settings(&directory, arguments, &facts, node_id, self.port)?;
+        let meta = MetaProperties::read(&Disk::Real, &directory).map_err(|error| failed(&error))?;
+        let meta = meta.ok_or_else(|| failed(&"it has no meta.properties any more"))?;
+        MetaProperties { node_id, synced_epoch: None, ..meta }
+            .write(&Disk::Real, &directory)
+            .map_err(|error| failed(&error))?;
+        tracing::info!(
+            node = node_id.0,
+            "another broker has joined with the same id: this one takes the next"
+        );
+        Ok(())
+    }
 }
 
 /// Asks the cluster, and chooses an id that nobody has.
@@ -107,7 +114,7 @@ fn choose_id(address: &str, arguments: &StartArguments) -> Result<(ClusterFacts,
     let mut facts = connection::block_on(&runtime, ask_patiently(address, arguments.replace, &overrides))?;
     loop {
         let node_id = facts.id_for(overrides.get("node.id"), arguments.replace)?;
-        if arguments.replace.is_some() || claim::claim(&facts, node_id) {
+        if arguments.replace.is_some() || claim::id(&facts, node_id) {
             return Ok((facts, node_id));
         }
         facts.other_ids.insert(node_id);
@@ -140,9 +147,9 @@ fn write_settings(
     arguments: &StartArguments,
     facts: &ClusterFacts,
     node_id: NodeId,
+    port: u16,
 ) -> Result<(), Failure> {
     let overrides = overrides(arguments)?;
-    let port = arguments.port.or_else(|| settings_file::plaintext_port(&overrides));
     let broker = NewBroker {
         node_id,
         directory,

@@ -1,6 +1,6 @@
 //! `server.properties` in the data directory of a broker that has joined, for every later start.
 
-use std::net::{IpAddr, TcpListener};
+use std::net::IpAddr;
 use std::path::Path;
 
 use client::admin::NodeDescription;
@@ -11,9 +11,6 @@ use types::NodeId;
 use super::cluster_facts::ClusterFacts;
 use super::peer_settings;
 use crate::joined_directory::{FIRST_LINE, SETTINGS_FILE};
-
-/// The first port for brokers. Of the ports after it, every second one is left for controllers.
-const PORTS: std::ops::Range<u16> = 9092..9292;
 
 /// A broker that joins.
 pub(super) struct NewBroker<'a> {
@@ -33,15 +30,9 @@ pub(super) struct NewListener {
     advertised: String,
 }
 
-/// A listener at `port`, or at the first port from 9092 that is free. If the whole cluster is on this machine, the listener
-/// accepts connections from this machine only.
-pub(super) fn listener(own_address: IpAddr, port: Option<u16>) -> NewListener {
+/// A listener at `port`. If the whole cluster is on this machine, the listener accepts connections from this machine only.
+pub(super) fn listener(own_address: IpAddr, port: u16) -> NewListener {
     let host = if own_address.is_loopback() { "localhost" } else { "" };
-    let is_free = |port: &u16| match own_address.is_loopback() {
-        true => TcpListener::bind((own_address, *port)).is_ok(),
-        false => TcpListener::bind(("0.0.0.0", *port)).is_ok(),
-    };
-    let port = port.unwrap_or_else(|| PORTS.step_by(2).find(is_free).unwrap_or(PORTS.start));
     let advertised = HostPort { host: own_address.to_string(), port };
     NewListener {
         bound: format!("PLAINTEXT://{host}:{port}"),
@@ -166,7 +157,7 @@ mod tests {
         let broker = NewBroker {
             node_id: facts.id_for(None, None).expect("one is free"),
             directory: Path::new("/date\u{e9}\\d"),
-            listener: listener(facts.own_address, Some(19092)),
+            listener: listener(facts.own_address, 19092),
             port: Some(19092),
             facts: &facts,
             overrides: &set,
@@ -184,7 +175,7 @@ mod tests {
             let broker = NewBroker {
                 node_id: NodeId(id),
                 directory: Path::new("/d"),
-                listener: listener(facts.own_address, Some(19092)),
+                listener: listener(facts.own_address, 19092),
                 port: None,
                 facts: &facts,
                 overrides: &overrides,

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use config::TakenId;
 use controller_channel::{ChannelError, ControllerChannel, LocalController};
 use io::disk::SimulatedDisk;
 use io::{Disk, Entropy};
@@ -69,12 +70,12 @@ fn refusing(error: ErrorCode, refused_for: Duration) -> (ControllerChannel, watc
 /// What comes of a registration that is refused for so long.
 async fn check(error: ErrorCode, refused_for: Duration, expect: Result<BrokerEpoch, LifecycleError>) {
     let (controller, _quorum) = refusing(error, refused_for);
-    assert_eq!(register_within(Duration::from_secs(60), &controller).await, expect, "{error}");
+    assert_eq!(register_within_a_minute(&controller, TakenId::Await).await, expect, "{error}");
 }
 
-async fn register_within(
-    timeout: Duration,
+async fn register_within_a_minute(
     controller: &ControllerChannel,
+    taken_id: TakenId,
 ) -> Result<BrokerEpoch, LifecycleError> {
     let new = Registration {
         cluster_id: "c".to_owned(),
@@ -86,7 +87,7 @@ async fn register_within(
         directories: vec![Uuid::from_halves(2, 2)],
         previous_epoch: BrokerEpoch(-1),
     };
-    register(controller, &new, timeout).await
+    register(controller, &new, Duration::from_secs(60), taken_id).await
 }
 
 #[tokio::test(start_paused = true)]
@@ -100,7 +101,10 @@ async fn a_broker_waits_for_the_session_of_its_earlier_process() {
 async fn a_joining_broker_does_not_wait_for_a_taken_id() {
     let error = ErrorCode::DuplicateBrokerRegistration;
     let (controller, _quorum) = refusing(error, Duration::from_millis(100));
-    assert_eq!(register_within(Duration::ZERO, &controller).await, Err(LifecycleError::Refused { error }));
+    assert_eq!(
+        register_within_a_minute(&controller, TakenId::GiveUp).await,
+        Err(LifecycleError::Refused { error })
+    );
 }
 
 #[tokio::test(start_paused = true)]
@@ -113,7 +117,7 @@ async fn an_id_counts_as_taken_if_the_controller_falls_silent_late_but_not_if_ea
             sleep(Duration::from_secs(seconds)).await;
             quorum.send_modify(|info| info.leader_id = None);
         };
-        let (result, ()) = tokio::join!(register_within(Duration::from_secs(60), &controller), lose_leader);
+        let (result, ()) = tokio::join!(register_within_a_minute(&controller, TakenId::Await), lose_leader);
         assert_eq!(result, Err(expected), "silent after {seconds} s");
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use config::TakenId;
 use controller_channel::ControllerChannel;
 use metadata::{Endpoint, VersionRange};
 use protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Feature, Listener};
@@ -12,9 +13,6 @@ use super::{LifecycleError, error_of};
 
 /// How long to wait after a temporary refusal.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
-
-/// How long a broker that does not wait for its id waits for a controller.
-const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The description of a broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,8 +36,8 @@ pub struct Registration {
     pub previous_epoch: BrokerEpoch,
 }
 
-/// Registers the broker and returns its epoch. The broker is fenced until [`super::unfence`]. If another process still uses the
-/// id, this waits for it, but no longer than `timeout`. With zero, it waits only for a controller.
+/// Registers the broker and returns its epoch. The broker is fenced until [`super::unfence`]. This waits at most `timeout`
+/// for a controller and, as `taken_id` says, for another process that still uses the id.
 ///
 /// # Errors
 /// See [`LifecycleError`].
@@ -48,10 +46,10 @@ pub async fn register(
     controller: &ControllerChannel,
     new: &Registration,
     timeout: Duration,
+    taken_id: TakenId,
 ) -> Result<BrokerEpoch, LifecycleError> {
     let request = request(new);
-    let waits_for_id = !timeout.is_zero();
-    let deadline = Instant::now() + if waits_for_id { timeout } else { CONTROLLER_TIMEOUT };
+    let deadline = Instant::now() + timeout;
     let mut has_told = false;
     loop {
         let left = deadline.saturating_duration_since(Instant::now());
@@ -66,7 +64,7 @@ pub async fn register(
         let is_in_time = Instant::now() + RETRY_INTERVAL < deadline;
         match error {
             ErrorCode::None => return Ok(BrokerEpoch(response.broker_epoch)),
-            ErrorCode::DuplicateBrokerRegistration if waits_for_id && is_in_time => {
+            ErrorCode::DuplicateBrokerRegistration if taken_id == TakenId::Await && is_in_time => {
                 if !has_told {
                     tracing::warn!(
                         broker = %new.id,

@@ -26,7 +26,7 @@ pub async fn renew(broker: Arc<Broker>, of: Registration) {
     while images.wait_for(|image| lacks_directories(image, identity)).await.is_ok() {
         let online = broker.partitions().log_dirs().online_ids();
         let current = Registration { directories: online, ..of.clone() };
-        match register(broker.controller(), &current, REGISTRATION_TIMEOUT).await {
+        match register(broker.controller(), &current, REGISTRATION_TIMEOUT, config::TakenId::Await).await {
             Ok(_) => {
                 // The next image may be older than the registration.
                 if images.wait_for(|image| !lacks_directories(image, identity)).await.is_err() {
