@@ -63,7 +63,7 @@ async fn a_global_table_gets_all_rows_of_a_large_batch() -> Outcome {
 #[tokio::test]
 async fn a_record_that_is_too_large_to_unpack_follows_the_policy_also_in_a_restore() -> Outcome {
     let fixture = Fixture::new().await?;
-    send_batch(&fixture, &[("a", 0), ("huge", 101)]).await?;
+    send_batch(&fixture, &[("a", 0), ("huge", 101), ("later", 0)]).await?;
     fixture.send("lines", &["b"]).await?;
     let table = |policy, directory| {
         let app = Builder::new("app");
@@ -75,7 +75,7 @@ async fn a_record_that_is_too_large_to_unpack_follows_the_policy_also_in_a_resto
     assert!(error.to_string().contains("offset 1: the offsets 1 to 1 cannot be unpacked"), "{error}");
     for directory in ["one", "empty"] {
         table(OnError::DeadLetter("dead".into()), directory)?.run_to_end().in_time().await?;
-        assert_eq!(fixture.results().await?, "a= b=b");
+        assert_eq!(fixture.results().await?, "a= b=b later=");
         assert_eq!(fixture.read("dead").await?.len(), 1);
     }
     Ok(())

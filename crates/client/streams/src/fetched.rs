@@ -100,9 +100,21 @@ impl Fetched {
         let has_more = open.with_dependent_mut(|_, records| -> Result<bool, RecordError> {
             let mut overhead = 0;
             while self.fields.len() + overhead <= PORTION_BYTES {
-                let Some(record) = records.next()? else { return Ok(false) };
-                if wanted.contains(&record.offset) {
-                    overhead += size_of::<Entry>() + self.add(&record);
+                match records.next() {
+                    Ok(None) => return Ok(false),
+                    Ok(Some(record)) if wanted.contains(&record.offset) => {
+                        overhead += size_of::<Entry>() + self.add(&record);
+                    }
+                    Ok(Some(_)) => {}
+                    Err(error) => {
+                        let reason = error.to_string();
+                        let offset = records.pass_oversized()?.ok_or(error)?;
+                        if wanted.contains(&offset) {
+                            self.packed.start = offset.plus(1);
+                            self.pass_over(offset, offset, reason);
+                            break;
+                        }
+                    }
                 }
             }
             Ok(true)

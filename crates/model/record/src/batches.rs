@@ -176,6 +176,14 @@ impl AnyRecords<'_> {
             Self::Legacy(records) => records.next(),
         }
     }
+
+    /// See [`Records::pass_oversized`]. The messages of magic 0 and 1 cannot be passed.
+    pub fn pass_oversized(&mut self) -> Result<Option<Offset>, RecordError> {
+        match self {
+            Self::Batch(records) => records.pass_oversized(),
+            Self::Legacy(_) => Ok(None),
+        }
+    }
 }
 
 /// The batches of a buffer, sharing its memory.

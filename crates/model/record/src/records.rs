@@ -6,6 +6,7 @@
 use std::io::{BufRead, Read};
 
 use bytes::Bytes;
+use types::Offset;
 
 use crate::compression::{Inflater, Wrapping};
 use crate::record::{Base, header_count, parse_record};
@@ -112,13 +113,15 @@ impl<'a> Walk<'a> {
     }
 }
 
-/// Borrows the records one by one. An error ends the iteration.
+/// Borrows the records one by one. An error ends the iteration, unless [`Records::pass_oversized`] goes past its record.
 pub struct Records<'a> {
     walk: Walk<'a>,
     limits: Limits,
     buffer: Vec<u8>,
     /// Bytes of the decompressor's buffer that are currently borrowed.
     lent: usize,
+    /// The length of the record that was just refused as too large for the memory, and whose bytes are still unread.
+    oversized: Option<i32>,
     body_size: usize,
 }
 
@@ -138,6 +141,7 @@ impl<'a> Records<'a> {
             limits,
             buffer: Vec::new(),
             lent: 0,
+            oversized: None,
             body_size: body.len(),
         })
     }
@@ -190,7 +194,18 @@ impl<'a> Records<'a> {
             let there = source.fill_buf().map_err(RecordError::Inflate)?;
             return parse_record(base, &there[..size]).map(Some);
         }
+        self.oversized = i32::try_from(size).ok().filter(|_| size > self.limits.record_bytes_max);
         parse_record(base, take_body(source, &mut self.buffer, size, self.limits)?).map(Some)
+    }
+
+    /// After an error of [`Self::next`] for a record above [`Limits::record_bytes_max`], goes past that record without keeping its bytes,
+    /// and returns its offset. `None` after any other error.
+    ///
+    /// Fails if the record is damaged.
+    pub fn pass_oversized(&mut self) -> Result<Option<Offset>, RecordError> {
+        let Some(size) = self.oversized.take() else { return Ok(None) };
+        let record = Bounded::new(&mut self.walk.source, size)?;
+        Ok(Some(summarize(record, &self.walk.base, 0)?.offset))
     }
 }
 
@@ -314,8 +329,19 @@ fn pass_over<R: BufRead>(
     count: impl FnOnce(usize) -> Result<(), RecordError>,
 ) -> Result<RecordSummary, RecordError> {
     let (declared, length_size) = varint(source)?;
-    let mut record = Bounded::new(source, declared)?;
+    let record = Bounded::new(source, declared)?;
     count(declared as usize)?;
+    summarize(record, base, length_size)
+}
+
+/// Measures a record behind its length field, which has `length_size` bytes.
+#[inline(always)]
+fn summarize<R: BufRead>(
+    mut record: Bounded<'_, R>,
+    base: &Base,
+    length_size: usize,
+) -> Result<RecordSummary, RecordError> {
+    let size = length_size + record.left();
     let _attributes = record.byte()?;
     let timestamp = base.timestamp(record.varlong()?);
     let offset = base.offset(record.varint()?);
@@ -340,6 +366,6 @@ fn pass_over<R: BufRead>(
         key_size: u32::try_from(key_size).ok(),
         value_size: u32::try_from(value_size).ok(),
         headers: headers as u32,
-        size: length_size + declared as usize,
+        size,
     })
 }
