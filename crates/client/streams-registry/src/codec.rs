@@ -90,7 +90,10 @@ impl Shared {
 
     /// A reader's schema must not become the latest version of its input's subject.
     fn topic_of<'a>(&self, place: &Place<'a>) -> &'a str {
-        if matches!(self.choice.source, SchemaSource::Register(_)) { place.own_topic } else { place.topic }
+        place
+            .own_topic
+            .filter(|_| matches!(self.choice.source, SchemaSource::Register(_)))
+            .unwrap_or(place.topic)
     }
 
     /// Warns once if keys have two ids. A codec that takes a version of each subject can serve unrelated keys.

@@ -14,12 +14,6 @@ macro_rules! from_string {
                 Self::new(name)
             }
         }
-
-        impl<$($parameter: $bound),+> From<&String> for $name<$($parameter),+> {
-            fn from(name: &String) -> Self {
-                Self::new(name)
-            }
-        }
     };
 }
 
@@ -28,3 +22,10 @@ from_string!(Store<K: 'static, V: Data>);
 from_string!(Repartition<K: Data, V: Data>);
 from_string!(StreamJoin<V: Data, W: Data>);
 from_string!(ForeignKeyJoin<K: 'static, V: Data, F: 'static, W: Data, R: Data>);
+
+/// The other types convert only one kind of reference, so that released programs can pass them `name.as_ref()`.
+impl<K: Data, V: Data> From<&String> for Topic<K, V> {
+    fn from(name: &String) -> Self {
+        Self::new(name)
+    }
+}

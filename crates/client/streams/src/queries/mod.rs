@@ -49,12 +49,6 @@ impl From<String> for Query {
     }
 }
 
-impl From<&String> for Query {
-    fn from(store: &String) -> Self {
-        store.as_str().into()
-    }
-}
-
 impl From<&str> for Query {
     fn from(store: &str) -> Self {
         Self::of(store)

@@ -139,9 +139,9 @@ impl Part {
 pub struct Place<'a> {
     /// The topic. For a store, it is the changelog.
     pub topic: &'a str,
-    /// The topic for which a codec may register a schema. It is `topic`, except in a store with `source_as_changelog`: that
-    /// topic belongs to its producers, so this is the name that a changelog of the store would have.
-    pub own_topic: &'a str,
+    /// In a store with `source_as_changelog`, the topic for which a codec may register a schema: `topic` belongs to its producers, so
+    /// this is the name that a changelog of the store would have.
+    pub own_topic: Option<&'a str>,
     /// The part of the record.
     pub part: Part,
     /// The headers of the record, which an encoder may change. Stores keep no headers.
@@ -153,7 +153,7 @@ pub struct Place<'a> {
 impl<'a> Place<'a> {
     /// A place in a record of `topic`.
     pub fn new(topic: &'a str, part: Part, headers: &'a mut Headers) -> Self {
-        Self { topic, own_topic: topic, part, headers, is_trial: false }
+        Self { topic, own_topic: None, part, headers, is_trial: false }
     }
 }
 

@@ -66,7 +66,7 @@ pub(crate) struct StoreNode {
     /// The changelog. Codecs get its name even if the store has none.
     pub topic: Destination,
     /// The name of the changelog before `source_as_changelog` replaces it.
-    pub own_topic: TopicName,
+    pub own_topic: Option<TopicName>,
     pub is_cached: bool,
     /// The `TypedStore`, which has the codecs.
     pub typed: Arc<dyn Any + Send + Sync>,

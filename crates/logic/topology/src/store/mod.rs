@@ -207,7 +207,7 @@ impl StoreOptions {
             StoreDescription { name, changelog: is_logged.then_some(changelog), source: None, layout };
         graph.stores.push(StoreNode {
             description,
-            own_topic: topic.topic.clone(),
+            own_topic: None,
             topic,
             is_cached: is_cached.unwrap_or(true),
             typed,

@@ -160,7 +160,7 @@ impl StoreNode {
         call: impl FnOnce(&mut Place<'_>) -> Result<T, CodecError>,
     ) -> Result<T, StateError> {
         call(&mut Place {
-            own_topic: &self.own_topic,
+            own_topic: self.own_topic.as_deref(),
             ..Place::new(&self.topic.topic, part, &mut Headers::default())
         })
         .map_err(|cause| self.codec_error(cause))

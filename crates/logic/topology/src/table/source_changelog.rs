@@ -49,14 +49,16 @@ impl<K: Clone + 'static, V: Item> Table<K, V> {
         let store: Arc<TypedStore<K, V>> =
             graph.stores[id.0].typed.clone().downcast().expect("the store of a table has its types");
         let name = topic.name.clone();
-        let own_topic = graph.stores[id.0].own_topic.clone();
+        let own_topic = graph.stores[id.0].topic.topic.clone();
+        graph.stores[id.0].own_topic = Some(own_topic.clone());
         let rows = SourceRows::new(Arc::new(move |record, partition_time, [key_bytes, bytes]| {
             let unread = |error| (Stage::Decoding, error);
             let unwritten = |error| (Stage::Producing, error);
             let (key, value) = topic.decode(record).map_err(unread)?;
             let time = topic.time_of(&key, &value, record.timestamp, partition_time).map_err(unread)?;
             let headers = &mut Headers::default();
-            let place = &mut Place { own_topic: &own_topic, ..Place::new(&topic.name, Part::Key, headers) };
+            let place =
+                &mut Place { own_topic: Some(&own_topic), ..Place::new(&topic.name, Part::Key, headers) };
             let has_key = store.key.write(&key, key_bytes, place).map_err(unwritten)?;
             place.part = Part::Value;
             let has_value = value
