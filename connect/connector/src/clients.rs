@@ -5,7 +5,7 @@ use std::slice;
 use client::admin::{Admin, Effect, FencedBrokers, NewTopic};
 use client::producer::TransactionError;
 use client::settings::{ClientKind, ConfigKey, SettingError};
-use client::{ClientError, ErrorCode};
+use client::{ClientError, ErrorCause, ErrorCode};
 use connect_model::settings::{Config, Problems, below};
 use security::jaas::{JaasConfig, LoginModule};
 use types::spelling::or_nearest;
@@ -14,6 +14,8 @@ use crate::fault::Fault;
 
 /// The [`Fault::code`] of a batch or a transaction that Kafka has refused for the timestamp of a record.
 pub const INVALID_TIMESTAMP: &str = "INVALID_TIMESTAMP";
+/// The same for a record without a key in a compacted topic.
+pub const KEY_REQUIRED: &str = "KEY_REQUIRED";
 
 /// Settings as `from_settings` of a client takes them.
 pub fn pairs(config: &Config) -> impl Iterator<Item = (&str, &str)> {
@@ -162,7 +164,11 @@ impl From<ClientError> for Fault {
             }
             _ => Some("correct the topic or the settings that the cause names, then restart"),
         };
-        let code = (error.code() == Some(ErrorCode::InvalidTimestamp)).then(|| INVALID_TIMESTAMP.into());
+        let code = match (error.code(), error.known_cause()) {
+            (Some(ErrorCode::InvalidTimestamp), _) => Some(INVALID_TIMESTAMP.into()),
+            (_, Some(ErrorCause::KeyRequired)) => Some(KEY_REQUIRED.into()),
+            _ => None,
+        };
         let topic = match &error {
             Topic {
                 subject,

@@ -1,13 +1,14 @@
 //! What a source has learnt by trial. It outlasts the attempts of the task, because a trial can end one.
 //!
 //! A broker refuses a whole batch for one timestamp. If the topic's settings have not foretold that, the next attempt of a
-//! tolerant source sends each record alone whose timestamp is outside those that the topic has taken.
+//! tolerant source sends each record alone whose timestamp is outside those that the topic has taken. The same holds for a
+//! record without a key, after a compacted topic has refused one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use connect_model::Text;
 use connector::Fault;
-use connector::clients::INVALID_TIMESTAMP;
+use connector::clients::{INVALID_TIMESTAMP, KEY_REQUIRED};
 
 /// Partitions and timestamps come from data.
 const REFUSED_MAX: usize = 10_000;
@@ -18,6 +19,8 @@ pub(super) struct Lessons {
     pub(super) partitions: Refused,
     /// The timestamps that have aborted a transaction.
     pub(super) timestamps: Refused,
+    /// The topics that have refused a record without a key.
+    pub(super) compacted: BTreeSet<Box<str>>,
     /// The topics that the task leaves out, each with its refusal.
     pub(super) topics: BTreeMap<Box<str>, Fault>,
     /// By topic; `None` until a batch is refused.
@@ -37,12 +40,13 @@ struct Taken {
 }
 
 impl Lessons {
-    /// Turns the refusal of a timestamp into a temporary fault. Other faults stay as they are.
+    /// Turns the refusal of a timestamp or of a missing key into a temporary fault. Other faults stay as they are.
     pub(super) fn learn_from(&mut self, fault: Fault) -> Fault {
-        if !fault.has_code(INVALID_TIMESTAMP) {
-            return fault;
+        match &fault.topic {
+            _ if fault.has_code(INVALID_TIMESTAMP) => self.taken = Some(BTreeMap::new()),
+            Some(topic) if fault.has_code(KEY_REQUIRED) && self.compacted.insert(topic.clone()) => {}
+            _ => return fault,
         }
-        self.taken = Some(BTreeMap::new());
         Fault::temporary(format!(
             "{}; the task starts again to skip this record, which is faster with the right DescribeConfigs",
             fault.cause
@@ -59,9 +63,10 @@ impl Lessons {
         }
     }
 
-    /// Whether a record with this timestamp has to be sent alone.
-    pub(super) fn doubts(&self, topic: &str, time_ms: i64, now_ms: impl FnOnce() -> i64) -> bool {
+    /// Whether a record with this timestamp has to be sent alone. One without any gets the time of the worker.
+    pub(super) fn doubts(&self, topic: &str, time_ms: Option<i64>, now_ms: impl FnOnce() -> i64) -> bool {
         let Some(taken) = &self.taken else { return false };
+        let Some(time_ms) = time_ms else { return !taken.contains_key(topic) };
         // -1 stands for no timestamp.
         time_ms != -1
             && taken
@@ -108,7 +113,8 @@ mod tests {
 
     #[test]
     fn records_go_alone_only_after_a_refusal_and_outside_what_was_taken() {
-        let doubts = |lessons: &Lessons| [9, 10, 205, 206].map(|time| lessons.doubts("a", time, || 200));
+        let doubts =
+            |lessons: &Lessons| [9, 10, 205, 206].map(|time| lessons.doubts("a", Some(time), || 200));
         let refusal = Fault::lasting("cause", "remedy");
         let mut lessons = Lessons::default();
         assert!(!lessons.learn_from(refusal.clone()).is_temporary());

@@ -16,6 +16,7 @@ use super::lessons::Refused;
 use super::running::Running;
 
 const METADATA_INTERVAL: Duration = Duration::from_millis(250);
+pub(super) const NO_KEY: &str = "it has no key, and the topic is compacted";
 
 pub(super) struct Refusals<'a> {
     task: Running<'a>,
@@ -118,7 +119,7 @@ impl Limits {
             return Some(format!("its {size_bytes} bytes exceed max.message.bytes of the topic"));
         }
         if self.needs_keys && record.key.is_none() {
-            return Some("it has no key, and the topic is compacted".into());
+            return Some(NO_KEY.into());
         }
         // -1 stands for no timestamp.
         if let Some(time_ms) = record.timestamp.filter(|ms| *ms != -1)

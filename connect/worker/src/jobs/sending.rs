@@ -11,7 +11,7 @@ use connector::clients::{create_missing, is_about_record};
 use io::Clock;
 
 use super::lessons::Lessons;
-use super::refusals::Refusals;
+use super::refusals::{NO_KEY, Refusals};
 use super::running::{Attempts, Running, SKIPPED};
 use crate::conversion::{BadRecord, Conversion, Outgoing, Unconverted};
 use crate::definition::SourceSettings;
@@ -112,10 +112,12 @@ impl<'a> Sender<'a> {
                 self.skip(record.topic, cause)?;
                 continue;
             }
-            if let Some(time_ms) = record.timestamp
-                && self.lessons.doubts(record.topic, time_ms, || Clock::System.now_ms())
-            {
-                Box::pin(self.send_alone(unit, record, time_ms)).await?;
+            if record.key.is_none() && self.lessons.compacted.contains(record.topic) {
+                Box::pin(self.try_without_key(unit, record)).await?;
+                continue;
+            }
+            if self.lessons.doubts(record.topic, record.timestamp, || Clock::System.now_ms()) {
+                Box::pin(self.try_timestamp(unit, record)).await?;
                 continue;
             }
             match (unit.send(record).await, unit) {
@@ -147,37 +149,45 @@ impl<'a> Sender<'a> {
         Ok(())
     }
 
-    /// Sends a record in a batch of its own, so that a refusal is about this record.
-    async fn send_alone(
-        &mut self,
-        unit: &Unit<'_>,
-        record: ProducerRecord<'_>,
-        time_ms: i64,
-    ) -> Result<(), Fault> {
+    async fn try_timestamp(&mut self, unit: &Unit<'_>, record: ProducerRecord<'_>) -> Result<(), Fault> {
+        let time_ms = record.timestamp.unwrap_or_else(|| Clock::System.now_ms());
         let cause = format!("the topic refuses its timestamp {time_ms}");
         if self.lessons.timestamps.contains(record.topic, time_ms) {
             return self.skip(record.topic, cause);
         }
-        flush(unit).await;
-        let delivery = match unit.send(record).await {
-            Ok(delivery) => delivery,
-            Err(error) => return self.unsent(unit, error),
-        };
-        flush(unit).await;
-        let Err(error) = delivery.wait().await else {
-            self.lessons.confirm(record.topic, time_ms, Clock::System.now_ms());
-            return Ok(());
-        };
-        match unit {
-            _ if error.code() != Some(ErrorCode::InvalidTimestamp) => {
-                self.unsent(unit, TransactionError::Abortable(error))
+        match (send_alone(unit, record).await, unit) {
+            (Ok(()), _) => self.lessons.confirm(record.topic, time_ms, Clock::System.now_ms()),
+            (Err(TransactionError::Abortable(error)), _)
+                if error.code() == Some(ErrorCode::InvalidTimestamp) =>
+            {
+                if record.timestamp.is_none() {
+                    let remedy = "correct the clock of the worker or of the brokers, then restart";
+                    return Err(Fault::lasting(format!("the worker's own time is refused: {error}"), remedy));
+                }
+                if let Unit::Transaction(_) = unit {
+                    self.lessons.timestamps.insert(record.topic, time_ms);
+                    return Err(error.into());
+                }
+                self.skip(record.topic, cause)?;
             }
-            Unit::Plain(_) => self.skip(record.topic, cause),
-            Unit::Transaction(_) => {
-                self.lessons.timestamps.insert(record.topic, time_ms);
-                Err(error.into())
-            }
+            (Err(error), _) => self.unsent(unit, error)?,
         }
+        Ok(())
+    }
+
+    /// A trial shows when the topic is no longer compacted, but a transaction would not outlive its refusal.
+    async fn try_without_key(&mut self, unit: &Unit<'_>, record: ProducerRecord<'_>) -> Result<(), Fault> {
+        if let Unit::Transaction(_) = unit {
+            return self.skip(record.topic, format!("{NO_KEY}; if it is no longer, restart the task"));
+        }
+        match send_alone(unit, record).await {
+            Ok(()) => _ = self.lessons.compacted.remove(record.topic),
+            Err(TransactionError::Abortable(error)) if error.code() == Some(ErrorCode::InvalidRecord) => {
+                self.skip(record.topic, NO_KEY.into())?;
+            }
+            Err(error) => self.unsent(unit, error)?,
+        }
+        Ok(())
     }
 
     async fn prepare(&mut self, topic: &Text) -> Result<(), Fault> {
@@ -215,6 +225,14 @@ impl<'a> Sender<'a> {
         }
         self.task.tolerate(SKIPPED, &unsendable(error.to_string()), "a record", String::new)
     }
+}
+
+/// Sends a record in a batch of its own, so that a refusal is about this record.
+async fn send_alone(unit: &Unit<'_>, record: ProducerRecord<'_>) -> Result<(), TransactionError> {
+    flush(unit).await;
+    let delivery = unit.send(record).await?;
+    flush(unit).await;
+    delivery.wait().await.map(drop).map_err(TransactionError::Abortable)
 }
 
 async fn flush(unit: &Unit<'_>) {

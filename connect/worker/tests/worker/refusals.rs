@@ -5,7 +5,7 @@ use client::admin::{Admin, Effect};
 use client::producer::{Producer, ProducerRecord};
 use connect_model::Record;
 use connector::Commit;
-use embedded::Milena;
+use embedded::{Api, ErrorCode, Milena};
 
 use crate::cluster::{Cluster, text};
 use crate::patience::awaited;
@@ -62,12 +62,8 @@ async fn a_record_is_skipped_if_its_partition_does_not_come() {
 #[tokio::test]
 async fn a_refused_timestamp_is_skipped_without_the_right_to_describe_the_topic() {
     for support in ["disabled", "enabled"] {
-        let node = Milena::builder()
-            .set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
-            .set("allow.everyone.if.no.acl.found", true);
-        let mut cluster = Cluster::start_with(node).await;
-        cluster.create("recent", &[("message.timestamp.before.max.ms", "86400000")]).await;
-        allow_only_reads_and_writes(&cluster, "recent").await;
+        let mut cluster =
+            with_hidden_settings("recent", ("message.timestamp.before.max.ms", "86400000")).await;
         let worker = Worker::start(&cluster, &[("exactly.once.source.support", support)]).await;
         worker.configure(&[SOURCE, FILTER_AND_SKIP]).await;
 
@@ -94,6 +90,35 @@ async fn a_refused_timestamp_is_skipped_without_the_right_to_describe_the_topic(
         has_all.await;
         assert!(support == "disabled" || values.len() == 3, "{values:?}");
         assert!(worker.dropped("shop").await >= 2);
+    }
+}
+
+#[tokio::test]
+async fn a_task_fails_if_its_own_time_is_refused() {
+    let mut cluster = Cluster::start().await;
+    let worker = Worker::start(&cluster, &[]).await;
+    worker.configure(&[SOURCE, FILTER_AND_SKIP]).await;
+    let _refusal = cluster.refuse(Api::Produce, ErrorCode::InvalidTimestamp);
+    for _ in 0..2 {
+        assert!(!cluster.tasks.sources::<1>().await[0].commit(vec![record("now")], 1).await);
+    }
+    assert!(cluster.failure("shop-0").await.contains("correct the clock"));
+}
+
+#[tokio::test]
+async fn a_record_without_a_key_is_skipped_without_the_right_to_describe_the_topic() {
+    for support in ["disabled", "enabled"] {
+        let mut cluster = with_hidden_settings("table", ("cleanup.policy", "compact")).await;
+        let worker = Worker::start(&cluster, &[("exactly.once.source.support", support)]).await;
+        worker.configure(&[SOURCE, FILTER_AND_SKIP]).await;
+
+        let keyless = Record { topic: "table".into(), ..record("no key") };
+        let good = Record { topic: "table".into(), key: record("key").value, ..record("good") };
+        let records = vec![keyless.clone(), keyless, good];
+        assert!(!cluster.tasks.sources::<1>().await[0].commit(records.clone(), 3).await);
+        assert!(cluster.tasks.sources::<1>().await[0].commit(records, 3).await);
+        assert_eq!(cluster.values("table", 1).await, ["good"]);
+        assert_eq!(worker.dropped("shop").await, 2);
     }
 }
 
@@ -135,7 +160,13 @@ async fn a_record_that_is_too_old_or_too_large_gets_a_dead_letter() {
     assert!(cluster.notice("dropped 1: a bad record, too large").await.contains("offset 3 of orders-0"));
 }
 
-async fn allow_only_reads_and_writes(cluster: &Cluster, topic: &str) {
+/// A cluster whose users may only read and write this topic.
+async fn with_hidden_settings(topic: &str, setting: (&str, &str)) -> Cluster {
+    let node = Milena::builder()
+        .set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+        .set("allow.everyone.if.no.acl.found", true);
+    let cluster = Cluster::start_with(node).await;
+    cluster.create(topic, &[setting]).await;
     let admin = Admin::new(cluster.node.client("test"));
     let acls = [AclOperation::Read, AclOperation::Write].map(|operation| Acl {
         resource_type: ResourceType::Topic,
@@ -152,4 +183,5 @@ async fn allow_only_reads_and_writes(cluster: &Cluster, topic: &str) {
     };
     awaited("the ACLs", async { while rights().await >> AclOperation::DescribeConfigs.code() & 1 == 1 {} })
         .await;
+    cluster
 }

@@ -281,6 +281,8 @@ pub enum ErrorCause<'a> {
     FieldTooLong,
     /// The user lacks this ACL operation, such as `DESCRIBE`.
     MissingOperation(&'a str),
+    /// The batch has a record without a key, and its topic is compacted.
+    KeyRequired,
 }
 
 impl ClientError {
@@ -306,6 +308,9 @@ impl ClientError {
                 Some(ErrorCause::ClosedWithoutTls)
             }
             Self::Malformed { reason, .. } if reason.ends_with(TOO_LONG) => Some(ErrorCause::FieldTooLong),
+            Self::Topic { code: ErrorCode::InvalidRecord, message: Some(message), .. } => {
+                message.to_ascii_lowercase().contains(COMPACTED).then_some(ErrorCause::KeyRequired)
+            }
             Self::Topic { message: Some(message), .. } => {
                 between(message, BEFORE_OPERATION, AFTER_OPERATION).map(ErrorCause::MissingOperation)
             }
@@ -434,6 +439,8 @@ const CLOSED_WITHOUT_TLS: &str =
 const TOO_LONG: &str = "too much for its encoding";
 const BEFORE_OPERATION: &str = "this user does not have the right ";
 const AFTER_OPERATION: &str = " on the ";
+/// The brokers of Kafka and of Milena write this. Their code is the same for records that a schema refuses.
+const COMPACTED: &str = "compacted topic";
 
 fn cause_of_unreachable(reason: &str) -> Option<ErrorCause<'_>> {
     let Some(refusal) = reason.strip_prefix(LOGIN_REFUSED) else {

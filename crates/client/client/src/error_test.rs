@@ -60,6 +60,20 @@ fn errors_of_a_call_keep_their_cause_and_their_retries() {
 }
 
 #[test]
+fn a_missing_key_is_told_from_other_invalid_records() {
+    let cause = |message: String| {
+        let error = ClientError::Topic {
+            subject: "t-0".into(),
+            code: ErrorCode::InvalidRecord,
+            message: Some(message),
+        };
+        error.known_cause() == Some(ErrorCause::KeyRequired)
+    };
+    assert!(cause(record::validate::Rejection::NoKey.to_string()));
+    assert!(!cause("the schema id 7 is not registered".into()));
+}
+
+#[test]
 fn only_an_authorization_error_has_a_missing_operation() {
     for (code, cause) in [
         (ErrorCode::GroupAuthorizationFailed, Some(ErrorCause::MissingOperation("READ or DESCRIBE"))),
