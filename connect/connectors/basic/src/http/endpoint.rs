@@ -5,6 +5,8 @@ use http_service::{KeyNames, Service, basic_login, escaped};
 use web::client::HttpAddress;
 use web::client::header::{self, HeaderMap, HeaderName, HeaderValue};
 
+use super::query_secrets;
+
 pub(super) struct Endpoint {
     pub(super) service: Service,
     /// The path and the query, with placeholders such as `${key}`.
@@ -54,10 +56,16 @@ impl Endpoint {
     /// The path and the query of a link, if it names the host of the service or its path. Behind a proxy, links can have another
     /// scheme and port. Requests keep those of the settings, so that the login goes nowhere else.
     pub(super) fn linked(&self, link: &str) -> Option<String> {
-        match HttpAddress::parse(link) {
+        let path = match HttpAddress::parse(link) {
             Ok(address) => address.host.eq_ignore_ascii_case(&self.host).then_some(address.path),
             Err(_) => (link.split_once('?')?.0 == self.template.split('?').next()?).then(|| link.into()),
-        }
+        };
+        Some(query_secrets::restore(&path?, &self.template))
+    }
+
+    /// A link that can be stored and shown. [`Self::linked`] puts the secrets back.
+    pub(super) fn without_secrets(&self, link: &str) -> String {
+        query_secrets::hide(link, &self.template)
     }
 
     /// The path with values for its placeholders; `None` if a value would lead to another path, or is too long.

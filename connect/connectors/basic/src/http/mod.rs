@@ -24,6 +24,7 @@ mod links;
 mod pages;
 mod paging;
 mod pointer;
+mod query_secrets;
 mod refusals;
 pub(crate) mod sink;
 mod sink_keys;

@@ -109,6 +109,8 @@ impl Pages {
             Paging::Cursor(Some(pointer)) => pointer.text(&body),
             _ => link.map(String::from),
         };
+        let is_link = |cursor: &str| self.follows_links() && self.endpoint.linked(cursor).is_some();
+        let cursor = cursor.map(|it| if is_link(&it) { self.endpoint.without_secrets(&it) } else { it });
         let before = self.position.offset.clone();
         let new = self.position.advance(&self.paging, cursor, items, &self.notices).map_err(misfit)?;
         let has_moved = self.position.offset != before;

@@ -58,6 +58,20 @@ fn a_link_is_followed_only_within_the_service() {
 }
 
 #[test]
+fn a_stored_link_has_no_secret_of_the_url_and_gets_the_next_one() {
+    let with = |query| pages(&format!("url=http://localhost/items?{query} {CURSOR}"));
+    let mut first = with("size=5&api_key=a/b&page_token=0");
+    first.take(&answer(r#"{"next":"http://localhost/items?api_key=a%2Fb&size=5&page_token=7"}"#)).unwrap();
+    assert!(!first.position.offset.contains("a%2Fb"), "{}", first.position.offset);
+    for (query, sent) in
+        [("size=9&api_key=new", "api_key=new&size=5&page_token=7"), ("", "size=5&page_token=7")]
+    {
+        let later = Pages { position: first.position.clone(), ..with(query) };
+        assert_eq!(later.path().unwrap(), format!("/items?{sent}"));
+    }
+}
+
+#[test]
 fn a_cursor_that_looks_like_a_link_stays_a_parameter() {
     for (next, sent) in [("http://localhost/7", "http%3A%2F%2Flocalhost%2F7"), ("/items?7", "%2Fitems%3F7")] {
         let mut pages = pages(CURSOR);

@@ -1,0 +1,38 @@
+//! Keeps a secret in the query of the URL out of stored links. Many services repeat the whole query in their link to the next page, and
+//! that link is an offset, which users can read and which outlasts a change of the secret.
+
+/// Stands for the value in the connector's URL.
+const CONFIGURED: &str = "~configured";
+/// Other parameters stay as they are: with another size of pages, a stored number of a page would skip items.
+const SECRET_WORDS: [&str; 8] = ["auth", "appid", "code", "key", "pass", "secret", "sig", "token"];
+
+/// The link without the secrets of `url`.
+pub(super) fn hide(link: &str, url: &str) -> String {
+    with_values(link, |name, value| {
+        let is_secret = SECRET_WORDS.iter().any(|word| name.to_ascii_lowercase().contains(word));
+        let is_same = |own| form_urlencoded::parse(value.as_bytes()).eq(form_urlencoded::parse(own));
+        Some(if is_secret && value_in(url, name).map(str::as_bytes).is_some_and(is_same) {
+            CONFIGURED
+        } else {
+            value
+        })
+    })
+}
+
+/// The link with the present secrets of `url`. Those that `url` no longer has are left out.
+pub(super) fn restore(link: &str, url: &str) -> String {
+    with_values(link, |name, value| if value == CONFIGURED { value_in(url, name) } else { Some(value) })
+}
+
+fn value_in<'a>(url: &'a str, name: &str) -> Option<&'a str> {
+    url.split_once('?')?.1.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
+}
+
+fn with_values<'a>(link: &'a str, change: impl Fn(&'a str, &'a str) -> Option<&'a str>) -> String {
+    let Some((path, query)) = link.split_once('?') else { return link.into() };
+    let pairs = query.split('&').filter_map(|pair| match pair.split_once('=') {
+        Some((name, value)) => Some(format!("{name}={}", change(name, value)?)),
+        None => Some(pair.into()),
+    });
+    format!("{path}?{}", Vec::from_iter(pairs).join("&"))
+}
