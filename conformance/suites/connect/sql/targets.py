@@ -1,8 +1,11 @@
 """Tables that somebody else has designed: foreign keys, further unique keys, narrow columns, identities, and a pooler."""
 
+import itertools
 from typing import Any
 
+from harness import processes
 from harness.checks import case, equal
+from harness.connect.rest import SECONDS
 from harness.services import pgbouncer
 from suites.connect.sinks.pipe import TOLERANT
 from suites.connect.sql.site import CREATE, EXACT, Database, Site, row, struct
@@ -94,6 +97,20 @@ def digits(site: Site, database: Database) -> None:
                 pipe.restart()
             pipe.deliver()
             equal(amounts(), [1.25, 0, 0.0049], "the amounts")
+
+        with case("a running sink notices a column that is narrowed"):
+            pipe.restart({"auto.evolve": "false"})
+            pipe.deliver(fee(4, 1, 4))
+            database.sql(f"alter table fees {database.pick('alter amount type', 'modify amount', '')} decimal(10, 2)")
+            numbers = itertools.count(5)
+
+            def has_noticed() -> bool:
+                pipe.deliver(fee(next(numbers), 1, 2))
+                return "has lost digits" in str(pipe.rest.statuses(pipe.name))
+
+            processes.wait_until(has_noticed, SECONDS, "the warning")
+            pipe.send(fee(next(numbers), 1, 4))
+            pipe.fails("amount. of fees would round")
 
 
 def money(site: Site, database: Database) -> None:

@@ -77,6 +77,16 @@ impl Capacity {
         }
     }
 
+    /// Whether it rounds a value that `former` kept.
+    pub(super) fn is_coarser_than(self, former: Self) -> bool {
+        match (self, former) {
+            (Self::Any, _) | (Self::Double, Self::Single) | (Self::Fraction(_), Self::Day) => false,
+            (Self::Digits(_, scale), Self::Digits(_, former)) => scale < former,
+            (Self::Fraction(digits), Self::Fraction(former)) => digits < former,
+            _ => self != former,
+        }
+    }
+
     /// Whether a literal of decimals has too many digits before or after the point.
     pub(super) fn is_too_narrow(self, text: &str) -> bool {
         let Self::Digits(whole, scale) = self else { return false };

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use connect_model::Logical;
 use connector::{Fault, Notices};
+use tokio::time::Instant;
 
 use super::amendments::{addition, column_name, creation, new_name};
 use super::capacity::Capacity;
@@ -16,9 +18,15 @@ use super::script::Cell;
 use crate::database::{Error, Session};
 use crate::dialect::Dialect;
 
-/// The columns by their names. A missing table has none.
+/// A column that was narrowed rounds without an error, so a definition is read again after this time.
+const TRUSTED_TIME: Duration = Duration::from_secs(1);
+
 #[derive(Default)]
-pub(super) struct Table(BTreeMap<String, Column>);
+pub(super) struct Table {
+    /// By their names. A missing table has none.
+    columns: BTreeMap<String, Column>,
+    read_at: Option<Instant>,
+}
 
 struct Column {
     quoted: String,
@@ -29,6 +37,13 @@ struct Column {
     can_widen: bool,
     /// It spares each further value the text of the warning.
     has_warned: AtomicBool,
+}
+
+impl Column {
+    /// PostgreSQL refuses a fraction for an integer itself, so that type has no capacity to check.
+    fn kept(&self) -> Capacity {
+        if matches!(self.slot, Slot::Integer) { Capacity::Digits(19, 0) } else { self.capacity }
+    }
 }
 
 /// Why a change has no cells.
@@ -46,17 +61,21 @@ impl Table {
         session: &mut Session,
         change: &Change<'_>,
         rules: &Rules,
+        notices: &Notices,
     ) -> Result<(), Error> {
-        if self.exists() && self.missing(change, rules).next().is_none() {
+        let fits = |table: &Self| table.exists() && table.missing(change, rules).next().is_none();
+        if !fits(self) || self.read_at.is_none_or(|at| at.elapsed() >= TRUSTED_TIME) {
+            self.read(session, &change.table, notices).await?;
+        }
+        if fits(self) {
             return Ok(());
         }
-        self.read(session, &change.table).await?;
         let collation = session.exact_collation().await?;
         while let Some(statement) = self.amendment(change, &collation, rules)? {
-            let (before, outcome) = (self.0.len(), session.transact(&statement).await);
-            self.read(session, &change.table).await?;
+            let (before, outcome) = (self.columns.len(), session.transact(&statement).await);
+            self.read(session, &change.table, notices).await?;
             // An error does not count if another task was faster.
-            if self.0.len() == before {
+            if self.columns.len() == before {
                 outcome?;
                 return Err(Fault::lasting(
                     "a new table or column is not in the catalog",
@@ -64,13 +83,17 @@ impl Table {
                 )
                 .into());
             }
-            tracing::info!(table = change.table.join("."), columns = self.0.len(), "a table has new columns");
+            tracing::info!(
+                table = change.table.join("."),
+                columns = self.columns.len(),
+                "a table has new columns"
+            );
         }
         Ok(())
     }
 
     pub(super) fn exists(&self) -> bool {
-        !self.0.is_empty()
+        !self.columns.is_empty()
     }
 
     /// The members of a change for which [`Self::fit`] has succeeded.
@@ -145,11 +168,11 @@ impl Table {
             outcome => outcome?,
         };
         tracing::info!(table, column, "a column has more digits");
-        self.0.values_mut().filter(|it| it.quoted == column).for_each(|it| it.capacity = Capacity::Any);
+        self.columns.values_mut().filter(|it| it.quoted == column).for_each(|it| it.capacity = Capacity::Any);
         Ok(())
     }
 
-    async fn read(&mut self, session: &mut Session, path: &[String]) -> Result<(), Error> {
+    async fn read(&mut self, session: &mut Session, path: &[String], notices: &Notices) -> Result<(), Error> {
         let dialect = session.dialect;
         let columns = session.columns(path).await?.into_iter().map(|it| {
             let column = Column {
@@ -165,14 +188,25 @@ impl Table {
             };
             (it.name, column)
         });
-        self.0 = columns.collect();
+        let former = std::mem::replace(&mut self.columns, columns.collect());
+        self.read_at = Some(Instant::now());
+        for (name, column @ Column { quoted, .. }) in &self.columns {
+            if former.get(name).is_some_and(|it| column.kept().is_coarser_than(it.kept())) {
+                notices.warn(
+                    &format!("the type of {quoted} in {}", path.join(".")),
+                    "has lost digits, so values that were written up to a second after that change can be rounded, too",
+                );
+            }
+        }
         Ok(())
     }
 
     /// Case counts only between columns that differ in nothing else.
     fn column(&self, member: &Member<'_>, rules: &Rules) -> Option<&Column> {
         let name = column_name(member, rules);
-        self.0.get(name).or_else(|| Some(self.0.iter().find(|(own, _)| own.eq_ignore_ascii_case(name))?.1))
+        self.columns
+            .get(name)
+            .or_else(|| Some(self.columns.iter().find(|(own, _)| own.eq_ignore_ascii_case(name))?.1))
     }
 
     fn missing<'a>(

@@ -150,7 +150,7 @@ impl Transactions {
             self.tables.clear();
         }
         let table = self.tables.entry(change.table.clone()).or_default();
-        table.fit(&mut self.session, &change, &self.rules).await?;
+        table.fit(&mut self.session, &change, &self.rules, &self.notices).await?;
         while table.exists() {
             let (column, type_name) = match table.cells(&change, &self.rules, &self.notices) {
                 Ok(cells) => {

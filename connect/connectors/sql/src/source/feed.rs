@@ -91,6 +91,7 @@ impl Feed {
         if rules.checks_continuity {
             self.check(session, &cursor, outlet).await?;
             self.count_unread(session, &cursor).await?;
+            self.count_missed(session, &cursor).await?;
         }
         let query = match &rules.query {
             // MySQL ignores the order of an inner query.
@@ -188,15 +189,22 @@ impl Feed {
             }
             self.next_census = Instant::now() + CENSUS_INTERVAL;
         }
+        Ok(())
+    }
+
+    /// Counts the rows that were committed too late for the trail.
+    async fn count_missed(&mut self, session: &mut Session, cursor: &Cursor) -> Result<(), Fault> {
+        let (subject, now) = (self.subject(), Instant::now());
         let Lookback { recount, trail, .. } = &mut self.progress.lookback;
-        if let Some(span) = recount.take_due(trail.start())
-            && let Some(query) = cursor.count_between(span.from, span.to)
-        {
-            let missed = session.count(&query).await?.unsigned_abs().saturating_sub(span.sent_rows);
+        for span in recount.take_due(trail.start(), now) {
+            let count = match cursor.count_between(span.from, span.to) {
+                Some(query) => session.count(&query).await?.unsigned_abs(),
+                None => 0,
+            };
             self.notices.dropped(
                 "a row was committed too long after a later row was read",
-                missed,
-                self.subject(),
+                span.counted(count, now),
+                format_args!("{subject}, after {} and up to {}", span.from, span.to),
             );
         }
         Ok(())

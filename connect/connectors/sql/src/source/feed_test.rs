@@ -205,11 +205,12 @@ async fn a_row_that_comes_too_late_is_counted_once() {
         let mut site = Site::new(&format!("{mode} milena.late.commit.ms=0"), "").await;
         let mut feed = site.feed();
         let late = "INSERT INTO t (id, at) VALUES (1, '2019-01-01'), (4, '2021-01-01')";
-        for (statements, ids) in
-            [("", "23"), ("", ""), ("", ""), (late, "4")].into_iter().chain([("", ""); 4])
-        {
+        let idle = [("", ""); 6];
+        for (statements, ids) in [&[("", "23")][..], &idle, &[(late, "4")], &idle].concat() {
             assert_eq!(site.poll(&mut feed, statements).await.unwrap(), ids);
-            feed.progress.lookback.recount.due = tokio::time::Instant::now();
+            tokio::time::pause();
+            tokio::time::advance(std::time::Duration::from_secs(3600)).await;
+            tokio::time::resume();
         }
         assert_eq!(site.notices.dropped_count(), 1, "{mode}");
     }

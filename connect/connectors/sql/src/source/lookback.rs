@@ -46,7 +46,7 @@ impl Lookback {
     pub(super) fn new(patience: Duration, table_count: usize) -> Self {
         Self {
             trail: Trail::default(),
-            recount: Recount::new(Position::default()),
+            recount: Recount::new(),
             due: Instant::now(),
             mark: (Position::default(), Instant::now()),
             patience,
@@ -57,7 +57,7 @@ impl Lookback {
     /// Follows a feed that begins at `end`, goes back there, or repeats the rows there.
     pub(super) fn resume_at(&mut self, end: Position) {
         self.trail.forget_behind(end);
-        self.recount = Recount::new(self.trail.start());
+        self.recount.restart_at(self.trail.start());
         self.mark.0 = self.mark.0.min(end);
     }
 

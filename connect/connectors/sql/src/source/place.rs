@@ -1,10 +1,12 @@
 //! Where a feed is, and its offset. The members of Java's connectors hold the position; they ignore the others.
 
+use std::fmt;
+
 use connect_model::{Map, Value};
 use connector::Fault;
 
 use crate::database::{Row, Shape};
-use crate::times::{Micros, SECOND};
+use crate::times::{Micros, SECOND, moment_text};
 
 const NUMBERS: [&str; 5] = ["incrementing", "timestamp", "timestamp_nanos", "milena_rows", "milena_table"];
 const WITNESS: &str = "milena_last_row";
@@ -43,6 +45,17 @@ impl Position {
     /// Whether both have the same time or, in a mode without times, the same count.
     pub(super) fn ties_with(self, other: Self) -> bool {
         self.time == other.time && (self.time.is_some() || self.count == other.count)
+    }
+}
+
+impl fmt::Display for Position {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.time.map(moment_text), self.count) {
+            (Some(time), Some(count)) => write!(f, "{time} with the number {count}"),
+            (Some(time), None) => f.write_str(&time),
+            (None, Some(count)) => write!(f, "the number {count}"),
+            (None, None) => f.write_str("its start"),
+        }
     }
 }
 

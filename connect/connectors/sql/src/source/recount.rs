@@ -1,5 +1,5 @@
 //! No poll finds a row that is committed before the start of the trail. To tell of such rows, each span that has left the trail is
-//! counted again in the table after a while. Deletes and updates in the span can hide them.
+//! counted again in the table, less and less often. Deletes and updates in the span can hide them.
 
 use std::time::Duration;
 
@@ -7,14 +7,20 @@ use tokio::time::Instant;
 
 use super::place::Position;
 
-/// How long a span takes rows, and how long it then waits for late commits.
+/// How long a span takes rows.
 const SPAN_TIME: Duration = Duration::from_secs(60);
+/// The ages at which a span is counted, in minutes. So a busy table costs seven queries a minute, and has 1,440 spans.
+const AGES: [u32; 7] = [1, 4, 15, 60, 180, 480, 1440];
 
 /// The positions behind `from`, up to and with `to`.
 pub(super) struct Span {
     pub(super) from: Position,
     pub(super) to: Position,
-    pub(super) sent_rows: u64,
+    /// Those that were sent or, after a count, found.
+    rows: u64,
+    ended: Instant,
+    /// `None` after the last count.
+    due: Option<Instant>,
 }
 
 pub(super) struct Recount {
@@ -22,21 +28,58 @@ pub(super) struct Recount {
     /// Those behind `from`.
     pub(super) sent_rows: u64,
     /// The end of the present span.
-    pub(super) due: Instant,
-    waiting: Option<Span>,
+    due: Instant,
+    spans: Vec<Span>,
 }
 
 impl Recount {
-    pub(super) fn new(from: Position) -> Self {
-        Self { from, sent_rows: 0, due: Instant::now() + SPAN_TIME, waiting: None }
+    pub(super) fn new() -> Self {
+        Self { from: Position::default(), sent_rows: 0, due: Instant::now() + SPAN_TIME, spans: Vec::new() }
     }
 
-    /// Ends the present span at `to` if its time is over, and then returns the span before it.
-    pub(super) fn take_due(&mut self, to: Position) -> Option<Span> {
-        if Instant::now() < self.due {
-            return None;
+    /// Begins the present span anew. The rows from `from` on can be sent again, so they are not missed.
+    pub(super) fn restart_at(&mut self, from: Position) {
+        self.spans.retain(|span| span.to < from && !span.to.ties_with(from));
+        self.from = from;
+        self.sent_rows = 0;
+    }
+
+    /// Ends the present span at `to` if its time is over, and then returns the spans that have to be counted.
+    pub(super) fn take_due(&mut self, to: Position, now: Instant) -> Vec<&mut Span> {
+        if now < self.due {
+            return Vec::new();
         }
-        let waiting = (self.from != to).then_some(Span { from: self.from, to, sent_rows: self.sent_rows });
-        std::mem::replace(self, Self { waiting, ..Self::new(to) }).waiting
+        self.due = now + SPAN_TIME;
+        self.spans.retain(|span| span.due.is_some());
+        let (from, rows) = (std::mem::replace(&mut self.from, to), std::mem::take(&mut self.sent_rows));
+        self.spans.extend((from != to).then_some(Span { from, to, rows, ended: now, due: Some(self.due) }));
+        self.spans.iter_mut().filter(|span| span.due <= Some(now)).collect()
+    }
+}
+
+impl Span {
+    /// Takes the number of rows that the table has in it, and returns how many are new.
+    pub(super) fn counted(&mut self, rows: u64, now: Instant) -> u64 {
+        self.due = AGES.iter().map(|age| self.ended + SPAN_TIME * *age).find(|due| *due > now);
+        rows.saturating_sub(std::mem::replace(&mut self.rows, rows))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_row_that_is_hours_late_is_counted_once_also_after_deletes_and_a_span_ends_after_a_day() {
+        let (mut recount, end) = (Recount::new(), Position { time: None, count: Some(9) });
+        let begun = recount.due;
+        recount.sent_rows = 5;
+        let mut counts = Vec::new();
+        for minute in 0..2000 {
+            let (now, rows) = (begun + SPAN_TIME * minute, if minute < 100 { 3 } else { 4 });
+            counts.extend(recount.take_due(end, now).into_iter().map(|it| (minute, it.counted(rows, now))));
+        }
+        assert_eq!(counts, [(1, 0), (4, 0), (15, 0), (60, 0), (180, 1), (480, 0), (1440, 0)]);
+        assert!(recount.spans.is_empty());
     }
 }
