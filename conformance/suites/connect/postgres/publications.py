@@ -55,6 +55,14 @@ def later_tables(stage: Stage) -> None:
     with case("the trigger does nothing without its publication"):
         equal(stage.sql(f"drop publication dbz_publication; begin; create table t (); {identity}; rollback"), ["d"], "identity")
 
+    stage.sql("drop schema milena_connect cascade; create publication dbz_publication for all tables")
+    with case("a publication as 0.1.0 has created it gets the trigger"), stage.following("former"):
+        stage.story("former", 1)
+        equal(stage.sql(f"begin; create table t (); {identity}; rollback"), ["f"], "identity")
+        dumped = "create table t (id int, g int generated always as (id) stored); alter table t add primary key (id)"
+        stage.sql(f"begin; {dumped}; update t set id = 2; rollback")
+    stage.sql("drop publication dbz_publication")
+
 
 def sharing(stage: Stage) -> None:
     settings = filtered("common")

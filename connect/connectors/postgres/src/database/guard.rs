@@ -5,7 +5,6 @@ use connector::{Fault, Notices};
 use postgres_connection::Connection;
 
 /// Creates the trigger in the open transaction, unless it exists. It acts only while a publication meets the `condition`.
-/// Some services allow no event triggers, which gives a warning.
 pub(super) async fn install(
     connection: &mut Connection,
     condition: &str,
@@ -18,8 +17,12 @@ pub(super) async fn install(
     if connection.row(&sql).await? == ["f"] {
         return Ok(());
     }
-    let definition = include_str!("guard.sql").replace(":condition", condition);
-    match connection.execute(&format!("SAVEPOINT guard;\n{definition}")).await {
+    attempt(connection, &include_str!("guard.sql").replace(":condition", condition), notices).await
+}
+
+/// Runs statements that the trigger needs. Standbys and some services refuse them, which gives a warning.
+pub(super) async fn attempt(connection: &mut Connection, sql: &str, notices: &Notices) -> Result<(), Fault> {
+    match connection.execute(&format!("SAVEPOINT guard;\n{sql}")).await {
         Err(fault) if !fault.is_temporary() => {
             let text = format!(
                 "the server will refuse their updates and deletes, for lack of an event trigger: {}",

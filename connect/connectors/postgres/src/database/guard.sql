@@ -13,10 +13,11 @@ BEGIN
         SELECT format('ALTER TABLE %s REPLICA IDENTITY %s', c.oid::regclass, CASE WHEN has_key THEN 'DEFAULT' ELSE 'FULL' END)
         FROM pg_class c, LATERAL (SELECT
             EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate) AS has_key,
-            EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated = 'v') AS has_virtual_column) facts
+            EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND (attgenerated = 'v' OR attgenerated = 's'
+                AND EXISTS (SELECT FROM pg_publication p WHERE :condition AND to_jsonb(p) ->> 'pubgencols' = 'n'))) AS has_unsent_column) facts
         WHERE c.oid = ANY (ARRAY(TABLE family)) AND relkind = 'r' AND relpersistence = 'p'
-            -- No publication sends a virtual column, so FULL blocks its table.
-            AND (relreplident = 'd' AND NOT has_key OR relreplident = 'f' AND has_key AND has_virtual_column)
+            -- From version 18 on, FULL blocks a table with a generated column that the publication does not send.
+            AND (relreplident = 'd' AND NOT has_key OR relreplident = 'f' AND has_key AND has_unsent_column)
             AND EXISTS (SELECT FROM pg_publication WHERE :condition)
     LOOP
         EXECUTE change;

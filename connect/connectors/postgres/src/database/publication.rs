@@ -15,23 +15,29 @@ use crate::settings::{Autocreate, Options};
 const OPERATIONS: [(&str, &str); 4] = [("c", "insert"), ("u", "update"), ("d", "delete"), ("t", "truncate")];
 /// Marks a publication whose operations no administrator has chosen.
 const COMMENT: &str = "milena-connect adds the operations that its connectors need";
+/// Marks a publication that only the event trigger looks after.
+const ADOPTED: &str = "milena-connect keeps its tables writable";
 
 pub(super) struct Publication {
     has_all_tables: bool,
     has_comment: bool,
+    /// It belongs to the connector's user, and has no comment. So are those that 0.1.0 and Debezium have created.
+    is_unmarked_own: bool,
     operations: BTreeSet<&'static str>,
 }
 
 impl Publication {
     pub(super) async fn find(connection: &mut Connection, options: &Options) -> Result<Option<Self>, Fault> {
         let sql = format!(
-            "SELECT puballtables, obj_description(oid, 'pg_publication'), pubinsert, pubupdate, pubdelete, pubtruncate \
+            "SELECT puballtables, obj_description(oid, 'pg_publication'), pg_get_userbyid(pubowner) = current_user, \
+             pubinsert, pubupdate, pubdelete, pubtruncate \
              FROM pg_publication WHERE pubname = {}",
             literal(&options.publication)
         );
-        Ok(connection.query::<6>(&sql).await?.pop().map(|[has_all, comment, flags @ ..]| Self {
+        Ok(connection.query::<7>(&sql).await?.pop().map(|[has_all, comment, is_own, flags @ ..]| Self {
             has_all_tables: has_all == "t",
             has_comment: comment == COMMENT,
+            is_unmarked_own: comment.is_empty() && is_own == "t",
             operations: OPERATIONS
                 .iter()
                 .zip(flags)
@@ -74,8 +80,12 @@ pub(crate) async fn prepare(
     }
     if options.autocreate == Autocreate::AllTables && !options.may_block_tables {
         let condition = format!(
-            "puballtables AND (pubupdate OR pubdelete) AND obj_description(oid, 'pg_publication') = '{COMMENT}'"
+            "puballtables AND (pubupdate OR pubdelete) AND obj_description(oid, 'pg_publication') IN ('{COMMENT}', '{ADOPTED}')"
         );
+        if found.is_some_and(|it| it.has_all_tables && it.is_unmarked_own) {
+            let mark = format!("COMMENT ON PUBLICATION {} IS '{ADOPTED}'", identifier(&options.publication));
+            guard::attempt(connection, &mark, notices).await?;
+        }
         guard::install(connection, &condition, notices).await?;
     }
     Coverage::ask(connection, options, version, &tables).await?.check_parents(&tables)?;
