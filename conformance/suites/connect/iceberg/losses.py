@@ -90,9 +90,11 @@ def commits(house: House, worker: workers.Worker) -> None:
             house.has_each_once(name)
             true(not any(name in line for line in worker.said("can lack older records")), "the log has a warning")
 
-        with case("a new task warns of a table that was rolled back"):
+        with case("a new task warns of a table that was rolled back, although another program has committed since"):
             append()
             stop_and_roll_back()
+            table = house.table(name)
+            table.overwrite(table.scan().to_arrow())
             resume()
             await_notice(house, name, f"db.{name}: the table was rolled back")
             equal(house.ids(name), [0, 1, 2, 3, 5], "the rows")

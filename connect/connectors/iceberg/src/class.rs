@@ -76,7 +76,7 @@ impl Iceberg {
             return Ok(());
         }
         // The new offsets say what the table lacks, so an earlier rollback needs no warning.
-        let properties = json!({ property: offsets.text(), &self.rules.sequence_property: "0" });
+        let properties = json!({ property: offsets.text(), &self.rules.snapshot_property: "" });
         // No task runs, so the commits of other writers are no conflict.
         self.catalog
             .update(&table, &[], &[json!({ "action": "set-properties", "updates": properties })])

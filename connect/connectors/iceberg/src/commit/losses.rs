@@ -22,9 +22,18 @@ impl Losses {
 
     /// Precedes the commit of `spans`, which removes the signs of a loss. Fails as [`Table::parent`] does.
     pub(super) fn check(&self, table: &Table, spans: &Spans, rules: &Rules) -> Result<(), Fault> {
-        let head = table.parent(&rules.of(&table.name).branch)?.map_or(0, |it| it.sequence_number());
+        let head = table.parent(&rules.of(&table.name).branch)?;
+        let ancestors =
+            std::iter::successors(head, |it| table.metadata.snapshot_by_id(it.parent_snapshot_id()?));
+        // The parents of a damaged table can form a circle.
+        let history =
+            ancestors.take(table.metadata.snapshots().len()).map(|it| (it.snapshot_id(), it.timestamp_ms()));
+        let last = table.property::<String>(&rules.snapshot_property).and_then(|text| {
+            let (id, time_ms) = text.split_once('@')?;
+            id.parse().ok().zip(time_ms.parse().ok())
+        });
         let has_older_records = spans.values().any(|span| span.first.0 > 0);
-        let event = if table.property(&rules.sequence_property).is_some_and(|last: i64| head < last) {
+        let event = if last.is_some_and(|last| lacks(&Vec::from_iter(history), last)) {
             "was rolled back behind the last commit of this connector"
         } else if has_older_records && table.offsets.is_empty() && self.written.contains(&table.name) {
             "is new or was created again"
@@ -39,4 +48,18 @@ impl Losses {
         );
         Ok(())
     }
+}
+
+/// Whether a history has lost a snapshot. Each is an id and a time in milliseconds. Expiry removes the oldest snapshots, so a history that
+/// begins after this one can well have its records.
+fn lacks(history: &[(i64, i64)], (id, time_ms): (i64, i64)) -> bool {
+    history.iter().all(|it| it.0 != id)
+        && history.iter().map(|it| it.1).min().is_none_or(|oldest| oldest < time_ms)
+}
+
+#[test]
+fn a_rollback_is_told_from_an_expiry_also_after_commits_of_others() {
+    let histories: [&[_]; 6] =
+        [&[(2, 20), (1, 10)], &[(3, 15), (2, 20)], &[(3, 30)], &[(1, 10)], &[(3, 30), (1, 10)], &[]];
+    assert_eq!(histories.map(|history| lacks(history, (2, 20))), [false, false, false, true, true, true]);
 }

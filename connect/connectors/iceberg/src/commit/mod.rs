@@ -95,7 +95,7 @@ impl Warehouse {
         snapshot["summary"][property] = TableOffsets::default().behind(&draft.spans).text().into();
         let properties = json!({
             property: table.offsets.behind(&draft.spans).text(),
-            &self.rules.sequence_property: table.metadata.next_sequence_number().to_string(),
+            &self.rules.snapshot_property: format!("{}@{}", manifests.snapshot_id, snapshot["timestamp-ms"]),
         });
         let updates = [
             json!({ "action": "add-snapshot", "snapshot": snapshot }),

@@ -20,8 +20,8 @@ const OF_TABLE: &str = "iceberg.table.";
 pub(crate) struct Rules {
     /// The property of tables that has the offsets of this connector.
     pub(crate) offsets_property: String,
-    /// The property that has the sequence number of this connector's last snapshot. A rollback leaves properties as they are.
-    pub(crate) sequence_property: String,
+    /// The property that has the id and the time of this connector's last snapshot. A rollback leaves properties as they are.
+    pub(crate) snapshot_property: String,
     pub(crate) routing: Routing,
     pub(crate) matching: Matching,
     pub(crate) creates: bool,
@@ -62,7 +62,7 @@ impl Rules {
         let connector: String = settings.filled("name")?;
         Ok(Self {
             offsets_property: format!("milena.offsets.{connector}"),
-            sequence_property: format!("milena.sequence.{connector}"),
+            snapshot_property: format!("milena.snapshot.{connector}"),
             routing,
             matching: Matching {
                 ignores_case: settings.get("iceberg.tables.schema-case-insensitive")?,

@@ -25,6 +25,8 @@ const CALL_TIME: Duration = Duration::from_secs(2);
 const ASKING_PAUSE: Duration = Duration::from_millis(500);
 /// The start of the note with which a task announces a commit to its group.
 const NOTE: &str = "iceberg commit";
+/// The start of all notes once a task has committed to a table. An announced commit can fail.
+const WRITTEN: &str = "iceberg commit done";
 
 pub(crate) struct IcebergSink {
     warehouse: Warehouse,
@@ -75,7 +77,8 @@ impl IcebergSink {
             Stage::Storing => {
                 let Some((name, draft)) = self.drafts.iter_mut().find(|(_, it)| it.unstored_files() > 0)
                 else {
-                    self.stage = Stage::Asking(format!("{NOTE} {}", uuid::Uuid::new_v4()));
+                    let start = if self.warehouse.losses.written.is_empty() { NOTE } else { WRITTEN };
+                    self.stage = Stage::Asking(format!("{start} {}", uuid::Uuid::new_v4()));
                     feedback.flush_within = Some(Duration::ZERO);
                     return Ok(false);
                 };
@@ -134,7 +137,7 @@ impl Sink for IcebergSink {
             }
             // With routes, a note does not tell which tables an earlier task has written.
             if let Routing::All(tables) = &self.warehouse.rules.routing
-                && feedback.notes.values().any(|note| note.starts_with(NOTE))
+                && feedback.notes.values().any(|note| note.starts_with(WRITTEN))
             {
                 self.warehouse.losses.written.extend(tables.iter().cloned());
             }
@@ -180,6 +183,8 @@ impl Sink for IcebergSink {
                 self.lanes.entry(partition.clone()).and_modify(|lane| lane.floor = lane.floor.max(*position));
                 if let Stage::Asking(note) = &self.stage {
                     feedback.notes.insert(partition.clone(), note.clone());
+                } else if !self.warehouse.losses.written.is_empty() {
+                    feedback.notes.insert(partition.clone(), WRITTEN.into());
                 }
             }
             feedback.flush_within = feedback.flush_within.or(self.next_flush());
