@@ -1,7 +1,9 @@
 """The partitions of a bus and of its targets move to other brokers or to a tier, or have no leader."""
 
+import itertools
+
 from harness import processes
-from harness.checks import equal
+from harness.checks import equal, true
 from harness.connect.rest import SECONDS
 from harness.faults import cluster_faults
 from harness.rules.buses import eventually
@@ -73,7 +75,9 @@ def tied(bus: Scene) -> None:
     bus.rest.await_state(bus.connector, "RUNNING")
     with bus.node.broker(3).away():
         with sending(bus) as accepted:
-            for _ in range(3):
+            rounds = itertools.count()
+            while len([line for line in bus.worker.said("uses its other producer") if bus.out in line]) < 2:
+                true(next(rounds) < 20, "the router does not use both producers")
                 bus.topics.await_records(bus.out, len(accepted) + 20)
                 bus.topics.configure(bus.out, "min.insync.replicas", 2)
                 bus.await_target("all", state="down")

@@ -7,6 +7,7 @@ from harness.connect.rest import Rest
 from harness.connect.workers import Worker
 from harness.rules.buses import Bus, event, eventually
 from harness.rules.scenes import Shared, ids, scene
+from harness.rules.topics import Record
 from suites.events.aws.clients import ARN
 
 
@@ -51,17 +52,28 @@ def counted(bus: Shared) -> None:
     true(0 < confirmed <= saved <= confirmed + statuses.count(503), f"{saved} changes after {statuses}")
 
 
+def archive(bus: Shared, worker: Worker, days: int) -> None:
+    rest = Rest(worker.rest.port)
+    rest.headers = {"x-amz-target": "AWSEvents.CreateArchive", "content-type": "application/x-amz-json-1.1"}
+    rest.call("POST", "/", {"ArchiveName": f"a{days}", "EventSourceArn": f"{ARN}event-bus/{bus.name}", "RetentionDays": days})
+
+
 @scene("of two archives that two workers create at once, the longer decides the retention", is_alone=True)
 def archived(bus: Shared) -> None:
-    def create(worker: Worker, days: int) -> None:
-        rest = Rest(worker.rest.port)
-        rest.headers = {"x-amz-target": "AWSEvents.CreateArchive", "content-type": "application/x-amz-json-1.1"}
-        rest.call("POST", "/", {"ArchiveName": f"a{days}", "EventSourceArn": f"{ARN}event-bus/{bus.name}", "RetentionDays": days})
-
     for days in ((11, 10), (20, 21), (31, 30), (40, 41), (51, 50), (60, 61)):
         with ThreadPoolExecutor(2) as pool:
-            list(pool.map(create, bus.group, days))
+            list(pool.map(archive, [bus, bus], bus.group, days))
         eventually(lambda: int(bus.topics.setting(bus.name, "retention.ms")), max(days) * 86_400_000, "the retention")
+
+
+@scene("the lease of a worker that has died expires")
+def abandoned(bus: Shared) -> None:
+    key = f'{{"object":["lease","{bus.name}"]}}'.encode()
+    bus.topics.write("_bus_rules", [Record(b'"dead"', key)])
+    archive(bus, bus.worker, 70)
+    eventually(lambda: int(bus.topics.setting(bus.name, "retention.ms")), 70 * 86_400_000, "the retention")
+    dead, *_, taken, returned = (it.value for it in bus.topics.read("_bus_rules") if it.key == key)
+    true(taken not in (dead, None) and returned is None, "the lease is not taken over and returned")
 
 
 @scene("the router's topics have three replicas, and it goes on without its worker and a broker", is_alone=True, partitions=3)

@@ -4,7 +4,7 @@ from harness.checks import equal, search
 from harness.connect.rest import Rest
 from harness.rules.buses import Bus, eventually
 from harness.rules.scenes import ids, scene
-from suites.events.rights.users import Secured
+from suites.events.rights.users import Secured, change
 from suites.events.routing.sources import BODY, signed
 
 
@@ -67,3 +67,13 @@ def barred(bus: Secured) -> None:
     bus.allow("connect", "write", bus.out)
     bus.settle("send-back")
     equal((ids(bus.routed()), ids(hook.await_accepted(2))), ([1, 2], [1, 2]), "the events")
+
+
+@scene("a router needs no right on its second transactional id, which the ACLs for 0.1.0 lack")
+def single(bus: Secured) -> None:
+    bus.put_rule("a", bus.to())
+    with bus.paused():
+        change(bus.topics, "connect", "all", "transactional_id", f"connect-bus-{bus.name}:spare", effect="deny")
+        bus.send(1)
+    equal(ids(bus.routed()), [1], "the events")
+    search(f"connect-bus-{bus.name}:spare", str(bus.worker.said("without Write on this transactional id")))

@@ -64,10 +64,12 @@ def login(worker: Worker, user: str) -> Rest:
     return Rest(worker.port, {"Authorization": "Basic " + base64.b64encode(f"{user}:{PASSWORDS.get(user)}".encode()).decode()})
 
 
-def change(topics: Topics, user: str, operations: str, kind: str, name: str, host: str = "*", exists: bool = True) -> None:
+def change(
+    topics: Topics, user: str, operations: str, kind: str, name: str, host: str = "*", exists: bool = True, effect: str = "allow"
+) -> None:
     """Creates or deletes ACLs, and waits until the broker knows it. A name that ends with a star is a prefix."""
     for operation in operations.split():
-        fields = (kind, name.rstrip("*"), "prefixed" if "*" in name else "literal", f"User:{user}", host, operation, "allow")
+        fields = (kind, name.rstrip("*"), "prefixed" if "*" in name else "literal", f"User:{user}", host, operation, effect)
         acl, matching = topics.requests.AclBinding(*fields), topics.requests.AclBindingFilter(*fields)
         (done,) = (topics.admin.create_acls([acl]) if exists else topics.admin.delete_acls([matching])).values()
         done.result()

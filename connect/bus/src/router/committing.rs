@@ -79,6 +79,10 @@ impl Committer {
                 if !(ledger.take_back(&outages) && self.transactional.swap()) {
                     return Err(Fault::temporary(cause));
                 }
+                tracing::info!(
+                    cause,
+                    "a target has failed within a transaction: the router uses its other producer"
+                );
                 waits(held_up(cause));
                 // A transaction that is only slow must not be given up for ever.
                 interval = (interval * 2).min(STEP_TIME_MAX * 3 / 4);

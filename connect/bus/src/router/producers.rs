@@ -8,15 +8,16 @@
 
 use std::collections::BTreeSet;
 
-use client::ClientConfig;
 use client::producer::{ProducerConfig, Transaction, TransactionError, TransactionalProducer};
+use client::{ClientConfig, ErrorCode};
 use connector::Fault;
 
 use crate::topics::producer;
 
 pub(super) struct Producers {
     active: Writer,
-    spare: Writer,
+    /// `None` if the worker's user has no right on its id.
+    spare: Option<Writer>,
     has_committed: bool,
 }
 
@@ -31,7 +32,17 @@ impl Producers {
     pub async fn open(client: &ClientConfig, config: ProducerConfig, group: &str) -> Result<Self, Fault> {
         let active = Writer::open(client, config.clone(), group).await?;
         // No name of a bus has a colon.
-        let spare = Writer::open(client, config, &format!("{group}:spare")).await?;
+        let id = format!("{group}:spare");
+        let spare = match Writer::open(client, config, &id).await {
+            Err(error) if is_forbidden(&error) => {
+                tracing::warn!(
+                    id,
+                    "without Write on this transactional id, a target that fails within a transaction holds up its bus"
+                );
+                None
+            }
+            opened => Some(opened?),
+        };
         Ok(Self { active, spare, has_committed: false })
     }
 
@@ -51,18 +62,22 @@ impl Producers {
         self.has_committed = true;
     }
 
-    /// Goes on with the other producer. Returns false if the invariant forbids that.
+    /// Goes on with the other producer. Returns false if there is none, or if the invariant forbids that.
     pub fn swap(&mut self) -> bool {
-        if self.has_committed {
-            std::mem::swap(&mut self.active, &mut self.spare);
-        }
-        self.has_committed
+        let Some(spare) = self.spare.as_mut().filter(|_| self.has_committed) else { return false };
+        std::mem::swap(&mut self.active, spare);
+        true
     }
 }
 
 impl Writer {
-    async fn open(client: &ClientConfig, config: ProducerConfig, id: &str) -> Result<Self, Fault> {
+    async fn open(client: &ClientConfig, config: ProducerConfig, id: &str) -> Result<Self, TransactionError> {
         let fencing = producer(client, config.transactional_id(id)).init_transactions();
         Ok(Self { producer: fencing.await.map_err(|failed| failed.error)?, topics: BTreeSet::new() })
     }
+}
+
+fn is_forbidden(error: &TransactionError) -> bool {
+    let (TransactionError::Abortable(error) | TransactionError::Fatal(error)) = error else { return false };
+    error.code() == Some(ErrorCode::TransactionalIdAuthorizationFailed)
 }
