@@ -40,7 +40,7 @@ impl Endpoint {
             tls_prefix: "https.",
             connect_timeout_ms: "http.connect.timeout.ms",
             answer_timeout_ms: "http.request.timeout.ms",
-            login: "auth.type, connection.user, connection.password or headers",
+            login: "auth.type, connection.user, connection.password, headers or the URL",
         };
         Ok(Self {
             host: address.host.clone(),
@@ -53,19 +53,33 @@ impl Endpoint {
         self.template.contains(placeholder)
     }
 
-    /// The path and the query of a link, if it names the host of the service or its path. Behind a proxy, links can have another
-    /// scheme and port. Requests keep those of the settings, so that the login goes nowhere else.
+    /// The path and the query of a link, if it stays on the host of the service. Behind a proxy, links can have another scheme and
+    /// port. Requests keep those of the settings, so that the login goes nowhere else.
     pub(super) fn linked(&self, link: &str) -> Option<String> {
-        let path = match HttpAddress::parse(link) {
-            Ok(address) => address.host.eq_ignore_ascii_case(&self.host).then_some(address.path),
-            Err(_) => (link.split_once('?')?.0 == self.template.split('?').next()?).then(|| link.into()),
-        };
-        Some(query_secrets::restore(&path?, &self.template))
+        Some(query_secrets::restore(&self.resolved(link, &self.template)?, &self.template))
     }
 
-    /// A link that can be stored and shown. [`Self::linked`] puts the secrets back.
-    pub(super) fn without_secrets(&self, link: &str) -> String {
-        query_secrets::hide(link, &self.template)
+    /// A link on the page `base`, as it can be stored and shown. [`Self::linked`] puts the secrets of the URL back, also those in its path.
+    pub(super) fn storable(&self, link: &str, base: &str) -> String {
+        let resolved = self.resolved(link, base);
+        let link = resolved.as_deref().unwrap_or(link);
+        let query = link.strip_prefix(without_query(&self.template)).filter(|rest| rest.starts_with('?'));
+        query_secrets::hide(query.unwrap_or(link), &self.template)
+    }
+
+    /// A relative link needs a query or a slash in front, because any other text could be an opaque cursor.
+    fn resolved(&self, link: &str, base: &str) -> Option<String> {
+        if let Ok(address) = HttpAddress::parse(link) {
+            return address.host.eq_ignore_ascii_case(&self.host).then_some(address.path);
+        }
+        let (path, base) = (without_query(link), without_query(base));
+        match path {
+            _ if path.starts_with("//") || path.split('/').next()?.contains(':') => None,
+            _ if path.starts_with('/') => Some(link.into()),
+            _ if path == link => None,
+            "" => Some(format!("{base}{link}")),
+            _ => Some(format!("{}/{}", base.rsplit_once('/')?.0, link.trim_start_matches("./"))),
+        }
     }
 
     /// The path with values for its placeholders; `None` if a value would lead to another path, or is too long.
@@ -80,6 +94,10 @@ impl Endpoint {
             },
         )
     }
+}
+
+fn without_query(link: &str) -> &str {
+    link.split_once('?').map_or(link, |(path, _)| path)
 }
 
 fn headers(settings: &Settings) -> Result<HeaderMap, Problems> {

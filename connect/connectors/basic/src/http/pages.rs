@@ -109,8 +109,12 @@ impl Pages {
             Paging::Cursor(Some(pointer)) => pointer.text(&body),
             _ => link.map(String::from),
         };
-        let is_link = |cursor: &str| self.follows_links() && self.endpoint.linked(cursor).is_some();
-        let cursor = cursor.map(|it| if is_link(&it) { self.endpoint.without_secrets(&it) } else { it });
+        let cursor = match cursor {
+            Some(link) if self.follows_links() && self.is_link(&link) => {
+                Some(self.endpoint.storable(&link, &self.path()?))
+            }
+            opaque => opaque,
+        };
         let before = self.position.offset.clone();
         let new = self.position.advance(&self.paging, cursor, items, &self.notices).map_err(misfit)?;
         let has_moved = self.position.offset != before;
@@ -129,6 +133,11 @@ impl Pages {
     /// A cursor for `${offset}` is opaque, even if it looks like a link.
     fn follows_links(&self) -> bool {
         matches!(&self.paging, Paging::Cursor(pointer) if pointer.is_none() || !self.endpoint.uses(OFFSET))
+    }
+
+    /// Otherwise a cursor is a value for `${offset}`.
+    fn is_link(&self, cursor: &str) -> bool {
+        !self.endpoint.uses(OFFSET) || self.endpoint.linked(cursor).is_some()
     }
 
     fn is_paged(&self) -> bool {

@@ -46,6 +46,10 @@ fn a_link_is_followed_only_within_the_service() {
     for (next, path) in [
         (r#""https://LOCALHOST:8/more?p=2""#, Some("/more?p=2")),
         (r#""/items?p=2""#, Some("/items?p=2")),
+        (r#""?p=2""#, Some("/items?p=2")),
+        (r#""more?p=2""#, Some("/more?p=2")),
+        (r#""/more/2""#, Some("/more/2")),
+        (r#""opaque""#, None),
         ("false", Some("/items")),
         (r#""http://other/""#, None),
         (r#""//other/items?p=2""#, None),
@@ -59,15 +63,14 @@ fn a_link_is_followed_only_within_the_service() {
 
 #[test]
 fn a_stored_link_has_no_secret_of_the_url_and_gets_the_next_one() {
-    let with = |query| pages(&format!("url=http://localhost/items?{query} {CURSOR}"));
-    let mut first = with("size=5&api_key=a/b&page_token=0");
-    first.take(&answer(r#"{"next":"http://localhost/items?api_key=a%2Fb&size=5&page_token=7"}"#)).unwrap();
-    assert!(!first.position.offset.contains("a%2Fb"), "{}", first.position.offset);
-    for (query, sent) in
-        [("size=9&api_key=new", "api_key=new&size=5&page_token=7"), ("", "size=5&page_token=7")]
-    {
-        let later = Pages { position: first.position.clone(), ..with(query) };
-        assert_eq!(later.path().unwrap(), format!("/items?{sent}"));
+    let with = |path| pages(&format!("url=http://localhost/{path} {CURSOR}"));
+    let mut first = with("hidden?size=5&api_key=a+b/c==&page_token=0");
+    let next = r#"{"next":"http://localhost/hidden?api_key=a%2Bb%2Fc%3D%3D&size=5&page_token=7"}"#;
+    first.take(&answer(next)).unwrap();
+    assert_eq!(first.position.offset, "?api_key=~configured&size=5&page_token=7");
+    for (path, sent) in [("next?size=9&api_key=new", "/next?api_key=new&"), ("open", "/open?")] {
+        let later = Pages { position: first.position.clone(), ..with(path) };
+        assert_eq!(later.path().unwrap(), format!("{sent}size=5&page_token=7"));
     }
 }
 

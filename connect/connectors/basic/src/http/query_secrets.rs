@@ -1,6 +1,8 @@
 //! Keeps a secret in the query of the URL out of stored links. Many services repeat the whole query in their link to the next page, and
 //! that link is an offset, which users can read and which outlasts a change of the secret.
 
+use percent_encoding::percent_decode_str;
+
 /// Stands for the value in the connector's URL.
 const CONFIGURED: &str = "~configured";
 /// Other parameters stay as they are: with another size of pages, a stored number of a page would skip items.
@@ -10,18 +12,19 @@ const SECRET_WORDS: [&str; 8] = ["auth", "appid", "code", "key", "pass", "secret
 pub(super) fn hide(link: &str, url: &str) -> String {
     with_values(link, |name, value| {
         let is_secret = SECRET_WORDS.iter().any(|word| name.to_ascii_lowercase().contains(word));
-        let is_same = |own| form_urlencoded::parse(value.as_bytes()).eq(form_urlencoded::parse(own));
-        Some(if is_secret && value_in(url, name).map(str::as_bytes).is_some_and(is_same) {
-            CONFIGURED
-        } else {
-            value
-        })
+        let is_same = |own| decoded(own) == decoded(value);
+        Some(if is_secret && value_in(url, name).is_some_and(is_same) { CONFIGURED } else { value })
     })
 }
 
 /// The link with the present secrets of `url`. Those that `url` no longer has are left out.
 pub(super) fn restore(link: &str, url: &str) -> String {
     with_values(link, |name, value| if value == CONFIGURED { value_in(url, name) } else { Some(value) })
+}
+
+/// Users paste Base64 with its plus signs, which a service can take for spaces.
+fn decoded(value: &str) -> Vec<u8> {
+    percent_decode_str(value).map(|byte| if byte == b'+' { b' ' } else { byte }).collect()
 }
 
 fn value_in<'a>(url: &'a str, name: &str) -> Option<&'a str> {
