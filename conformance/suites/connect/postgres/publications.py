@@ -42,6 +42,9 @@ def later_tables(stage: Stage) -> None:
         "create table t (id int primary key deferrable)": "f",
         "select 1 id into t": "f",
         "create table t (id int, k serial primary key); alter table t drop k": "f",
+        """create table t (id int not null); create unique index i on t (id); alter table t replica identity using index i;
+            drop index i""": "f",
+        "create domain d int; create table t (id int, k d primary key); drop domain d cascade": "f",
         "create unlogged table t (id int); alter table t set logged": "f",
         """create table p (id int primary key) partition by list (id); create table t partition of p default;
             alter table p drop constraint p_pkey""": "f",
@@ -56,8 +59,8 @@ def later_tables(stage: Stage) -> None:
         equal(stage.sql(f"drop publication dbz_publication; begin; create table t (); {identity}; rollback"), ["d"], "identity")
 
     stage.sql("drop schema milena_connect cascade; create publication dbz_publication for all tables")
-    with case("a publication as 0.1.0 has created it gets the trigger"), stage.following("former"):
-        stage.story("former", 1)
+    with case("a publication as 0.1.0 has created it gets the trigger"), stage.following("adopted"):
+        stage.story("adopted", 1)
         equal(stage.sql(f"begin; create table t (); {identity}; rollback"), ["f"], "identity")
         dumped = "create table t (id int, g int generated always as (id) stored); alter table t add primary key (id)"
         stage.sql(f"begin; {dumped}; update t set id = 2; rollback")

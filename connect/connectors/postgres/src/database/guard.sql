@@ -9,15 +9,19 @@ BEGIN
     FOR change IN
         WITH RECURSIVE family(member) AS (
             SELECT objid FROM pg_event_trigger_ddl_commands() WHERE classid = 'pg_class'::regclass
+            -- A drop does not tell which tables have lost their key with it.
+            UNION SELECT oid FROM pg_class WHERE tg_tag LIKE 'DROP %' AND oid >= 16384 AND pg_has_role(relowner, 'USAGE')
             UNION SELECT inhrelid FROM family JOIN pg_inherits ON inhparent = member)
         SELECT format('ALTER TABLE %s REPLICA IDENTITY %s', c.oid::regclass, CASE WHEN has_key THEN 'DEFAULT' ELSE 'FULL' END)
         FROM pg_class c, LATERAL (SELECT
             EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate) AS has_key,
+            EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisreplident) AS has_index,
             EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND (attgenerated = 'v' OR attgenerated = 's'
                 AND EXISTS (SELECT FROM pg_publication p WHERE :condition AND to_jsonb(p) ->> 'pubgencols' = 'n'))) AS has_unsent_column) facts
         WHERE c.oid = ANY (ARRAY(TABLE family)) AND relkind = 'r' AND relpersistence = 'p'
             -- From version 18 on, FULL blocks a table with a generated column that the publication does not send.
-            AND (relreplident = 'd' AND NOT has_key OR relreplident = 'f' AND has_key AND has_unsent_column)
+            AND (relreplident = 'd' AND NOT has_key OR relreplident = 'i' AND NOT has_index
+                OR relreplident = 'f' AND has_key AND has_unsent_column)
             AND EXISTS (SELECT FROM pg_publication WHERE :condition)
     LOOP
         EXECUTE change;
@@ -28,7 +32,8 @@ EXCEPTION WHEN OTHERS THEN
 END $$;
 
 CREATE EVENT TRIGGER milena_connect ON ddl_command_end
-WHEN TAG IN ('CREATE TABLE', 'CREATE TABLE AS', 'SELECT INTO', 'CREATE SCHEMA', 'ALTER TABLE')
+WHEN TAG IN ('CREATE TABLE', 'CREATE TABLE AS', 'SELECT INTO', 'CREATE SCHEMA', 'ALTER TABLE',
+    'DROP INDEX', 'DROP DOMAIN', 'DROP TYPE', 'DROP EXTENSION')
 EXECUTE FUNCTION milena_connect.keep_tables_writable();
 
 -- Tools for migrations set session_replication_role, which turns other triggers off.

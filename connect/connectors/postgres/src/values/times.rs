@@ -89,7 +89,8 @@ impl Temporal {
             Self::Duration => {
                 let [years, months, days, hours, minutes, seconds] = interval(text)?;
                 let days = (years * 12.0 + months) * (365.25 / 12.0) + days;
-                Value::Int64(((((days * 24.0 + hours) * 60.0 + minutes) * 60.0 + seconds) * 1e6) as i64)
+                let micros = (((days * 24.0 + hours) * 60.0 + minutes) * 60.0 + seconds) * 1e6;
+                (micros.abs() < i64::MAX as f64).then_some(Value::Int64(micros as i64))?
             }
             Self::Interval => {
                 let [years, months, days, hours, minutes, seconds] = interval(text)?;
