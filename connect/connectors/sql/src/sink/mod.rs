@@ -17,6 +17,7 @@ mod task;
 #[cfg(test)]
 mod task_test;
 mod transactions;
+mod unseen;
 mod waiting;
 
 use std::sync::Arc;

@@ -33,7 +33,7 @@ pub(super) struct Rules {
     /// How long a record can wait for a foreign key.
     pub(super) patience: Duration,
     pub(super) rounding: Rounding,
-    included: Vec<String>,
+    pub(super) included: Vec<String>,
     excluded: Vec<String>,
 }
 
@@ -200,9 +200,14 @@ impl Rules {
 
     /// Whether the lists allow a field.
     pub(super) fn writes(&self, topic: &str, field: &str) -> bool {
-        let names = |entry: &String| entry == field || entry.split_once(':') == Some((topic, field));
+        let names = |entry: &String| names(entry, topic, field);
         (self.included.is_empty() || self.included.iter().any(names)) && !self.excluded.iter().any(names)
     }
+}
+
+/// Whether an entry of a list of fields is `FIELD` or `TOPIC:FIELD`.
+pub(super) fn names(entry: &str, topic: &str, field: &str) -> bool {
+    entry == field || entry.split_once(':') == Some((topic, field))
 }
 
 fn patience(

@@ -176,3 +176,14 @@ async fn the_stored_offset_stays_before_a_rejected_record() {
     put(&mut task, 6..9).await.unwrap();
     assert_eq!(site.ids().await, "0 1 2 3 4 6 7 8");
 }
+
+#[tokio::test]
+async fn an_included_field_that_no_record_has_gives_a_warning() {
+    for (fields, warnings) in
+        [("id", ""), ("t:id,nme", "the list of included fields: no record of this task has had nme")]
+    {
+        let site = Site::with("CREATE TABLE t (id integer);", &format!("fields.whitelist={fields}")).await;
+        put(&mut site.task().await.0, 0..2).await.unwrap();
+        assert_eq!(site.2.lines().concat(), warnings);
+    }
+}

@@ -13,6 +13,7 @@ use super::ledger::{Ends, Ledger};
 use super::rules::{Rules, Verb};
 use super::script::Script;
 use super::table::{Misfit, Table};
+use super::unseen::UnseenFields;
 use crate::database::{Error, Session};
 
 /// A transaction takes no further record above this size.
@@ -28,6 +29,7 @@ pub(super) struct Transactions {
     pub(super) ledger: Option<Ledger>,
     lookup: Arc<dyn Lookup>,
     notices: Notices,
+    unseen: UnseenFields,
     /// The skipped records of the composed transaction, with the reasons. They count only after its commit.
     dropped: Vec<(&'static str, Arc<Origin>)>,
     /// The most records in the next transaction. It is halved after an error, until a bad record is alone.
@@ -46,6 +48,7 @@ impl Transactions {
             ledger: Ledger::new(&rules, connector),
             limit: rules.batch_records,
             tables: BTreeMap::new(),
+            unseen: UnseenFields::new(&rules.included),
             rules,
             session,
             lookup,
@@ -146,6 +149,7 @@ impl Transactions {
             }
             Effect::Nothing => return Ok(()),
         };
+        self.unseen.see(&record.record.topic, &change, &self.notices);
         if self.tables.len() > TABLES_MAX {
             self.tables.clear();
         }

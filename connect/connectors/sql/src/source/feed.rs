@@ -14,8 +14,8 @@ use super::place::{Place, Position, TRAIL};
 use super::progress::{Progress, Rows};
 use super::records::Records;
 use super::rules::Rules;
-use super::tables;
 use super::trail::Trail;
+use super::{limits, tables};
 use crate::database::{CellType, Session};
 use crate::dialect::Dialect;
 use crate::times::{Micros, read_moment};
@@ -128,6 +128,10 @@ impl Feed {
         lookback.trail = trail.unwrap_or(Trail::behind(end));
         lookback.resume_at(end);
         self.has_begun = true;
+        let is_ordered = self.rules.clock.is_some() || self.rules.counter.is_some();
+        if is_ordered && self.rules.query.as_deref().is_some_and(limits::has_limit) {
+            self.notices.warn("query", limits::WARNING);
+        }
         // Without an offset, a restart would begin at a later present. Without the checks, their members leave the offset.
         if initial_ms == Some(-1) || !self.rules.checks_continuity && place.position != position {
             outlet.send(Batch { commit: Commit::Now, ..self.progress.batch(Vec::new(), cursor) }).await;

@@ -6,6 +6,7 @@ mod feed;
 #[cfg(test)]
 mod feed_test;
 mod keys;
+mod limits;
 mod lookback;
 mod place;
 mod progress;
