@@ -81,7 +81,15 @@ impl Catalog {
 
     /// The present state of a table, with the offsets in `property`; `None` if it is missing.
     pub(crate) async fn load(&self, name: &Name, property: &str) -> Result<Option<Table>, Fault> {
-        let answer = self.describe(name).await?;
+        self.table_in(self.describe(name).await?, name, property).await
+    }
+
+    /// As [`Self::load`], with all snapshots instead of those that branches and tags name.
+    pub(crate) async fn load_history(&self, name: &Name, property: &str) -> Result<Option<Table>, Fault> {
+        self.table_in(self.send(&self.path_of(name).await?, None).await?, name, property).await
+    }
+
+    async fn table_in(&self, answer: Answer, name: &Name, property: &str) -> Result<Option<Table>, Fault> {
         if answer.0.status() == StatusCode::NOT_FOUND {
             return Ok(None);
         }

@@ -28,10 +28,7 @@ impl Losses {
         // The parents of a damaged table can form a circle.
         let history =
             ancestors.take(table.metadata.snapshots().len()).map(|it| (it.snapshot_id(), it.timestamp_ms()));
-        let last = table.property::<String>(&rules.snapshot_property).and_then(|text| {
-            let (id, time_ms) = text.split_once('@')?;
-            id.parse().ok().zip(time_ms.parse().ok())
-        });
+        let last = last_snapshot(table, rules);
         let has_older_records = spans.values().any(|span| span.first.0 > 0);
         let event = if last.is_some_and(|last| lacks(&Vec::from_iter(history), last)) {
             "was rolled back behind the last commit of this connector"
@@ -48,6 +45,19 @@ impl Losses {
         );
         Ok(())
     }
+}
+
+/// Whether another program has moved the branch since the last commit, so that [`Losses::check`] needs all snapshots.
+pub(super) fn needs_history(table: &Table, rules: &Rules) -> Result<bool, Fault> {
+    let head = table.parent(&rules.of(&table.name).branch)?.map(|it| it.snapshot_id());
+    Ok(last_snapshot(table, rules).is_some_and(|(id, _)| head != Some(id)))
+}
+
+/// The id and the time of the connector's last snapshot.
+fn last_snapshot(table: &Table, rules: &Rules) -> Option<(i64, i64)> {
+    let text = table.property::<String>(&rules.snapshot_property)?;
+    let (id, time_ms) = text.split_once('@')?;
+    id.parse().ok().zip(time_ms.parse().ok())
 }
 
 /// Whether a history has lost a snapshot. Each is an id and a time in milliseconds. Expiry removes the oldest snapshots, so a history that

@@ -68,7 +68,14 @@ impl Warehouse {
                 (Verdict::Fits, _) => attempts += 1,
                 (verdict, _) => return Ok(verdict),
             }
-            self.losses.check(&table, &draft.spans, &self.rules)?;
+            // A history can be too large to load, and only a warning depends on it.
+            let history = match attempts == 1 && losses::needs_history(&table, &self.rules)? {
+                true => {
+                    self.catalog.load_history(&table.name, &self.rules.offsets_property).await.ok().flatten()
+                }
+                false => None,
+            };
+            self.losses.check(history.as_ref().unwrap_or(&table), &draft.spans, &self.rules)?;
             let Err(fault) = self.attempt(&table, draft, attempts).await else {
                 return Ok(Verdict::Committed);
             };
