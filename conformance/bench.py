@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures Milena beside Apache Kafka on one machine in one run, and prints a table in Markdown.
 
-    bench.py [--megabytes N] [--schemas N] [--rows N] [--events N] [--keys N] [--warm-seconds N]
+    bench.py [--megabytes N] [--schemas N] [--rows N] [--events N] [--keys N] [--warm-seconds N] [--rounds N]
              [--only milena|oracle] [MEASUREMENT ...]
 
 A figure of CPU time for some work is that of the cheapest round. Rounds end after three in a row that are not 10 % cheaper than
@@ -37,7 +37,15 @@ describe    the same for kafka-topics --describe: Milena's command beside Kafka'
 cluster     three nodes of each, the first with the controller: CPU-seconds of all for a gigabyte produced with three replicas and
             acks=all, in rounds of N megabytes; CPU-seconds of a broker that was paused and copies a gigabyte that it missed,
             in rounds
-idle        the same three nodes: CPU and memory with 3,000 partitions of three replicas that nobody uses
+replicated  three nodes, three replicas, min.insync.replicas=2 and the producer's defaults, in a table of its own
+            (harness/costs/replicated): Milena synced and with the page cache, and a warm Kafka without and with flush.messages=1.
+            The highest rate of Java's producer and of kcat for N/5 megabytes; p99 at 5 MB/s, also end to end with a consumer
+            group; the brokers' CPU time for each; syncs, system calls, context switches and instructions for a batch (by perf).
+            Medians of three rounds (--rounds N)
+replicated-6, replicated-100, replicated-1000
+            the same for one number of partitions
+replicated-floor  CPU time and time of a bare loop that receives batches, appends them to 100 files, and syncs in four ways
+idle        the nodes of `cluster`: CPU and memory with 3,000 partitions of three replicas that nobody uses
 many        three nodes of each, all brokers and controllers: the time until 10,000 partitions of three replicas are served
             after the request that creates them, and after each node in turn was killed (kill -9); CPU and memory while nobody
             uses them
@@ -135,11 +143,12 @@ from harness.costs import (
     slopes,
     streams_costs,
     throughput,
-    tls_floor,
     validation_costs,
 )
 from harness.costs.connect import bus_costs, lake_costs, matching_costs, postgres_costs, stage, worker_costs
 from harness.costs.counts import metrics_costs
+from harness.costs.floors import sync_floor, tls_floor
+from harness.costs.replicated import comparison
 from harness.costs.stores import diskless_costs, tier_costs
 from harness.nodes import brokers, kafka
 from harness.rules import judges
@@ -150,6 +159,8 @@ MEASUREMENTS = [
     *(
         "failover",
         "synced",
+        "replicated",
+        "replicated-floor",
         "acls",
         "silent",
         "quota",
@@ -166,6 +177,7 @@ MEASUREMENTS = [
     ),
 ]
 BUS = ["bus-matching", *bus_costs.PARTS]
+REPLICATED = {f"replicated-{partitions}": partitions for partitions in comparison.PARTITIONS}
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
 SINGLE = {verb if kind == "plain" else f"{verb}-{kind}": (kind, verb) for verb in throughput.VERBS for kind in throughput.KINDS}
 CONNECT: dict[str, Callable[[stage.Stage, int], Iterator[throughput.Figure]]] = {
@@ -588,6 +600,14 @@ def bus(kinds: Sequence[str], parts: Iterable[str]) -> None:
     table(rows, [*chosen])
 
 
+def columns(figures: Iterable[tuple[str, throughput.Figure]]) -> None:
+    """A table of figures that each name their column."""
+    rows: dict[str, tuple[str, dict[str, float]]] = {}
+    for name, (title, figure, unit) in figures:
+        rows.setdefault(title, (unit, {}))[1][name] = figure
+    table(rows, [*dict.fromkeys(name for _, cells in rows.values() for name in cells)])
+
+
 def table(rows, names):
     """Measured figures side by side, with the ratio of the first to the second."""
     print(f"\n| measured | {' | '.join(names)} |{' ratio |' if len(names) == 2 else ''}")
@@ -618,8 +638,9 @@ def main():
     parser.add_argument("--rows", type=int, default=postgres_costs.ROWS)
     for amount, default in streams_costs.Amounts()._asdict().items():
         parser.add_argument(f"--{amount.replace('_', '-')}", type=int, default=default)
+    parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--only", choices=sorted(brokers.KINDS))
-    known = [*MEASUREMENTS, *SINGLE, *CONNECT, *streams_costs.PARTS, *BUS]
+    known = [*MEASUREMENTS, *SINGLE, *CONNECT, *streams_costs.PARTS, *BUS, *REPLICATED]
     parser.add_argument("measurements", nargs="*", metavar="MEASUREMENT", help=f"of: {', '.join(known)}")
     options = parser.parse_args()
     if unknown := set(options.measurements) - set(known):
@@ -639,6 +660,13 @@ def main():
             continue
         if measurement == "bus" or measurement in BUS:
             bus(names, BUS if measurement == "bus" else [measurement])
+            continue
+        if measurement == "replicated" or measurement in REPLICATED:
+            sizes = [REPLICATED[measurement]] if measurement in REPLICATED else comparison.PARTITIONS
+            columns(comparison.measured(names, sizes, options.megabytes / 5, options.rounds))
+            continue
+        if measurement == "replicated-floor":
+            columns(sync_floor.measured(options.megabytes / 10, options.rounds))
             continue
         if measurement == "diskless":
             if "milena" in names:

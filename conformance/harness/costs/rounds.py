@@ -3,6 +3,9 @@
 import math
 import sys
 from collections.abc import Callable, Mapping
+from typing import TypeVar
+
+Cost = TypeVar("Cost")
 
 ROUNDS_MAX = 20
 # So many rounds in a row that are hardly cheaper than the cheapest one are the last ones.
@@ -32,12 +35,12 @@ def cheapest(what: str, cost: Callable[[int], float], rounds_max: int = ROUNDS_M
     return best
 
 
-def in_turns(costs: Mapping[str, Callable[[], float]], count: int) -> dict[str, list[float]]:
+def in_turns(costs: Mapping[str, Callable[[], Cost]], count: int) -> dict[str, list[Cost]]:
     """The costs of several kinds of work in `count` rounds, after one that does not count.
 
     Every other round has the reverse order, so that a machine whose speed drifts favours no kind.
     """
-    found: dict[str, list[float]] = {name: [] for name in costs}
+    found: dict[str, list[Cost]] = {name: [] for name in costs}
     for number in range(count + 1):
         for name in list(costs)[:: -1 if number % 2 else 1]:
             found[name].append(costs[name]())

@@ -1,0 +1,105 @@
+"""Two clusters of Milena and a warm one of Kafka take turns. Only one has a topic at a time: idle partitions cost CPU time."""
+
+import contextlib
+import itertools
+import statistics
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
+
+from harness import processes
+from harness.costs import cluster_costs, rounds
+from harness.costs.registry_costs import COMPILER_SHARE_MAX
+from harness.costs.replicated import counts, loads
+from harness.costs.replicated.loads import Topic
+from harness.costs.throughput import Figure
+from harness.faults.cluster_load import spread
+from harness.nodes.clusters import Cluster
+from harness.services.apicurio import compiler_seconds
+
+PARTITIONS = (6, 100, 1000)
+PACE_MEGABYTES, PACED_SECONDS = 5, 16
+WARMING_RECORDS, WARMING_PARTITIONS = 1_600_000, 100
+SETTINGS = {"log.segment.delete.delay.ms": 0}
+NUMBERS = itertools.count()
+
+
+class Column(NamedTuple):
+    name: str
+    cluster: Cluster
+    topic_settings: dict[str, object]
+
+
+def measured(kinds: Sequence[str], sizes: Sequence[int], megabytes: float, round_count: int) -> Iterator[tuple[str, Figure]]:
+    """The column and the median of each figure. Every other round has the reverse order."""
+    has_counts = counts.is_available()
+    if not has_counts:
+        rounds.unsteady.append("nothing was counted: that needs perf, and root")
+    with contextlib.ExitStack() as running:
+        columns = [column for kind in kinds for column in started(kind, running)]
+        for partitions in sizes:
+            found: dict[tuple[str, str, str], list[float]] = {}
+            for number in range(round_count):
+                for column in columns[:: -1 if number % 2 else 1]:
+                    for title, figure, unit in turn(column, partitions, megabytes, has_counts and number == 0):
+                        print(
+                            f"{column.name}: {partitions} partitions: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True
+                        )
+                        found.setdefault((column.name, title, unit), []).append(figure)
+            for (name, title, unit), figures in found.items():
+                yield name, (f"{partitions:,} partitions, {title}", statistics.median(figures), unit)
+
+
+def started(kind: str, running: contextlib.ExitStack) -> list[Column]:
+    if kind == "milena":
+        made = lambda durability: cluster_costs.made(kind, SETTINGS | {"milena.replica.durability": durability})
+        return [Column(f"milena, {it}", running.enter_context(made(it)), {}) for it in ("synced", "page-cache")]
+    cluster = cluster_costs.made(kind, SETTINGS)
+    for node in cluster.nodes:
+        node.jvm = [*node.jvm, "-XX:-UseDynamicNumberOfCompilerThreads"]
+    plain = Column("kafka", running.enter_context(cluster), {})
+    for _ in range(4):
+        with topic_of(plain, WARMING_PARTITIONS) as topic:
+            loads.java(topic, WARMING_RECORDS // 4)
+    return [plain, Column("kafka, flush.messages=1", cluster, {"flush.messages": 1})]
+
+
+@contextlib.contextmanager
+def topic_of(column: Column, partitions: int) -> Iterator[Topic]:
+    topic = Topic(column.cluster, f"turn{next(NUMBERS)}", partitions)
+    topic.cluster.create_topic(topic.name, spread(partitions, cluster_costs.REPLICAS), **column.topic_settings)
+    is_led = lambda: min(topic.cluster.end_offsets(topic.name, partitions)) == 0
+    processes.wait_until(is_led, 300, "the leaders of a turn", pause=0.2)
+    yield topic
+    cluster_costs.delete(topic.cluster, topic.name)
+    is_gone = lambda: not any(any(node.data.glob(f"{topic.name}-*")) for node in topic.cluster.nodes)
+    processes.wait_until(is_gone, 300, "the files of a turn", pause=0.2)
+
+
+def turn(column: Column, partitions: int, megabytes: float, is_counted: bool) -> Iterator[Figure]:
+    records, paced = loads.records_in(megabytes), loads.records_in(PACE_MEGABYTES * PACED_SECONDS)
+    pace = f"at {PACE_MEGABYTES} MB/s"
+    with topic_of(column, partitions) as topic:
+        highest = lambda: loads.java(topic, records)
+        evenly = lambda: loads.java(topic, paced, PACE_MEGABYTES)
+        with_group = lambda: loads.end_to_end_p99_ms(topic, paced, PACE_MEGABYTES)
+        yield from costed(column, f"{pace} with a group", "p99 end to end", "ms", paced, with_group)
+        yield from costed(column, "highest rate", "rate", "MB/s", records, lambda: highest().megabytes_per_second)
+        yield from costed(column, pace, "p99", "ms", paced, lambda: evenly().p99_ms)
+        yield from costed(column, "highest rate of kcat", "rate", "MB/s", records, lambda: loads.librdkafka(topic, records))
+        yield "memory of a node", max(processes.resident_megabytes(node.pid) for node in topic.cluster.nodes), "MB"
+        # Counting slows the nodes down, so it has loads of its own.
+        for load, work in (("highest rate", highest), (pace, evenly)) if is_counted else ():
+            yield from ((f"{load}: {name} for a batch", count, "") for name, count in counts.per_batch(topic, work).items())
+
+
+def costed(column: Column, load: str, title: str, unit: str, records: int, work: Callable[[], float]) -> Iterator[Figure]:
+    """The result of `work`, and the CPU time of all brokers for a gigabyte, without that of a JVM's compilers."""
+    clocks = lambda: (cluster_costs.spent(column.cluster), sum(compiler_seconds(node.pid) for node in column.cluster.nodes))
+    before = clocks()
+    result = work()
+    spent, compiling = (end - start for start, end in zip(before, clocks()))
+    if compiling / spent >= COMPILER_SHARE_MAX:
+        rounds.unsteady.append(f"{column.name}: {load}: not warm, its compilers still take {compiling / spent:.0%}")
+    yield f"{load}: {title}", result, unit
+    yield f"{load}: CPU time per GB", (spent - compiling) / (records * loads.RECORD_BYTES / 1e9), "s"
