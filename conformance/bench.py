@@ -43,7 +43,7 @@ replicated  three nodes, three replicas, min.insync.replicas=2 and the producer'
             group; the brokers' CPU time for each; syncs, system calls, context switches and instructions for a batch (by perf).
             Medians of three rounds (--rounds N)
 replicated-6, replicated-100, replicated-1000
-            the same for one number of partitions
+            `replicated` with one number of partitions
 replicated-floor  CPU time and time of a bare loop that receives batches, appends them to 100 files, and syncs in four ways
 idle        the nodes of `cluster`: CPU and memory with 3,000 partitions of three replicas that nobody uses
 many        three nodes of each, all brokers and controllers: the time until 10,000 partitions of three replicas are served

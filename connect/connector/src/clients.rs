@@ -14,7 +14,7 @@ use crate::fault::Fault;
 
 /// The [`Fault::code`] of a batch or a transaction that Kafka has refused for the timestamp of a record.
 pub const INVALID_TIMESTAMP: &str = "INVALID_TIMESTAMP";
-/// The same for a record without a key in a compacted topic.
+/// The [`Fault::code`] of a batch or a transaction that a compacted topic has refused for a record without a key.
 pub const KEY_REQUIRED: &str = "KEY_REQUIRED";
 
 /// Settings as `from_settings` of a client takes them.

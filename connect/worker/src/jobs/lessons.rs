@@ -1,8 +1,8 @@
 //! What a source has learnt by trial. It outlasts the attempts of the task, because a trial can end one.
 //!
 //! A broker refuses a whole batch for one timestamp. If the topic's settings have not foretold that, the next attempt of a
-//! tolerant source sends each record alone whose timestamp is outside those that the topic has taken. The same holds for a
-//! record without a key, after a compacted topic has refused one.
+//! tolerant source sends each record alone whose timestamp is outside those that the topic has taken. After a compacted topic has
+//! refused a record without a key, the source sends such records alone, too, or skips them in a transaction.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -439,7 +439,7 @@ const CLOSED_WITHOUT_TLS: &str =
 const TOO_LONG: &str = "too much for its encoding";
 const BEFORE_OPERATION: &str = "this user does not have the right ";
 const AFTER_OPERATION: &str = " on the ";
-/// The brokers of Kafka and of Milena write this. Their code is the same for records that a schema refuses.
+/// Part of the message for a missing key. The error code is not enough: a refusal by a schema also has INVALID_RECORD.
 const COMPACTED: &str = "compacted topic";
 
 fn cause_of_unreachable(reason: &str) -> Option<ErrorCause<'_>> {

@@ -68,13 +68,8 @@ impl Warehouse {
                 (Verdict::Fits, _) => attempts += 1,
                 (verdict, _) => return Ok(verdict),
             }
-            // A history can be too large to load, and only a warning depends on it.
-            let history = match attempts == 1 && losses::needs_history(&table, &self.rules)? {
-                true => {
-                    self.catalog.load_history(&table.name, &self.rules.offsets_property).await.ok().flatten()
-                }
-                false => None,
-            };
+            let needs_history = attempts == 1 && losses::needs_history(&table, &self.rules)?;
+            let history = if needs_history { self.history(&table.name).await } else { None };
             self.losses.check(history.as_ref().unwrap_or(&table), &draft.spans, &self.rules)?;
             let Err(fault) = self.attempt(&table, draft, attempts).await else {
                 return Ok(Verdict::Committed);
@@ -85,6 +80,14 @@ impl Warehouse {
             failure = Some((table.version, fault));
             tokio::time::sleep(Duration::from_millis(random() % (attempts * PAUSE_MS))).await;
         }
+    }
+
+    /// A history can be too large to load. Only a warning depends on it, so the commit continues without it.
+    async fn history(&self, name: &Name) -> Option<Table> {
+        self.catalog.load_history(name, &self.rules.offsets_property).await.unwrap_or_else(|fault| {
+            tracing::warn!(table = %name, cause = fault.cause, "the table is not checked for a rollback");
+            None
+        })
     }
 
     async fn attempt(&self, table: &Table, draft: &Draft, number: u64) -> Result<(), Fault> {

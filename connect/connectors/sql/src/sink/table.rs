@@ -64,9 +64,10 @@ impl Table {
         notices: &Notices,
     ) -> Result<(), Error> {
         let fits = |table: &Self| table.exists() && table.missing(change, rules).next().is_none();
-        if !fits(self) || self.read_at.is_none_or(|at| at.elapsed() >= TRUSTED_TIME) {
-            self.read(session, &change.table, notices).await?;
+        if fits(self) && self.read_at.is_some_and(|at| at.elapsed() < TRUSTED_TIME) {
+            return Ok(());
         }
+        self.read(session, &change.table, notices).await?;
         if fits(self) {
             return Ok(());
         }
