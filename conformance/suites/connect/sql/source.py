@@ -10,7 +10,7 @@ BY_BOTH = BY_TIME | {"mode": "timestamp+incrementing", "incrementing.column.name
 
 
 def play(site: Site, database: Database) -> None:
-    for part in (counters, clocks, late, others, replaced):
+    for part in (counters, growing, clocks, late, others, replaced):
         part(site, database)
     if database.name == "postgres":
         locked(site, database)
@@ -50,6 +50,16 @@ def counters(site: Site, database: Database) -> None:
                 site.rest.call("PATCH", path_of(source.name, "offsets"), {"offsets": [change]})
                 site.rest.change(source.name, "resume")
                 equal(source.ids(4 + turn)[4:], [4] * turn, "the rows")
+
+
+def growing(site: Site, database: Database) -> None:
+    database.sql("create table growing (id int primary key not null); insert into growing values (0)")
+    config = {"mode": "incrementing", "incrementing.column.name": "id", "table.whitelist": "growing", "poll.interval.ms": "1"}
+    with case("a row has the column that was added during its poll"), site.source(database, "growing", config) as source:
+        for at in range(1, 6):
+            source.ids(at)
+            database.sql(f"alter table growing add c{at} int; insert into growing (id, c{at}) values ({at}, 7)")
+            equal(source.records(at + 1)[at]["payload"].get(f"c{at}"), 7, f"the new column of row {at}")
 
 
 def clocks(site: Site, database: Database) -> None:

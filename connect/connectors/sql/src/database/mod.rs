@@ -120,10 +120,17 @@ impl Session {
 
     /// The columns of a query.
     pub(crate) async fn describe(&mut self, query: &str) -> Result<Shape, Error> {
-        self.connect().await?;
         // An expression of SQLite has a type only in a row.
         let probe = format!("SELECT * FROM ({query}\n) q LIMIT {}", self.dialect.pick([0, 0, 1]));
-        call!(self.describe(&probe))
+        let shape = self.start_described(&probe).await?;
+        while self.next_row().await?.is_some() {}
+        Ok(shape)
+    }
+
+    /// As [`Self::start`], and returns the columns of the result.
+    pub(crate) async fn start_described(&mut self, query: &str) -> Result<Shape, Error> {
+        self.connect().await?;
+        call!(self.start_described(query))
     }
 
     /// Starts a query. The caller reads all its rows, or disconnects.

@@ -95,13 +95,13 @@ impl Link {
         }
     }
 
-    pub(super) async fn describe(&mut self, query: &str) -> Result<Shape, Error> {
+    pub(super) async fn start_described(&mut self, query: &str) -> Result<Shape, Error> {
         self.start(query).await?;
-        // The prelude can have a description, too.
-        let mut description = bytes::Bytes::new();
-        while let Some(later) = self.next_of(b'T').await? {
-            description = later;
+        // What follows the constant part of the prelude has a result.
+        if self.prelude.len() > PRELUDE.len() {
+            self.next_of(b'T').await?;
         }
+        let description = self.next_of(b'T').await?.ok_or_else(malformed)?;
         let shape = Reader(&description).list(|field| {
             let (name, _origin, oid) = (field.name()?, field.bytes(6)?, field.u32()?);
             let (_size, modifier, _format) = (field.u16()?, field.u32()?, field.u16()?);

@@ -11,7 +11,7 @@ use rusqlite::fallible_iterator::FallibleIterator;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
 use rusqlite::limits::Limit;
 use rusqlite::types::ValueRef;
-use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior};
+use rusqlite::{Column, Connection, ErrorCode, OpenFlags, Statement, TransactionBehavior};
 use tokio::sync::{mpsc, oneshot};
 
 use super::answers::{Access, CellType, Error, REMEDY, Row, Shape};
@@ -114,34 +114,23 @@ impl Link {
         .await
     }
 
-    pub(super) async fn describe(&mut self, query: &str) -> Result<Shape, Error> {
-        let query = query.to_owned();
-        self.run(move |connection| {
-            let mut statement = connection.prepare(&query)?;
-            let columns = Vec::from_iter(
-                statement.columns().map(|it| (it.name().to_owned(), it.decl_type().map(str::to_lowercase))),
-            );
-            let mut rows = statement.raw_query();
-            let first = rows.next()?;
-            let found = |at: usize| Some(first?.get_ref(at).ok()?.data_type().to_string().to_lowercase());
-            let columns = columns.into_iter().enumerate();
-            Ok(columns
-                .map(|(at, (name, declared))| {
-                    (name, cell_type(&declared.or_else(|| found(at)).unwrap_or_default()))
-                })
-                .collect())
-        })
-        .await
+    pub(super) async fn start_described(&mut self, query: &str) -> Result<Shape, Error> {
+        let ((sender, rows), query) = (mpsc::channel(ROWS_AHEAD), query.to_owned());
+        let (describer, shape) = oneshot::channel();
+        self.rows = rows;
+        let work: Work = Box::new(move |connection| {
+            let end = read(connection, &query, describer, |row| sender.blocking_send(Ok(Some(row))).is_ok());
+            drop(sender.blocking_send(end.map(|()| None)));
+        });
+        self.work.send(work).await.map_err(|_| panicked())?;
+        match shape.await {
+            Ok(shape) => Ok(shape),
+            Err(_) => self.next_row().await.and(Err(panicked())),
+        }
     }
 
     pub(super) async fn start(&mut self, query: &str) -> Result<(), Error> {
-        let ((sender, rows), query) = (mpsc::channel(ROWS_AHEAD), query.to_owned());
-        self.rows = rows;
-        let work: Work = Box::new(move |connection| {
-            let end = read(connection, &query, |row| sender.blocking_send(Ok(Some(row))).is_ok());
-            drop(sender.blocking_send(end.map(|()| None)));
-        });
-        self.work.send(work).await.map_err(|_| panicked())
+        self.start_described(query).await.map(drop)
     }
 
     pub(super) async fn next_row(&mut self) -> Result<Option<Row>, Error> {
@@ -179,22 +168,46 @@ fn execute(connection: &Connection, statements: &str) -> rusqlite::Result<u64> {
     Ok(idle_updates)
 }
 
-/// Hands rows to `take` as long as it returns true.
-fn read(connection: &Connection, query: &str, take: impl Fn(Row) -> bool) -> Result<(), Error> {
+/// Tells the columns, and hands rows to `take` as long as it returns true. The columns are known only after the first step, which
+/// compiles the statement again if another connection has changed a table.
+fn read(
+    connection: &Connection,
+    query: &str,
+    describer: oneshot::Sender<Shape>,
+    take: impl Fn(Row) -> bool,
+) -> Result<(), Error> {
     let mut statement = connection.prepare(query)?;
-    let (count, mut rows) = (statement.column_count(), statement.raw_query());
-    while let Some(row) = rows.next()? {
-        let cell = |at: usize| match row.get_ref_unwrap(at) {
-            ValueRef::Null => None,
-            ValueRef::Integer(number) => Some(number.to_string().into()),
-            ValueRef::Real(number) => Some(format!("{number:?}").into()),
-            ValueRef::Text(bytes) | ValueRef::Blob(bytes) => Some(bytes.to_vec()),
-        };
-        if !take((0..count).map(cell).collect()) {
-            break;
-        }
+    let mut rows = statement.raw_query();
+    let Some(first) = rows.next()? else {
+        drop(rows);
+        drop(describer.send(shape(&statement, None)));
+        return Ok(());
+    };
+    drop(describer.send(shape(first.as_ref(), Some(first))));
+    let mut is_wanted = take(cells(first));
+    while is_wanted && let Some(row) = rows.next()? {
+        is_wanted = take(cells(row));
     }
     Ok(())
+}
+
+fn shape(statement: &Statement<'_>, first: Option<&rusqlite::Row<'_>>) -> Shape {
+    let found = |at: usize| Some(first?.get_ref(at).ok()?.data_type().to_string());
+    let column = |(at, column): (usize, Column<'_>)| {
+        let declared = column.decl_type().map(String::from).or_else(|| found(at)).unwrap_or_default();
+        (column.name().to_owned(), cell_type(&declared.to_lowercase()))
+    };
+    statement.columns().enumerate().map(column).collect()
+}
+
+fn cells(row: &rusqlite::Row<'_>) -> Row {
+    let cell = |at: usize| match row.get_ref_unwrap(at) {
+        ValueRef::Null => None,
+        ValueRef::Integer(number) => Some(number.to_string().into()),
+        ValueRef::Real(number) => Some(format!("{number:?}").into()),
+        ValueRef::Text(bytes) | ValueRef::Blob(bytes) => Some(bytes.to_vec()),
+    };
+    (0..row.as_ref().column_count()).map(cell).collect()
 }
 
 impl From<rusqlite::Error> for Error {

@@ -54,7 +54,7 @@ impl Survey<'_> {
         let mut last = Position::default();
         let mut found = 0;
         let mut is_known = false;
-        self.session.start(query).await?;
+        self.cursor.start(self.session, query).await?;
         while let Some(mut row) = self.session.next_row().await? {
             last = self.cursor.take(&mut row)?;
             found += 1;

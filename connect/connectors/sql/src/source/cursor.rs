@@ -5,18 +5,24 @@ use connector::Fault;
 
 use super::place::Position;
 use super::rules::Rules;
-use crate::database::{CellType, Declared, Row, Shape};
+use crate::database::{CellType, Declared, Row, Session, Shape};
 use crate::dialect::{Dialect, join};
 use crate::times::{Micros, Zone, moment_text, read_moment};
 
+pub(super) const CHANGED_COLUMNS: &str = "the columns have changed during a poll";
 const REMEDY: &str = "correct incrementing.column.name or timestamp.column.name";
 
 /// In the mode `bulk`, it has no columns.
 pub(super) struct Cursor {
     dialect: Dialect,
     relation: String,
+    /// That of the relation at the start of the poll.
+    shape: Shape,
+    /// Whether the user's query runs as it is, because MySQL ignores the order of an inner query.
+    pub(super) is_verbatim: bool,
+    /// The columns that are selected a second time: MySQL prints only six digits of a float, and all of a double.
+    floats: Vec<usize>,
     /// Expressions of SQL, on the relation with the name `q`.
-    columns: String,
     time: Option<String>,
     count: Option<String>,
     /// Whether the database counts `count` up.
@@ -35,14 +41,20 @@ impl Cursor {
         rules: &Rules,
     ) -> Result<Self, Fault> {
         let dialect = rules.url.dialect;
-        let column = |(name, kind): &(String, CellType)| match (dialect, kind) {
-            // MySQL prints only six digits of a float, and all of a double.
-            (Dialect::MySql, CellType::Plain(Type::Float32)) => dialect.name(name) + " * 1e0",
-            _ => dialect.name(name),
+        let is_verbatim = rules.query.is_some() && rules.clock.is_none() && rules.counter.is_none();
+        let is_float = |at: &usize| shape[*at].1 == CellType::Plain(Type::Float32);
+        let floats = (0..shape.len()).filter(is_float).filter(|_| dialect == Dialect::MySql && !is_verbatim);
+        let mut cursor = Self {
+            dialect,
+            relation,
+            shape: shape.clone(),
+            is_verbatim,
+            floats: floats.collect(),
+            is_serial: false,
+            time: None,
+            count: None,
+            zone: Zone::UTC,
         };
-        let columns = join(shape.iter().map(column), ", ");
-        let mut cursor =
-            Self { dialect, relation, columns, is_serial: false, time: None, count: None, zone: Zone::UTC };
         if let Some(columns) = &rules.counter {
             let serial = Vec::from_iter(declared.iter().find(|it| it.is_serial).map(|it| it.name.clone()));
             let names = Some(columns.of(table, rules)).filter(|names| !names.is_empty()).unwrap_or(&serial);
@@ -202,13 +214,14 @@ impl Cursor {
         })
     }
 
-    /// The position of a row follows its columns.
+    /// The floats and the position of a row follow its columns. A list of the columns would leave out one that was just added.
     fn select(&self, condition: &str) -> String {
-        let Self { columns, relation, .. } = self;
+        let float = |at: &usize| format!(", q.{} * 1e0", self.dialect.name(&self.shape[*at].0));
+        let (floats, relation) = (String::from_iter(self.floats.iter().map(float)), &self.relation);
         match self.order().as_str() {
-            "" => format!("SELECT {columns} FROM {relation} q"),
+            "" => format!("SELECT q.*{floats} FROM {relation} q"),
             order => {
-                format!("SELECT {columns}, {order} FROM {relation} q WHERE {condition} ORDER BY {order}")
+                format!("SELECT q.*{floats}, {order} FROM {relation} q WHERE {condition} ORDER BY {order}")
             }
         }
     }
@@ -224,7 +237,21 @@ impl Cursor {
         }
     }
 
-    /// Removes the position from the end of a row.
+    /// Starts a query for rows. It fails for now if the columns have changed since the start of the poll.
+    pub(super) async fn start(&self, session: &mut Session, query: &str) -> Result<(), Fault> {
+        if self.is_verbatim {
+            return Ok(session.start(query).await?);
+        }
+        let found = session.start_described(query).await?;
+        let added = self.floats.len() + self.time.iter().chain(&self.count).count();
+        // In the other databases, a type can depend on the plan of the query, or on its first row.
+        let has_fixed_types = self.dialect == Dialect::Postgres;
+        let is_same = found.len() == self.shape.len() + added
+            && found.iter().zip(&self.shape).all(|(a, b)| a.0 == b.0 && (a.1 == b.1 || !has_fixed_types));
+        is_same.then_some(()).ok_or_else(|| Fault::temporary(CHANGED_COLUMNS))
+    }
+
+    /// Removes the position from the end of a row, and puts the exact floats in their places.
     pub(super) fn take(&self, row: &mut Row) -> Result<Position, Fault> {
         let mut pop = || String::from_utf8(row.pop()??).ok();
         let integer = |text: String| {
@@ -236,6 +263,9 @@ impl Cursor {
             let cause =
                 "a row has an invalid timestamp, or an incrementing value that is not an integer of 64 bits";
             return Err(Fault::lasting(cause, "correct the row, and restart the task"));
+        }
+        for at in self.floats.iter().rev() {
+            row.swap_remove(*at);
         }
         Ok(Position { time: time.flatten(), count: count.flatten() })
     }

@@ -94,8 +94,7 @@ impl Feed {
             self.count_missed(session, &cursor).await?;
         }
         let query = match &rules.query {
-            // MySQL ignores the order of an inner query.
-            Some(query) if rules.clock.is_none() && rules.counter.is_none() => {
+            Some(query) if cursor.is_verbatim => {
                 let float =
                     self.progress.records.shape.iter().find(|it| it.1 == CellType::Plain(Type::Float32));
                 if let Some((name, _)) = float.filter(|_| dialect == Dialect::MySql) {

@@ -6,7 +6,9 @@ use connect_model::{Map, Value};
 use connector::{Directories, Fault, Notices, Offsets, Outlet};
 use tempfile::TempDir;
 
+use super::cursor::{CHANGED_COLUMNS, Cursor};
 use super::feed::Feed;
+use super::place::Position;
 use super::rules::Rules;
 use crate::database::{Access, Session};
 
@@ -15,7 +17,7 @@ const TABLE: &str =
 const MODES: [&str; 3] = ["mode=incrementing", "mode=timestamp", "mode=timestamp+incrementing"];
 
 struct Site {
-    _directory: TempDir,
+    directory: TempDir,
     session: Session,
     rules: Arc<Rules>,
     offsets: Offsets,
@@ -35,13 +37,7 @@ impl Site {
             Directories { roots: vec![directory.path().canonicalize().unwrap()], ..Directories::default() };
         let mut session = Session::new(rules.url.clone(), Access::Write, &directories).unwrap();
         session.transact(&format!("{TABLE} INSERT INTO t (id) VALUES (2), (3);")).await.unwrap();
-        Self {
-            _directory: directory,
-            session,
-            rules,
-            offsets: Offsets::default(),
-            notices: Notices::default(),
-        }
+        Self { directory, session, rules, offsets: Offsets::default(), notices: Notices::default() }
     }
 
     /// The ids of a poll after these statements.
@@ -213,5 +209,19 @@ async fn a_row_that_comes_too_late_is_counted_once() {
             tokio::time::resume();
         }
         assert_eq!(site.notices.dropped_count(), 1, "{mode}");
+    }
+}
+
+#[tokio::test]
+async fn a_poll_sends_no_row_with_the_columns_from_before_a_change() {
+    for change in ["ALTER TABLE t ADD a text", "ALTER TABLE t DROP note", "ALTER TABLE t RENAME note TO a"] {
+        let mut site = Site::new("mode=incrementing", "").await;
+        let shape = site.session.describe("SELECT * FROM t").await.unwrap();
+        let cursor = Cursor::new(&["t".into()], "t".into(), &shape, &[], &site.rules).unwrap();
+        rusqlite::Connection::open(site.directory.path().join("db")).unwrap().execute_batch(change).unwrap();
+        let fault = cursor.start(&mut site.session, &cursor.query(Position::default(), 0)).await.unwrap_err();
+        assert!(fault.is_temporary() && fault.cause == CHANGED_COLUMNS, "{change}: {}", fault.cause);
+        site.session.disconnect();
+        site.play(&[("", "23")]).await;
     }
 }

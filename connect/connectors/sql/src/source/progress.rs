@@ -58,7 +58,7 @@ impl Progress {
         let mut passed = Vec::new();
         let mut records = Vec::new();
         let mut size_bytes = 0;
-        session.start(query).await?;
+        cursor.start(session, query).await?;
         while let Some(mut row) = session.next_row().await? {
             let position = cursor.take(&mut row)?;
             if let Rows::Late(shared) = rows

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use connect_model::{Data, Field, Record, Schema, Text, Value};
 use connector::Fault;
 
+use super::cursor::CHANGED_COLUMNS;
 use super::rules::Rules;
 use super::values;
 use crate::database::{CellType, Declared, Row, Session, Shape};
@@ -61,7 +62,7 @@ impl Records {
 
     pub(super) fn of(&self, row: &Row) -> Result<Record, Fault> {
         if row.len() != self.shape.len() {
-            return Err(Fault::temporary("the columns have changed during a poll"));
+            return Err(Fault::temporary(CHANGED_COLUMNS));
         }
         let values = row.iter().zip(&self.shape).map(|(cell, (name, kind))| {
             let Some(cell) = cell else { return Ok(Value::Null) };

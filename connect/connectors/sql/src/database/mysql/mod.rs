@@ -68,9 +68,11 @@ impl Link {
         answer.map(|_| self.idle_updates)
     }
 
-    pub(super) async fn describe(&mut self, query: &str) -> Result<Shape, Error> {
-        self.run(query).await?;
-        Ok(std::mem::take(&mut self.shape))
+    pub(super) async fn start_described(&mut self, query: &str) -> Result<Shape, Error> {
+        self.start(query).await?;
+        let message = self.packets.read().await?;
+        self.read_shape(&message).await?;
+        Ok(self.shape.clone())
     }
 
     pub(super) async fn start(&mut self, query: &str) -> Result<(), Error> {
@@ -86,9 +88,8 @@ impl Link {
                 (Next::Row, [0xfe, _, _, status, _]) => u64::from(*status),
                 (Next::Row, row) => return self.row(Reader(row)).map(Some).ok_or_else(malformed),
                 (_, [0, summary @ ..]) => self.sum_up(Reader(summary)).ok_or_else(malformed)?,
-                (_, columns) => {
-                    let columns = count(&mut Reader(columns)).and_then(|count| count.try_into().ok());
-                    self.read_shape(columns.ok_or_else(malformed)?).await?;
+                (_, head) => {
+                    self.read_shape(head).await?;
                     continue;
                 }
             };
@@ -107,9 +108,11 @@ impl Link {
         Ok(last)
     }
 
-    async fn read_shape(&mut self, columns: u16) -> Result<(), Error> {
+    /// `head` is the first message of a result, with the number of its columns.
+    async fn read_shape(&mut self, head: &[u8]) -> Result<(), Error> {
+        let columns = count(&mut Reader(head)).and_then(|count| u16::try_from(count).ok());
         self.shape.clear();
-        for _ in 0..columns {
+        for _ in 0..columns.filter(|count| *count > 0).ok_or_else(malformed)? {
             self.shape.push(column(Reader(&self.packets.read().await?)).ok_or_else(malformed)?);
         }
         self.next = Next::Row;
