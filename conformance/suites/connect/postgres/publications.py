@@ -55,6 +55,13 @@ def later_tables(stage: Stage) -> None:
         for form, expected in forms.items():
             equal(stage.sql(f"begin; set role app; {form}; update t set id = 2; {identity}; rollback"), [expected], form)
 
+    with case("a drop changes only its own table, also CONCURRENTLY"):
+        stage.sql("""set role app; create table t (id int not null); create unique index i on t (id);
+            alter table t replica identity using index i; create table other (); reset role;
+            update pg_class set relreplident = 'd' where oid = 'app.other'::regclass; set role app; drop index concurrently i""")
+        both = "select relreplident from pg_class where oid in ('app.t'::regclass, 'app.other'::regclass) order by relname"
+        equal(stage.sql(f"{both}; drop table app.t, app.other"), ["d", "f"], "the identities")
+
     with case("the trigger does nothing without its publication"):
         equal(stage.sql(f"drop publication dbz_publication; begin; create table t (); {identity}; rollback"), ["d"], "identity")
 

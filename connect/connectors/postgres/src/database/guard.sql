@@ -9,8 +9,10 @@ BEGIN
     FOR change IN
         WITH RECURSIVE family(member) AS (
             SELECT objid FROM pg_event_trigger_ddl_commands() WHERE classid = 'pg_class'::regclass
-            -- A drop does not tell which tables have lost their key with it.
-            UNION SELECT oid FROM pg_class WHERE tg_tag LIKE 'DROP %' AND oid >= 16384 AND pg_has_role(relowner, 'USAGE')
+            -- A drop does not tell which tables have lost their key with it, but it has locked them.
+            UNION SELECT oid FROM pg_class JOIN pg_locks ON relation = oid
+                WHERE tg_tag LIKE 'DROP %' AND oid >= 16384 AND pg_has_role(relowner, 'USAGE')
+                    AND pid = pg_backend_pid() AND mode IN ('AccessExclusiveLock', 'ShareUpdateExclusiveLock')
             UNION SELECT inhrelid FROM family JOIN pg_inherits ON inhparent = member)
         SELECT format('ALTER TABLE %s REPLICA IDENTITY %s', c.oid::regclass, CASE WHEN has_key THEN 'DEFAULT' ELSE 'FULL' END)
         FROM pg_class c, LATERAL (SELECT
