@@ -75,6 +75,14 @@ fn a_stored_link_has_no_secret_of_the_url_and_gets_the_next_one() {
 }
 
 #[test]
+fn a_token_under_any_name_is_no_part_of_a_stored_link() {
+    let query = "k=eyJhbGciOiJIUzI1NiJ9.e30&since=2020-01-01T00:00:00Z";
+    let mut pages = pages(&format!("url=http://localhost/items?{query} {CURSOR}"));
+    pages.take(&answer(&format!(r#"{{"next":"/items?{query}&page=2"}}"#))).unwrap();
+    assert_eq!(pages.position.offset, "?k=~configured&since=2020-01-01T00:00:00Z&page=2");
+}
+
+#[test]
 fn a_cursor_that_looks_like_a_link_stays_a_parameter() {
     for (next, sent) in [("http://localhost/7", "http%3A%2F%2Flocalhost%2F7"), ("/items?7", "%2Fitems%3F7")] {
         let mut pages = pages(CURSOR);
