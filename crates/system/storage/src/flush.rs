@@ -52,7 +52,7 @@ impl Log {
             // Later appends wait for the next flush.
             let since_ms = state.unflushed_since_ms.take();
             let (unsynced, completed) = (state.snapshots.unsynced(), state.unsynced_indexes.clone());
-            (self.view.load_full(), self.unflushed_bytes(), unsynced, completed, since_ms)
+            (self.view(), self.unflushed_bytes(), unsynced, completed, since_ms)
         };
         // Without them a recovery finds the epochs in the batches. The directory is not synced for them alone: if that
         // failed here, names of new segments might be lost, and the sync below would not report it.

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, MutexGuard, RwLockReadGuard};
 
 use ::io::Entropy;
-use arc_swap::{ArcSwap, Guard};
+use arc_swap::ArcSwap;
 use config::TopicConfig;
 use replication::{LeaderEpochs, ProducerState};
 use types::{Mutex, Offset, RwLock};
@@ -30,7 +30,8 @@ pub struct Log {
     pub(crate) settings: LogSettings,
     /// The random source of the jitter of rolls.
     pub(crate) entropy: Entropy,
-    pub(crate) view: ArcSwap<View>,
+    /// Locked only to copy or replace the pointer. An `ArcSwap` would visit every thread of the process at each append.
+    pub(crate) view: RwLock<Arc<View>>,
     pub(crate) epochs: RwLock<LeaderEpochs>,
     /// Bytes appended since the recovery point.
     pub(crate) unflushed_bytes: AtomicU64,
@@ -129,8 +130,8 @@ pub(crate) struct DeletedFile {
 }
 
 impl Log {
-    pub(crate) fn view(&self) -> Guard<Arc<View>> {
-        self.view.load()
+    pub(crate) fn view(&self) -> Arc<View> {
+        self.view.read().clone()
     }
 
     /// Takes the append mutex. A panic while it was held has not changed the view, so poisoning is ignored.
@@ -144,12 +145,14 @@ impl Log {
 
     /// Publishes a changed view; the append mutex must be held.
     pub(crate) fn publish(&self, state: &State, change: impl FnOnce(&mut View)) {
-        let mut view = View::clone(&self.view.load());
+        let mut view = View::clone(&self.view.read());
         change(&mut view);
         let unstable = state.producers.first_unstable_offset();
         view.first_unstable = unstable.map(|offset| offset.max(view.log_start));
         view.assert_consistent();
-        self.view.store(Arc::new(view));
+        let mut view = Arc::new(view);
+        // The former view is dropped after the lock, because that can close files.
+        std::mem::swap(&mut *self.view.write(), &mut view);
     }
 
     pub(crate) fn check_not_failed(&self, state: &State) -> Result<(), LogError> {
@@ -193,12 +196,12 @@ impl Log {
 
     /// A consistent set of the log's offsets.
     pub fn offsets(&self) -> LogOffsets {
-        self.view().offsets()
+        self.view.read().offsets()
     }
 
     /// First offset that can be read.
     pub fn log_start_offset(&self) -> Offset {
-        self.view().log_start
+        self.view.read().log_start
     }
 
     /// Base offset of the first segment; the log's start may be higher, and in a tiered log lower.
@@ -208,17 +211,17 @@ impl Log {
 
     /// Offset of the next record.
     pub fn log_end_offset(&self) -> Offset {
-        self.view().end.offset
+        self.view.read().end.offset
     }
 
     /// First offset not yet replicated to every in-sync replica.
     pub fn high_watermark(&self) -> Offset {
-        self.view().high_watermark
+        self.view.read().high_watermark
     }
 
     /// First offset that a read_committed reader must not read.
     pub fn last_stable_offset(&self) -> Offset {
-        self.view().last_stable()
+        self.view.read().last_stable()
     }
 
     /// First offset of a transaction that is open, or whose end is not below the high watermark.
@@ -228,7 +231,7 @@ impl Log {
 
     /// Everything below is durable.
     pub fn recovery_point(&self) -> Offset {
-        self.view().recovery_point
+        self.view.read().recovery_point
     }
 
     /// Where a recovery has to begin: everything below is durable, including the leader epochs.

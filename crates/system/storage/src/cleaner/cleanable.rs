@@ -80,7 +80,7 @@ impl Log {
             let state = self.lock();
             (state.first_dirty, state.cuts)
         };
-        let view = self.view.load_full();
+        let view = self.view();
         // An offset outside the log belongs to another log: then everything is dirty.
         let is_inside = |offset: &Offset| (view.log_start..=view.end.offset).contains(offset);
         let first_dirty = checkpointed.filter(is_inside).unwrap_or(view.log_start);

@@ -112,7 +112,7 @@ impl Log {
             return None;
         }
         let state = self.lock();
-        let view = self.view.load_full();
+        let view = self.view();
         let producers = last_of_producers(&state);
         drop(state);
         Some(Cleaning {
@@ -191,7 +191,7 @@ impl Cleaning {
     /// whole log, because the marker of its transaction may be above the range.
     fn flush(&mut self) -> Result<Progress, CleanError> {
         self.log.flush()?;
-        self.view = self.log.view.load_full();
+        self.view = self.log.view();
         // After the flush: if the log was truncated before this view, the count shows it.
         self.check_up_to_date()?;
         let (from, end) = (self.range.first_dirty, self.range.first_uncleanable);

@@ -137,7 +137,7 @@ fn readers_go_on_in_segments_whose_files_were_renamed() {
                 plain(&log, &[("a", Some(&value)), ("b", Some(&value))]);
             }
             log.flush().expect("flushed");
-            let before = log.view.load_full();
+            let before = log.view();
             if is_compacted {
                 clean(&log);
             } else {

@@ -192,6 +192,29 @@ fn flushes_record_the_producers_so_that_little_is_replayed() {
 }
 
 #[test]
+fn few_flushes_write_the_indexes_and_a_recovery_completes_them() {
+    let (crashed, closed) = (simulated(), simulated());
+    let indexes = |place: &Place| contents(&place.disk, &place.path, &[".index", ".timeindex"]);
+    let logs = [crashed.open(), closed.open()];
+    let mut writes = Vec::new();
+    for number in 0..200 {
+        let before = indexes(&crashed);
+        for log in &logs {
+            let batch = records(BatchOptions::default(), NOW_MS + number, 1, 16 << 10);
+            log.append_as_leader(batch, AppendContext::client(LeaderEpoch(0), NOW_MS)).expect("appended");
+            log.flush().expect("flushed");
+        }
+        writes.extend((indexes(&crashed) != before).then_some(number));
+    }
+    assert!(writes.len() < 30 && writes.windows(2).all(|pair| pair[1] - pair[0] <= 16), "{writes:?}");
+    logs[1].close().expect("closed");
+    drop(logs);
+    assert_ne!(indexes(&crashed), indexes(&closed));
+    assert_eq!(crashed.recover(Offset(200)).log_end_offset(), Offset(200));
+    assert_eq!(indexes(&crashed), indexes(&closed));
+}
+
+#[test]
 fn a_power_cut_after_a_roll_leaves_no_gap_in_a_compacted_log() {
     for seed in 0..20 {
         let disk = SimulatedDisk::default();

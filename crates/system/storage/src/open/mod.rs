@@ -254,7 +254,7 @@ impl Log {
             config: ArcSwap::new(options.config),
             settings: options.settings.clone(),
             entropy: options.entropy,
-            view: ArcSwap::from_pointee(view),
+            view: RwLock::new(Arc::new(view)),
             epochs: RwLock::new(epochs),
             unflushed_bytes: AtomicU64::new(unflushed_bytes),
             flush_turn: Mutex::new(()),

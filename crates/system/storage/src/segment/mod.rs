@@ -26,6 +26,10 @@ pub(crate) use append::{Incoming, RollRules};
 pub(crate) use read::BatchPosition;
 pub(crate) use recover::marker;
 
+/// A sync writes the new entries of the indexes after so many bytes of batches, or a quarter of a small segment. That saves a
+/// replica two of three writes, and a recovery checks at most this much more.
+const INDEX_LAG_BYTES: u64 = 256 << 10;
+
 /// A segment. One writer at a time, under the log's append mutex; readers need no lock: bytes below [`Segment::size`]
 /// only change by truncation.
 #[derive(Debug)]
@@ -58,6 +62,8 @@ struct Progress {
     created_ms: i64,
     /// Bytes appended since the batch of the last index entry began.
     bytes_since_index_entry: u64,
+    /// The size at which a sync last wrote the entries of the indexes.
+    indexed_size: u64,
     roll_jitter_ms: i64,
 }
 
@@ -169,6 +175,7 @@ impl Segment {
                 first_batch_timestamp_ms: None,
                 created_ms: now_ms,
                 bytes_since_index_entry: 0,
+                indexed_size: 0,
                 roll_jitter_ms,
             }),
         }
@@ -263,7 +270,7 @@ impl Segment {
     }
 
     /// Makes batches and aborted transactions durable; their names need the directory to be synced. The offset and the
-    /// time index are only written to the page cache, as far as there is space: a crash may lose entries, which
+    /// time index are only written now and then, to the page cache and as far as there is space: a crash may lose entries, which
     /// recovery creates again. The batches below `recovery_point` are durable already.
     pub(crate) fn sync(&self, recovery_point: Offset) -> Result<(), LogError> {
         let covered = self.size();
@@ -272,8 +279,14 @@ impl Segment {
         if self.size() == covered {
             progress.unsynced = None;
         }
+        let are_entries_due = covered.abs_diff(progress.indexed_size) >= INDEX_LAG_BYTES.min(covered / 4);
+        if are_entries_due {
+            progress.indexed_size = covered;
+        }
         drop(progress);
-        self.write_entries();
+        if are_entries_due {
+            self.write_entries();
+        }
         self.transaction_index.sync()
     }
 

@@ -145,7 +145,7 @@ impl Log {
         count_max: usize,
         bytes_max: u64,
     ) -> Result<Fills, LogError> {
-        let view = self.view.load_full();
+        let view = self.view();
         let (from, end) = (offsets.start.max(view.local_start()), offsets.end.min(view.end.offset));
         let (mut unfilled, mut bytes) = (Vec::new(), 0);
         for segment in view.range(from, end) {
@@ -211,7 +211,7 @@ impl Log {
 
     /// Closes the scratch files, which frees their space. Waits for the disk.
     pub fn drop_scratch(&self) {
-        let view = self.view.load_full();
+        let view = self.view();
         view.segments.iter().filter_map(|segment| segment.pointers()?.scratch.lock().take()).for_each(drop);
     }
 }
