@@ -44,7 +44,7 @@ replicated  three nodes, three replicas, min.insync.replicas=2 and the producer'
             Medians of three rounds (--rounds N)
 replicated-6, replicated-100, replicated-1000
             `replicated` with one number of partitions
-replicated-floor  CPU time and time of a bare loop that receives batches, appends them to 100 files, and syncs in four ways
+replicated-floor  CPU time and time of a bare loop that receives batches, appends them to 100 files, and syncs in five ways
 idle        the nodes of `cluster`: CPU and memory with 3,000 partitions of three replicas that nobody uses
 many        three nodes of each, all brokers and controllers: the time until 10,000 partitions of three replicas are served
             after the request that creates them, and after each node in turn was killed (kill -9); CPU and memory while nobody

@@ -36,8 +36,9 @@ static int written_journal(char *buffer, size_t bytes) {
 }
 
 int main(int count, char **words) {
-    if (count != 6) errx(2, "usage: sync_floor none|each|syncfs|journal PARTITIONS BATCH_BYTES GROUP_BATCHES GROUPS");
-    int each = !strcmp(words[1], "each"), all = !strcmp(words[1], "syncfs"), has_journal = !strcmp(words[1], "journal");
+    if (count != 6) errx(2, "usage: sync_floor none|each|started|syncfs|journal PARTITIONS BATCH_BYTES GROUP_BATCHES GROUPS");
+    int starts = !strcmp(words[1], "started"), each = starts || !strcmp(words[1], "each");
+    int all = !strcmp(words[1], "syncfs"), has_journal = !strcmp(words[1], "journal");
     size_t partitions = atol(words[2]), batch_bytes = atol(words[3]), batches = atol(words[4]), groups = atol(words[5]);
     size_t group_bytes = batch_bytes * batches, padded_bytes = (group_bytes + BLOCK - 1) / BLOCK * BLOCK;
     char *buffer = aligned_alloc(BLOCK, padded_bytes), name[32];
@@ -57,6 +58,8 @@ int main(int count, char **words) {
         size_t first = group * batches;
         for (size_t at = 0; at < batches; at++)
             must(write(files[(first + at) % partitions], buffer + at * batch_bytes, batch_bytes) == (ssize_t)batch_bytes, "write");
+        for (size_t at = 0; starts && at < batches && at < partitions; at++)
+            must(sync_file_range(files[(first + at) % partitions], 0, 0, SYNC_FILE_RANGE_WRITE) == 0, "sync_file_range");
         for (size_t at = 0; each && at < batches && at < partitions; at++)
             must(fdatasync(files[(first + at) % partitions]) == 0, "fdatasync");
         if (has_journal) {

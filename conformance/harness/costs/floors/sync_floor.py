@@ -12,7 +12,13 @@ from harness import processes
 from harness.costs import rounds
 from harness.costs.throughput import Figure
 
-WAYS = {"none": "no sync", "each": "fdatasync of each file", "syncfs": "one syncfs", "journal": "a journal"}
+WAYS = {
+    "none": "no sync",
+    "each": "fdatasync of each file",
+    "started": "that after starting all writes",
+    "syncfs": "one syncfs",
+    "journal": "a journal",
+}
 PARTITIONS = 100
 # Java's producer puts 15 records of 1 KB into a batch.
 BATCH_BYTES = 15_556

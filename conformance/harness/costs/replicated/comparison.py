@@ -18,7 +18,7 @@ from harness.nodes.clusters import Cluster
 from harness.services.apicurio import compiler_seconds
 
 PARTITIONS = (6, 100, 1000)
-PACE_MEGABYTES, PACED_SECONDS = 5, 16
+PACE_MEGABYTES, PACED_SECONDS = 5, 20
 WARMING_RECORDS, WARMING_PARTITIONS = 1_600_000, 100
 SETTINGS = {"log.segment.delete.delay.ms": 0}
 NUMBERS = itertools.count()

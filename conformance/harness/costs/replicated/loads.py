@@ -14,8 +14,8 @@ from harness.nodes import kafka
 from harness.nodes.clusters import Cluster
 
 RECORD_BYTES = 1024
-# The JVM of a producer compiles during the first quarter of its records, which count for the brokers' CPU time only.
-WARM_UP_SHARE = 4
+# The JVM of a producer compiles during the first half of its records, which do not count for latencies.
+WARM_UP_SHARE = 2
 
 
 class Topic(NamedTuple):
@@ -45,12 +45,14 @@ def records_in(megabytes: float) -> int:
 def java(topic: Topic, records: int, megabytes_per_second: float | None = None) -> Result:
     """kafka-producer-perf-test with the producer's defaults; without a rate, as fast as it can."""
     rate = -1 if megabytes_per_second is None else records_in(megabytes_per_second)
-    load = ("--num-records", records, "--warmup-records", records // WARM_UP_SHARE, "--record-size", RECORD_BYTES)
+    # At the highest rate, the producer's buffer would still be full of the records that do not count.
+    warm_up = 0 if megabytes_per_second is None else records // WARM_UP_SHARE
+    load = ("--num-records", records, "--warmup-records", warm_up, "--record-size", RECORD_BYTES)
     arguments = ("--bootstrap-server", topic.cluster.bootstrap, "--topic", topic.name, *load, "--throughput", rate)
     command = kafka.java(kafka.TOOLS["kafka-producer-perf-test"], *arguments, jvm=["-Xmx512M"])
     with topic.gaining(records):
         last = processes.run(command, seconds=1800).decode().strip().splitlines()[-1]
-    found = checks.search(r"steady state records sent, ([\d.]+) records/sec.* (\d+) ms 99th", last)
+    found = checks.search(r"records sent, ([\d.]+) records/sec.* (\d+) ms 99th", last)
     return Result(float(found[1]) * RECORD_BYTES / 1e6, float(found[2]))
 
 
