@@ -19,7 +19,7 @@ from harness.services.apicurio import compiler_seconds
 
 PARTITIONS = (6, 100, 1000)
 PACE_MEGABYTES, PACED_SECONDS = 5, 20
-WARMING_RECORDS, WARMING_PARTITIONS = 1_600_000, 100
+WARMING_PARTITIONS, WARMING_MEGABYTES, WARMING_TURNS_MAX = 100, 400, 4
 SETTINGS = {"log.segment.delete.delay.ms": 0}
 NUMBERS = itertools.count()
 
@@ -58,10 +58,18 @@ def started(kind: str, running: contextlib.ExitStack) -> list[Column]:
     for node in cluster.nodes:
         node.jvm = [*node.jvm, "-XX:-UseDynamicNumberOfCompilerThreads"]
     plain = Column("kafka", running.enter_context(cluster), {})
-    for _ in range(4):
-        with topic_of(plain, WARMING_PARTITIONS) as topic:
-            loads.java(topic, WARMING_RECORDS // 4)
+    warm(plain)
     return [plain, Column("kafka, flush.messages=1", cluster, {"flush.messages": 1})]
+
+
+def warm(column: Column) -> None:
+    """Each kind of load makes the JVM compile again, so whole turns warm it."""
+    known = len(rounds.unsteady)
+    for _ in range(WARMING_TURNS_MAX):
+        list(turn(column, WARMING_PARTITIONS, WARMING_MEGABYTES, is_counted=False))
+        if len(rounds.unsteady) == known:
+            return
+        del rounds.unsteady[known:]
 
 
 @contextlib.contextmanager
