@@ -14,6 +14,7 @@ def play(site: Site, database: Database) -> None:
         part(site, database)
     if database.name == "postgres":
         locked(site, database)
+        searched(site, database)
     elif database.name != "sqlite":
         floats(site, database)
 
@@ -60,6 +61,14 @@ def growing(site: Site, database: Database) -> None:
             source.ids(at)
             database.sql(f"alter table growing add c{at} int; insert into growing (id, c{at}) values ({at}, 7)")
             equal(source.records(at + 1)[at]["payload"].get(f"c{at}"), 7, f"the new column of row {at}")
+
+
+def searched(site: Site, database: Database) -> None:
+    database.sql("create schema aside; create table aside.found (id int); insert into aside.found values (1), (2)")
+    config = {"mode": "incrementing", "incrementing.column.name": "id", "query": "select * from found"}
+    config["connection.url"] = database.url + "&currentSchema=aside"
+    with case("a query finds its table in currentSchema"), site.source(database, "found", config) as source:
+        equal(source.ids(2), [1, 2], "the rows")
 
 
 def clocks(site: Site, database: Database) -> None:
