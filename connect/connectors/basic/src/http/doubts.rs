@@ -12,6 +12,7 @@ pub(super) const NEWEST_FIRST: &str =
 pub(super) const PAGE_NUMBER: &str =
     "the offset counts items, so it skips pages if the service takes it for the number of a page";
 pub(super) const UNUSED_LINK: &str = "the service has further pages, which CURSOR_PAGINATION would follow";
+pub(super) const OUTDATED_LINK: &str = "a parameter of the URL has changed since the link to the next page was stored; the source starts again at the first page";
 pub(super) const FOREIGN_LINK: &str =
     "the next page is on another host, so its link is only used as a cursor";
 pub(super) const NO_CURSOR: &str =

@@ -59,6 +59,11 @@ impl Endpoint {
         Some(query_secrets::restore(&self.resolved(link, &self.template)?, &self.template))
     }
 
+    /// Whether a stored link belongs to another query than that of the URL.
+    pub(super) fn is_outdated(&self, link: &str) -> bool {
+        query_secrets::is_outdated(link, &self.template)
+    }
+
     /// A link on the page `base`, as it can be stored and shown. [`Self::linked`] puts the secrets of the URL back, also those in its path.
     pub(super) fn storable(&self, link: &str, base: &str) -> String {
         let resolved = self.resolved(link, base);

@@ -74,7 +74,11 @@ impl Pages {
 
     /// The path and the query of the next request.
     pub(super) fn path(&self) -> Result<String, Fault> {
-        let offset = &self.position.offset;
+        let mut offset = &self.position.offset;
+        if self.follows_links() && self.endpoint.is_outdated(offset) {
+            self.notices.warn("link", doubts::OUTDATED_LINK);
+            offset = &self.first_offset;
+        }
         if self.follows_links() && !offset.is_empty() {
             if let Some(path) = self.endpoint.linked(offset) {
                 return Ok(path);

@@ -79,7 +79,27 @@ fn a_token_under_any_name_is_no_part_of_a_stored_link() {
     let query = "k=eyJhbGciOiJIUzI1NiJ9.e30&since=2020-01-01T00:00:00Z";
     let mut pages = pages(&format!("url=http://localhost/items?{query} {CURSOR}"));
     pages.take(&answer(&format!(r#"{{"next":"/items?{query}&page=2"}}"#))).unwrap();
-    assert_eq!(pages.position.offset, "?k=~configured&since=2020-01-01T00:00:00Z&page=2");
+    let offset = &pages.position.offset;
+    assert!(offset.starts_with("?k=~configured-") && offset.ends_with("&since=2020-01-01T00:00:00Z&page=2"));
+    assert_eq!(pages.path().unwrap(), format!("/items?{query}&page=2"));
+}
+
+#[test]
+fn a_changed_filter_that_looks_like_a_secret_skips_no_page() {
+    let with = |query| pages(&format!("url=http://localhost/items?{query} {CURSOR}"));
+    for (old, new) in [
+        ("from=20200101T000000Z", "from=20210101T000000Z"),
+        ("author=ann", "author=bob"),
+        ("zip_code=1", "a=b"),
+    ] {
+        let mut first = with(old);
+        first.take(&answer(&format!(r#"{{"next":"/items?{old}&page=7"}}"#))).unwrap();
+        let mut later = Pages { position: first.position.clone(), ..with(new) };
+        assert_eq!(later.path().unwrap(), format!("/items?{new}"));
+        assert!(warns(&later, doubts::OUTDATED_LINK));
+        later.take(&answer(&format!(r#"{{"next":"/items?{new}&page=2"}}"#))).unwrap();
+        assert_eq!(later.path().unwrap(), format!("/items?{new}&page=2"));
+    }
 }
 
 #[test]

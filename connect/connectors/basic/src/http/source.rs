@@ -42,7 +42,7 @@ pub(crate) static CLASS: Class = Class {
             ),
             Key::string(
                 "http.next.page.json.pointer",
-                "For `CURSOR_PAGINATION`: the next cursor or, if the URL has no `${offset}`, a link to the next page on the same host. Without this key, the header `Link` has the link. In the offset, `~configured` stands for a token or key that a link repeats from `url`. While it is missing or the same, a page is copied whole unless it begins with the one before."
+                "For `CURSOR_PAGINATION`: the next cursor or, if the URL has no `${offset}`, a link to the next page on the same host. Without this key, the header `Link` has the link. In the offset, `~configured` stands for a token or key that a link repeats from `url`; if a key that may choose the items changes there, the source warns and begins again. While the cursor is missing or the same, a page is copied whole unless it begins with the one before."
             ),
             Key::int(
                 "request.interval.ms",

@@ -21,7 +21,8 @@ const PRELUDE: &str = "SET LOCAL lock_timeout = '5s'; SET LOCAL bytea_output = h
 
 pub(super) struct Options {
     server: Server,
-    prelude: String,
+    /// The statement for `currentSchema`. It follows the prelude, and has a result.
+    search_path: Option<String>,
     /// A pooler keeps this setting for each client.
     application: Option<String>,
 }
@@ -41,10 +42,8 @@ impl Options {
         if !MODES.contains(&tls.entry("sslmode".into()).or_insert(mode.into()).as_str()) {
             return Err(problem(format!("the parameter sslmode must be one of: {}", MODES.join(", "))));
         }
-        let mut prelude = PRELUDE.to_owned();
-        if let Some(path) = url.take::<String>("currentSchema")? {
-            prelude += &format!("SELECT WHERE set_config('search_path', {}, true) IS NULL;", literal(&path));
-        }
+        let search_path = (url.take::<String>("currentSchema")?)
+            .map(|path| format!("SELECT WHERE set_config('search_path', {}, true) IS NULL;", literal(&path)));
         let application = url.take("ApplicationName")?;
         let user: String =
             url.take("user")?.ok_or_else(|| problem("needs a user, here or in its own key"))?;
@@ -59,7 +58,7 @@ impl Options {
         url.finish(HARMLESS)?;
         Ok(Self {
             server: Server { login, tls: TlsOptions(tls).load(directories).map_err(problem)? },
-            prelude,
+            search_path,
             application,
         })
     }
@@ -67,7 +66,7 @@ impl Options {
 
 pub(super) struct Link {
     connection: Connection,
-    prelude: String,
+    search_path: Option<String>,
 }
 
 impl Link {
@@ -76,7 +75,7 @@ impl Link {
         if let Some(name) = &options.application {
             connection.execute(&format!("SET application_name = {}", literal(name))).await.map_err(judge)?;
         }
-        Ok(Self { connection, prelude: options.prelude.clone() })
+        Ok(Self { connection, search_path: options.search_path.clone() })
     }
 
     /// The statements of one message are a transaction.
@@ -97,8 +96,7 @@ impl Link {
 
     pub(super) async fn start_described(&mut self, query: &str) -> Result<Shape, Error> {
         self.start(query).await?;
-        // What follows the constant part of the prelude has a result.
-        if self.prelude.len() > PRELUDE.len() {
+        if self.search_path.is_some() {
             self.next_of(b'T').await?;
         }
         let description = self.next_of(b'T').await?.ok_or_else(malformed)?;
@@ -111,7 +109,10 @@ impl Link {
     }
 
     pub(super) async fn start(&mut self, query: &str) -> Result<(), Error> {
-        Ok(self.connection.start(&[self.prelude.as_str(), query].concat()).await?)
+        Ok(self
+            .connection
+            .start(&[PRELUDE, self.search_path.as_deref().unwrap_or_default(), query].concat())
+            .await?)
     }
 
     pub(super) async fn next_row(&mut self) -> Result<Option<Row>, Error> {

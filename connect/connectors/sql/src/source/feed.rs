@@ -8,7 +8,7 @@ use connector::{Batch, Commit, Fault, Notices, Offsets, Outlet};
 use tokio::time::Instant;
 
 use super::continuity::Survey;
-use super::cursor::Cursor;
+use super::cursor::{CHANGED_COLUMNS, Cursor};
 use super::lookback::Lookback;
 use super::place::{Place, Position, TRAIL};
 use super::progress::{Progress, Rows};
@@ -70,7 +70,19 @@ impl Feed {
         if self.table.is_empty() { "the query".into() } else { format!("the table {}", self.table.join(".")) }
     }
 
+    /// A poll during which the columns change is repeated once, with the new columns.
     pub(super) async fn poll(&mut self, session: &mut Session, outlet: &mut Outlet) -> Result<(), Fault> {
+        match self.poll_once(session, outlet).await {
+            Err(fault) if fault.cause == CHANGED_COLUMNS => {
+                // The rows of the abandoned query are still on their way.
+                session.disconnect();
+                self.poll_once(session, outlet).await
+            }
+            polled => polled,
+        }
+    }
+
+    async fn poll_once(&mut self, session: &mut Session, outlet: &mut Outlet) -> Result<(), Fault> {
         let (rules, dialect) = (self.rules.clone(), session.dialect);
         let (relation, declared) = match &rules.query {
             Some(query) => (format!("({query}\n)"), Vec::new()),
