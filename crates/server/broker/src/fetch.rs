@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use storage::{IoMode, LogError, LogOffsets, ReadError};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 use types::{NodeId, TopicIdPartition};
 use waits::WaitingClient;
 
@@ -15,6 +15,7 @@ use crate::partition::{
 };
 use crate::partitions::PartitionListeners;
 use crate::ports::Ports;
+use crate::purgatory::Watch;
 use crate::replication_quotas::ReplicationQuotas;
 use crate::tiered_storage::TieredStorage;
 use crate::{BrokerSettings, Purgatory};
@@ -66,6 +67,9 @@ pub struct FetchBounds {
 
 /// Fetch requests that wait for records.
 pub type DelayedFetches = Purgatory<TopicIdPartition, DelayedFetch>;
+
+/// The partitions of a follower's session that have changed.
+pub type Changes = Watch<TopicIdPartition, DelayedFetch>;
 
 /// What is noted of a Fetch request that waits.
 #[derive(Clone, Debug)]
@@ -175,7 +179,6 @@ impl FetchService {
             Err(_) => true,
         };
         bounds.max_wait.is_zero() && !results.iter().any(awaits_tier)
-            || results.is_empty()
             || results.iter().map(records_bytes).sum::<usize>() >= bounds.min_bytes
             || results.iter().any(is_urgent)
     }
@@ -194,12 +197,8 @@ impl FetchService {
         let entries = Arc::new(entries);
         let mut is_over = false;
         let mut seen = match seen {
-            Some(results) => Some(results),
-            None => {
-                let mut results = self.read_waiting(&entries, bounds).await;
-                self.note_follower(&entries, &bounds, &mut results);
-                Some(results)
-            }
+            None => Some(self.read_first(&entries, bounds).await),
+            seen => seen,
         };
         let tier = self.tiered_storage.as_ref().filter(|_| seen.iter().flatten().any(awaits_tier));
         let max_wait = tier.map_or(bounds.max_wait, |tier| tier.config().fetch_wait.max(bounds.max_wait));
@@ -240,6 +239,43 @@ impl FetchService {
             // Nobody waits any longer where the node stops.
             (seen, is_over) = waited.unwrap_or_else(|_over| (self.read_held(&entries, &bounds), true));
         }
+    }
+
+    /// As [`Self::read_later`], for a follower whose fetch has left partitions out. `widen` adds those that have changed, and returns whether
+    /// the fetch may go on waiting.
+    pub async fn read_changes(
+        self: &Arc<Self>,
+        (mut entries, seen): (Vec<FetchEntry>, Option<Vec<FetchResult>>),
+        bounds: FetchBounds,
+        changes: &Changes,
+        mut widen: impl FnMut(&mut Vec<FetchEntry>) -> bool,
+    ) -> (Vec<FetchEntry>, Vec<FetchResult>) {
+        let (deadline, mut may_wait) = (Instant::now() + bounds.max_wait, true);
+        let mut results = match seen {
+            Some(results) => results,
+            None => self.read_first(&Arc::new(entries.clone()), bounds).await,
+        };
+        while may_wait && !Self::is_answer(&results, &bounds) {
+            let is_touched = timeout_at(deadline, changes.touched()).await == Ok(Ok(()));
+            may_wait = widen(&mut entries) && is_touched && Instant::now() < deadline;
+            results = match self.read_changed(&entries, &bounds, results) {
+                Some(results) => results,
+                None => self.read_waiting(&Arc::new(entries.clone()), bounds).await,
+            };
+        }
+        note_reads(&entries, &results);
+        (entries, results)
+    }
+
+    /// What [`Self::read_now`] could not read without a disk.
+    async fn read_first(
+        self: &Arc<Self>,
+        entries: &Arc<Vec<FetchEntry>>,
+        bounds: FetchBounds,
+    ) -> Vec<FetchResult> {
+        let mut results = self.read_waiting(entries, bounds).await;
+        self.note_follower(entries, &bounds, &mut results);
+        results
     }
 
     /// Notes for each partition that was read how far the follower is. What it has diverged from is not its position.

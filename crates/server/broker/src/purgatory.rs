@@ -9,7 +9,7 @@
 //!
 //! The owner of a purgatory spawns [`Purgatory::run`], without which no deadline passes.
 
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::hash::Hash;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -18,6 +18,8 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use ::purgatory::OperationId;
+use foldhash::fast::FixedState;
+use hashbrown::HashSet;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 use types::Mutex;
@@ -54,17 +56,19 @@ struct Shared<K, N> {
 
 #[derive(Debug)]
 struct State<K, N> {
-    machine: ::purgatory::Purgatory<K, Arc<Slot<N>>>,
+    machine: ::purgatory::Purgatory<K, Arc<Slot<K, N>>>,
     /// When the timer wakes up next; `None`: when it is notified.
     sleeps_until_ms: Option<u64>,
 }
 
 /// What touches and the timer leave for a wait to find.
 #[derive(Debug)]
-struct Slot<N> {
+struct Slot<K, N> {
     flags: AtomicU8,
     waker: Mutex<Option<Waker>>,
     note: Option<N>,
+    /// For a [`Watch`]: the keys that were touched.
+    touched: Option<Mutex<HashSet<K, FixedState>>>,
 }
 
 const TOUCHED: u8 = 1;
@@ -122,7 +126,24 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
         note: Option<N>,
         check: C,
     ) -> Wait<K, N, C> {
-        let slot = Arc::new(Slot { flags: AtomicU8::new(TOUCHED), waker: Mutex::new(None), note });
+        let slot =
+            Arc::new(Slot { flags: AtomicU8::new(TOUCHED), waker: Mutex::new(None), note, touched: None });
+        Wait { purgatory: self.clone(), id: Some(self.register(&slot, keys, deadline)), slot, check }
+    }
+
+    /// Collects which of `keys` are touched, from this call until `deadline`. Many waits in a row can share that.
+    pub fn watch(&self, keys: impl IntoIterator<Item = K>, deadline: Instant) -> Watch<K, N> {
+        let touched = Some(Mutex::default());
+        let slot = Arc::new(Slot { flags: AtomicU8::new(0), waker: Mutex::new(None), note: None, touched });
+        Watch { purgatory: self.clone(), id: self.register(&slot, keys, deadline), slot }
+    }
+
+    fn register(
+        &self,
+        slot: &Arc<Slot<K, N>>,
+        keys: impl IntoIterator<Item = K>,
+        deadline: Instant,
+    ) -> OperationId {
         let deadline_ms = self.shared.millis(deadline, Duration::from_nanos(999_999));
         let mut state = self.shared.state.lock();
         let id = state.machine.register(slot.clone(), keys, Some(deadline_ms));
@@ -131,12 +152,15 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
         if is_earlier {
             self.shared.earlier_deadline.notify_one();
         }
-        Wait { purgatory: self.clone(), id: Some(id), slot, check }
+        id
     }
 
     /// Lets the waits under `key` look again. Call it after the change they wait for can be seen.
     pub fn touch(&self, key: &K) {
         for slot in self.waiting(key) {
+            if let Some(touched) = &slot.touched {
+                touched.lock().insert(key.clone());
+            }
             slot.raise(TOUCHED);
         }
     }
@@ -147,14 +171,14 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
         self.waiting(key).iter().filter_map(|slot| slot.note.as_ref()).map(look).collect()
     }
 
-    fn waiting(&self, key: &K) -> Vec<Arc<Slot<N>>> {
+    fn waiting(&self, key: &K) -> Vec<Arc<Slot<K, N>>> {
         let state = self.shared.state.lock();
         state.machine.touched(key).map(|(_, slot)| slot.clone()).collect()
     }
 
     /// Ends every wait as if its deadline had passed: the node shuts down.
     pub fn expire_all(&self) {
-        let waiting: Vec<Arc<Slot<N>>> = self.shared.state.lock().machine.iter().cloned().collect();
+        let waiting: Vec<Arc<Slot<K, N>>> = self.shared.state.lock().machine.iter().cloned().collect();
         for slot in waiting {
             slot.raise(EXPIRED);
         }
@@ -219,7 +243,16 @@ impl<K, N> Shared<K, N> {
     }
 }
 
-impl<N> Slot<N> {
+impl<K, N> Slot<K, N> {
+    /// Returns the flags, and takes `TOUCHED` down. What is raised from here on wakes the task.
+    fn take_flags(&self, context: &Context<'_>) -> u8 {
+        match &mut *self.waker.lock() {
+            Some(waker) => waker.clone_from(context.waker()),
+            none => *none = Some(context.waker().clone()),
+        }
+        self.flags.fetch_and(!TOUCHED, Ordering::AcqRel)
+    }
+
     fn raise(&self, flag: u8) {
         // Who raises a flag that is up already need not wake: the wait has yet to see it.
         if self.flags.fetch_or(flag, Ordering::AcqRel) & flag == 0 {
@@ -237,7 +270,7 @@ pub struct Wait<K: Clone + Eq + Hash, N, C> {
     purgatory: Purgatory<K, N>,
     /// `None` once the wait is over.
     id: Option<OperationId>,
-    slot: Arc<Slot<N>>,
+    slot: Arc<Slot<K, N>>,
     check: C,
 }
 
@@ -251,15 +284,7 @@ where
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let this = &mut *self;
-        {
-            let mut waker = this.slot.waker.lock();
-            match &mut *waker {
-                Some(waker) => waker.clone_from(context.waker()),
-                None => *waker = Some(context.waker().clone()),
-            }
-        }
-        // Flags are taken down after the waker is in place, so that what is raised from here on wakes.
-        let flags = this.slot.flags.fetch_and(!TOUCHED, Ordering::AcqRel);
+        let flags = this.slot.take_flags(context);
         if flags == 0 {
             return Poll::Pending;
         }
@@ -280,5 +305,45 @@ impl<K: Clone + Eq + Hash, N, C> Drop for Wait<K, N, C> {
         if let Some(id) = self.id.take() {
             self.purgatory.release(id);
         }
+    }
+}
+
+/// The keys that were touched since [`Purgatory::watch`]. Dropping it frees everything it holds.
+#[derive(Debug)]
+pub struct Watch<K: Clone + Eq + Hash, N> {
+    purgatory: Purgatory<K, N>,
+    id: OperationId,
+    slot: Arc<Slot<K, N>>,
+}
+
+impl<K: Clone + Eq + Hash, N> Watch<K, N> {
+    /// The keys that were touched since the last call, in no order.
+    pub fn take(&self) -> Vec<K> {
+        self.slot.flags.fetch_and(!TOUCHED, Ordering::AcqRel);
+        self.slot.touched.iter().flat_map(|touched| std::mem::take(&mut *touched.lock())).collect()
+    }
+
+    /// Whether its deadline has passed, so that it misses touches.
+    pub fn is_over(&self) -> bool {
+        self.slot.flags.load(Ordering::Acquire) & EXPIRED != 0
+    }
+
+    /// Returns when a key may have been touched since [`Self::take`]. Only one task can wait for that.
+    ///
+    /// # Errors
+    /// At the deadline.
+    pub async fn touched(&self) -> Result<(), TimedOut> {
+        poll_fn(|context| match self.slot.take_flags(context) {
+            0 => Poll::Pending,
+            TOUCHED => Poll::Ready(Ok(())),
+            _ => Poll::Ready(Err(TimedOut)),
+        })
+        .await
+    }
+}
+
+impl<K: Clone + Eq + Hash, N> Drop for Watch<K, N> {
+    fn drop(&mut self) {
+        self.purgatory.release(self.id);
     }
 }

@@ -146,3 +146,15 @@ async fn who_asks_sees_the_notes_of_those_who_wait() {
     drop((second, silent));
     assert!(notes(1).is_empty() && purgatory.is_empty());
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_watch_collects_its_touched_keys_until_its_deadline() {
+    let (purgatory, _) = purgatory();
+    let (start, watch) = (Instant::now(), purgatory.watch([1, 2], in_ms(100)));
+    [2, 3, 2].iter().for_each(|key| purgatory.touch(key));
+    assert_eq!((watch.touched().await, watch.take()), (Ok(()), vec![2]));
+    purgatory.touch(&1);
+    assert_eq!((watch.take(), watch.is_over()), (vec![1], false));
+    assert_eq!((watch.touched().await, watch.is_over()), (Err(TimedOut), true));
+    assert_eq!((start.elapsed(), purgatory.watches()), (Duration::from_millis(100), 0));
+}

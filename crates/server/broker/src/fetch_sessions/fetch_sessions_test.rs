@@ -32,6 +32,7 @@ fn request(session_id: i32, epoch: i32, partitions: &[i32], forgotten: &[i32]) -
         uses_topic_ids: false,
         partitions: partitions.iter().map(|partition| partition_of(key(*partition))).collect(),
         forgotten: forgotten.iter().map(|partition| key(*partition)).collect(),
+        watching: None,
     }
 }
 
@@ -40,6 +41,7 @@ fn result(records_bytes: usize, high_watermark: i64) -> ResultSummary {
         records_bytes,
         high_watermark: Offset(high_watermark),
         log_start_offset: Offset(0),
+        log_end_offset: Offset(0),
         error: ErrorCode::None,
         has_redirection: false,
     }
@@ -238,4 +240,58 @@ fn many_clients_share_few_slots_and_never_meet() {
     let count = |counter: &AtomicUsize| counter.load(Ordering::Relaxed);
     assert_eq!(count(&given) + count(&refused), 200 * CLIENTS as usize);
     assert!(count(&given) >= SLOTS, "slots were given: {given:?}, refused {refused:?}, lost {lost:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_follower_reads_only_what_may_have_news_until_the_next_sweep() {
+    let (sessions, delayed, topic_id) = (sessions(10), DelayedFetches::new(), Uuid::from_halves(1, 2));
+    let by_id =
+        |index: &i32| PartitionKey { topic: TopicKey::Id(topic_id), partition: PartitionIndex(*index) };
+    let touch =
+        |index| delayed.touch(&types::TopicIdPartition { topic_id, partition: PartitionIndex(index) });
+    let (mut session_id, mut epoch) = (0, 0);
+    // Returns the partitions of the context; those of `meanwhile` change during the fetch.
+    let mut fetch = |listed: &[i32], meanwhile: &[i32], result_of: fn(i32) -> ResultSummary| {
+        let request = SessionRequest {
+            uses_topic_ids: true,
+            partitions: listed.iter().map(by_id).map(partition_of).collect(),
+            watching: Some(Watching { delayed: delayed.clone(), max_wait: Duration::from_millis(500) }),
+            ..request(session_id, epoch, &[], &[])
+        };
+        let mut context = sessions.begin(request, nameless, 0);
+        meanwhile.iter().copied().for_each(touch);
+        sessions.widen(&mut context);
+        let read: Vec<i32> = context.partitions().iter().map(|it| it.key.partition.0).collect();
+        session_id =
+            sessions.finish(&context, &Vec::from_iter(read.iter().copied().map(result_of)), 0).session_id;
+        epoch += 1;
+        read
+    };
+    let rests = |_| result(0, 0);
+    let has_news = |index| match index {
+        0 => ResultSummary { log_end_offset: Offset(9), ..result(50, 0) },
+        1 => ResultSummary { log_end_offset: Offset(9), ..result(0, 0) },
+        2 => ResultSummary { error: ErrorCode::FencedLeaderEpoch, ..result(0, -1) },
+        _ => result(0, 0),
+    };
+    fetch(&[0, 1, 2, 3, 4], &[], rests);
+    assert_eq!(fetch(&[], &[], has_news), [0, 1, 2, 3, 4]);
+    assert_eq!(fetch(&[], &[], rests), [1, 2, 0], "held back, failed, and served");
+    assert!(fetch(&[], &[], rests).is_empty());
+    touch(4);
+    assert_eq!(fetch(&[3], &[0, 4, 7], rests), [3, 4, 0], "listed, changed before, and changed meanwhile");
+    assert_eq!(fetch(&[5], &[], rests), [1, 2, 3, 4, 0, 5], "a new partition has to be watched");
+    assert_eq!((fetch(&[], &[5], rests), delayed.len()), (vec![5], 1));
+    tokio::time::advance(session::SWEEP_INTERVAL).await;
+    assert_eq!(fetch(&[], &[], rests).len(), 6);
+}
+
+#[test]
+fn a_fetch_that_waits_while_its_session_is_emptied_is_refused() {
+    let sessions = sessions(10);
+    let id = open(&sessions, 0);
+    let waiting = sessions.begin(request(id, 1, &[], &[]), nameless, 1);
+    sessions.begin(request(id, 2, &[], &[0, 1]), nameless, 1);
+    let answer = sessions.finish(&waiting, &[result(0, 5), result(0, 6)], 1);
+    assert_eq!(answer.error, ErrorCode::InvalidFetchSessionEpoch);
 }

@@ -2,6 +2,9 @@
 //!
 //! One fetch takes three steps: [`FetchSessions::begin`] turns the request into a [`FetchContext`], the caller reads
 //! the context's partitions, and [`FetchSessions::finish`] decides which of the results have to be sent.
+//!
+//! A follower fetches all the time, and most of its partitions have no news. So its context has only those that it lists, that have changed,
+//! or that are not at their ends; [`FetchSessions::widen`] adds those that change while it waits. Every 100 ms, a context has them all.
 
 mod cache;
 #[cfg(test)]
@@ -9,10 +12,12 @@ mod fetch_sessions_test;
 mod session;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use io::Entropy;
 use types::{ErrorCode, LeaderEpoch, Mutex, Offset, PartitionIndex, TopicName, Uuid};
 
+use crate::fetch::{Changes, DelayedFetches};
 use cache::SessionCache;
 use session::Session;
 
@@ -70,6 +75,8 @@ pub struct ResultSummary {
     pub high_watermark: Offset,
     /// The log start offset sent.
     pub log_start_offset: Offset,
+    /// The end of the log before the read.
+    pub log_end_offset: Offset,
     /// The partition's error.
     pub error: ErrorCode,
     /// Whether the result names a preferred read replica or a diverging epoch.
@@ -89,8 +96,8 @@ enum ContextKind {
     Sessionless,
     /// A full fetch that requests a session.
     Full { is_follower: bool, uses_topic_ids: bool },
-    /// The next fetch of a session; `epoch` is the session's after this request.
-    Incremental { session: Arc<Mutex<Session>>, epoch: i32 },
+    /// The next fetch of a session; `epoch` is the session's after this request, and `turns` are those of the partitions in it.
+    Incremental { session: Arc<Mutex<Session>>, epoch: i32, turns: Vec<u64>, changes: Option<Arc<Changes>> },
     /// The session's state forbids the fetch.
     Refused(ErrorCode),
 }
@@ -153,17 +160,34 @@ impl FetchSessions {
         if state.uses_topic_ids() != request.uses_topic_ids {
             return refuse(ErrorCode::FetchSessionTopicIdError);
         }
+        // From here on, an earlier fetch that still waits cannot use its turns.
+        state.advance_epoch();
         state.update(&request.partitions, &request.forgotten);
         if state.is_empty() {
             drop(state);
             cache.remove(request.session_id);
             return FetchContext { kind: ContextKind::Sessionless, partitions: request.partitions };
         }
-        state.advance_epoch();
-        let (epoch, partitions, size) = (state.epoch(), state.partitions(name_of), state.len());
+        let (turns, changes) = state.choose(request.watching);
+        let (epoch, partitions, size) = (state.epoch(), state.partitions(&turns, name_of), state.len());
         drop(state);
         cache.touch(request.session_id, size, now_ms);
-        FetchContext { kind: ContextKind::Incremental { session, epoch }, partitions }
+        FetchContext { kind: ContextKind::Incremental { session, epoch, turns, changes }, partitions }
+    }
+
+    /// Adds the partitions to a context that it has left out, and that have changed since. Returns them.
+    pub fn widen<'a>(&self, context: &'a mut FetchContext) -> &'a [FetchPartition] {
+        let known = context.partitions.len();
+        if let ContextKind::Incremental { session, epoch, turns, .. } = &mut context.kind
+            && let mut state = session.lock()
+            && state.epoch() == *epoch
+        {
+            let changed = state.take_changed();
+            // A partition whose topic is not known does not rest.
+            context.partitions.extend(state.partitions(&changed, |_| None));
+            turns.extend(changed);
+        }
+        &context.partitions[known..]
     }
 
     /// Ends a fetch whose results are not sent, because the client exceeds a quota. Returns the id of its session: the next fetch
@@ -210,13 +234,13 @@ impl FetchSessions {
                 });
                 all(id.unwrap_or(0))
             }
-            ContextKind::Incremental { session, epoch } => {
+            ContextKind::Incremental { session, epoch, turns, .. } => {
                 let mut state = session.lock();
                 // Another request of the session came in between: most likely this one was sent twice.
                 if state.epoch() != *epoch {
                     return none(ErrorCode::InvalidFetchSessionEpoch, state.id());
                 }
-                let listed = state.record_results(results);
+                let listed = state.record_results(turns, results);
                 SessionAnswer { error: ErrorCode::None, session_id: state.id(), listed }
             }
         }
@@ -248,12 +272,31 @@ pub struct SessionRequest {
     pub partitions: Vec<FetchPartition>,
     /// Partitions to remove from the session.
     pub forgotten: Vec<PartitionKey>,
+    /// Lets the fetch leave out partitions without news: for a follower that may read them all.
+    pub watching: Option<Watching>,
+}
+
+/// How a session learns which of its partitions change.
+#[derive(Debug)]
+pub struct Watching {
+    /// Where they are touched.
+    pub delayed: DelayedFetches,
+    /// How long the fetch may wait.
+    pub max_wait: Duration,
 }
 
 impl FetchContext {
     /// The partitions to read, in the order in which they may use up the response's bytes.
     pub fn partitions(&self) -> &[FetchPartition] {
         &self.partitions
+    }
+
+    /// Where the partitions of the session are seen to change, if the context may have left some out.
+    pub fn changes(&self) -> Option<&Arc<Changes>> {
+        match &self.kind {
+            ContextKind::Incremental { changes, .. } => changes.as_ref(),
+            _ => None,
+        }
     }
 
     /// The error that forbids the fetch; nothing needs to be read then.

@@ -1,9 +1,17 @@
 //! What is remembered of one client's fetches.
 
-use hashbrown::HashMap;
-use types::{ErrorCode, Offset, SortedMap, TopicName, Uuid};
+use std::sync::Arc;
+use std::time::Duration;
 
-use super::{FetchPartition, INITIAL_EPOCH, PartitionKey, ResultSummary, TopicKey};
+use hashbrown::HashMap;
+use tokio::time::Instant;
+use types::{ErrorCode, Offset, SortedMap, SortedSet, TopicIdPartition, TopicName, Uuid};
+
+use super::{FetchPartition, INITIAL_EPOCH, PartitionKey, ResultSummary, TopicKey, Watching};
+use crate::fetch::Changes;
+
+/// After so long, a follower's fetch reads all its partitions again: that tells the leader that it is alive for each of them.
+pub(super) const SWEEP_INTERVAL: Duration = Duration::from_millis(100);
 
 /// One session. A partition with records in a response moves to the end of the queue, so that with a small `max.bytes` every
 /// partition is read in turn.
@@ -12,10 +20,23 @@ pub(super) struct Session {
     id: i32,
     epoch: i32,
     uses_topic_ids: bool,
-    /// By turn: each fetch goes through all of them.
+    /// By turn.
     queue: SortedMap<u64, Remembered>,
     turns: HashMap<PartitionKey, u64, foldhash::fast::FixedState>,
     next_turn: u64,
+    /// Without it, each fetch reads all partitions.
+    sweep: Option<Sweep>,
+}
+
+/// What is known since the last fetch that read all partitions.
+#[derive(Debug)]
+struct Sweep {
+    began_at: Instant,
+    /// The longest wait of a fetch that `changes` outlasts.
+    max_wait: Duration,
+    changes: Arc<Changes>,
+    /// The turns of the partitions that may have news. The others rest at the end of their logs.
+    due: SortedSet<u64>,
 }
 
 #[derive(Debug)]
@@ -42,6 +63,7 @@ impl Session {
             queue: SortedMap::new(),
             turns: HashMap::default(),
             next_turn: 0,
+            sweep: None,
         };
         for (partition, result) in partitions.iter().zip(results) {
             let (high_watermark, log_start_offset) = (result.high_watermark, result.log_start_offset);
@@ -78,54 +100,106 @@ impl Session {
         self.epoch = next_epoch(self.epoch);
     }
 
-    /// The partitions in the order of their turn. Fills in the names of topics that were not known when their ids came.
-    pub(super) fn partitions(&mut self, name_of: impl Fn(&Uuid) -> Option<TopicName>) -> Vec<FetchPartition> {
-        let named = |remembered: &mut Remembered| {
-            let partition = &mut remembered.partition;
+    /// The turns of the partitions that a fetch has to read, in order; and, if it may leave others out, where it sees them change.
+    pub(super) fn choose(&mut self, watching: Option<Watching>) -> (Vec<u64>, Option<Arc<Changes>>) {
+        let Some(Watching { delayed, max_wait }) = watching.filter(|_| self.uses_topic_ids) else {
+            self.sweep = None;
+            return (self.queue.keys().copied().collect(), None);
+        };
+        let now = Instant::now();
+        self.sweep.take_if(|it| {
+            now >= it.began_at + SWEEP_INTERVAL || max_wait > it.max_wait || it.changes.is_over()
+        });
+        self.take_changed();
+        let sweep = self.sweep.get_or_insert_with(|| {
+            let ids = self.queue.values().filter_map(|it| match it.partition.key {
+                PartitionKey { topic: TopicKey::Id(topic_id), partition } => {
+                    Some(TopicIdPartition { topic_id, partition })
+                }
+                PartitionKey { topic: TopicKey::Name(_), .. } => None,
+            });
+            let changes = Arc::new(delayed.watch(ids, now + SWEEP_INTERVAL + max_wait));
+            Sweep { began_at: now, max_wait, changes, due: self.queue.keys().copied().collect() }
+        });
+        (sweep.due.iter().copied().collect(), Some(sweep.changes.clone()))
+    }
+
+    /// The turns of the partitions that have rested, and changed since, in order.
+    pub(super) fn take_changed(&mut self) -> Vec<u64> {
+        let Some(Sweep { changes, due, .. }) = &mut self.sweep else { return Vec::new() };
+        let key =
+            |id: TopicIdPartition| PartitionKey { topic: TopicKey::Id(id.topic_id), partition: id.partition };
+        let changed = changes.take().into_iter().filter_map(|id| self.turns.get(&key(id)).copied());
+        let mut turns: Vec<u64> = changed.filter(|turn| due.insert(*turn)).collect();
+        turns.sort_unstable();
+        turns
+    }
+
+    /// The partitions with these turns. Fills in the names of topics that were not known when their ids came.
+    pub(super) fn partitions(
+        &mut self,
+        turns: &[u64],
+        name_of: impl Fn(&Uuid) -> Option<TopicName>,
+    ) -> Vec<FetchPartition> {
+        let named = |turn| {
+            let partition = &mut self.queue.get_mut(turn).expect("the turn is of this epoch").partition;
             if let (TopicKey::Id(id), None) = (&partition.key.topic, &partition.topic) {
                 partition.topic = name_of(id);
             }
             partition.clone()
         };
-        self.queue.values_mut().map(named).collect()
+        turns.iter().map(named).collect()
     }
 
     /// Adds and changes what the request lists, then forgets what it forgets.
     pub(super) fn update(&mut self, listed: &[FetchPartition], forgotten: &[PartitionKey]) {
         for partition in listed {
-            let known = self.turns.get(&partition.key).and_then(|turn| self.queue.get_mut(turn));
-            match known {
-                Some(remembered) => remembered.partition.request = partition.request,
-                None => self.add(Remembered {
-                    partition: partition.clone(),
-                    high_watermark: Offset(-1),
-                    log_start_offset: Offset(-1),
-                }),
+            match self.turns.get(&partition.key).and_then(|turn| Some((*turn, self.queue.get_mut(turn)?))) {
+                Some((turn, remembered)) => {
+                    remembered.partition.request = partition.request;
+                    self.set_due(turn, true);
+                }
+                None => {
+                    self.sweep = None;
+                    let partition = partition.clone();
+                    self.add(Remembered {
+                        partition,
+                        high_watermark: Offset(-1),
+                        log_start_offset: Offset(-1),
+                    });
+                }
             }
         }
         for key in forgotten {
             if let Some(turn) = self.turns.remove(key) {
                 self.queue.remove(&turn);
+                self.set_due(turn, false);
             }
         }
     }
 
-    /// Remembers the results of all partitions, in the order of [`Self::partitions`]. Returns of which the client has to be
-    /// told.
-    pub(super) fn record_results(&mut self, results: &[ResultSummary]) -> Vec<bool> {
-        let mut served = Vec::new();
-        let recorded = self.queue.iter_mut().zip(results).map(|((turn, remembered), result)| {
+    /// Remembers the results of the partitions with these turns. Returns of which the client has to be told.
+    pub(super) fn record_results(&mut self, turns: &[u64], results: &[ResultSummary]) -> Vec<bool> {
+        let record = |(turn, result): (&u64, &ResultSummary)| {
+            let remembered = self.queue.get_mut(turn).expect("the turn is of this epoch");
+            let (is_news, rests) = (remembered.record(result), remembered.rests(result));
             if result.records_bytes > 0 {
-                served.push(*turn);
+                let remembered = self.queue.remove(turn).expect("it was found there above");
+                self.set_due(self.next_turn, true);
+                self.add(remembered);
             }
-            remembered.record(result)
-        });
-        let listed = recorded.collect();
-        for turn in served {
-            let remembered = self.queue.remove(&turn).expect("it was found there above");
-            self.add(remembered);
+            if result.records_bytes > 0 || rests {
+                self.set_due(*turn, false);
+            }
+            is_news
+        };
+        turns.iter().zip(results).map(record).collect()
+    }
+
+    fn set_due(&mut self, turn: u64, is_due: bool) {
+        if let Some(Sweep { due, .. }) = &mut self.sweep {
+            _ = if is_due { due.insert(turn) } else { due.remove(&turn) };
         }
-        listed
     }
 
     /// Puts a partition at the end of the queue.
@@ -139,6 +213,13 @@ impl Session {
 }
 
 impl Remembered {
+    /// Whether the next result is the same, unless the partition or the request changes.
+    fn rests(&self, result: &ResultSummary) -> bool {
+        result.error == ErrorCode::None
+            && !result.has_redirection
+            && result.log_end_offset == self.partition.request.fetch_offset
+    }
+
     /// Remembers a result; true where the client has to be told of it.
     fn record(&mut self, result: &ResultSummary) -> bool {
         let has_error = result.error != ErrorCode::None;

@@ -32,7 +32,7 @@ use std::time::Duration;
 
 use broker::diskless::{Diskless, ReaderMeter};
 use broker::fetch::{FetchEntry, FetchService};
-use broker::fetch_sessions::FetchContext;
+use broker::fetch_sessions::{FetchContext, Watching};
 use broker::partition::ReadFrom;
 use broker::{ClientQuotas, Partitions};
 use net::{Answer, Request};
@@ -41,7 +41,7 @@ use tokio::time::Instant;
 use types::NodeId;
 
 use self::admission::{Refusal, admit, is_refused_unread};
-use crate::authorizer::Authorizer;
+use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::consumer_quota::ConsumerQuota;
 use crate::broker::common::peer;
 use crate::exchange::{self, Handled};
@@ -73,7 +73,10 @@ pub(crate) fn handle(
     if zone.is_some() {
         bounds.from = ReadFrom::AnyReplica;
     }
-    let context = session::begin(partitions.metadata(), fetch, body, version, replica.is_some());
+    let may_follow = replica.map(|_| authorizer.allows(request, Operation::ClusterAction, Resource::Cluster));
+    let watching = (may_follow == Some(true))
+        .then(|| Watching { delayed: fetch.delayed().clone(), max_wait: bounds.max_wait });
+    let context = session::begin(partitions.metadata(), fetch, body, version, replica.is_some(), watching);
     let quota = ConsumerQuota::of(quotas, request).filter(|_| replica.is_none());
     if let Some(bytes_max) = quota.as_ref().and_then(ConsumerQuota::bytes_max) {
         bounds.max_bytes = bounds.max_bytes.min(bytes_max);
@@ -89,7 +92,7 @@ pub(crate) fn handle(
         refusals: Vec::new(),
         entries: Vec::new(),
     };
-    let mut last = None;
+    let mut last = may_follow.map(|is_allowed| (Resource::Cluster, is_allowed));
     for partition in call.context.partitions() {
         let mut admitted = admit(partitions, authorizer, request, partition, replica.is_some(), &mut last);
         // A leader may have sent a consumer with a rack here.
@@ -104,7 +107,9 @@ pub(crate) fn handle(
             Err(refusal) => call.refusals.push(Some(refusal)),
         }
     }
-    if let Some(diskless) = diskless.filter(|_| call.entries.iter().any(|it| it.partition.is_diskless())) {
+    let changes = call.context.changes().cloned();
+    let may_be_diskless = || changes.is_some() || call.entries.iter().any(|it| it.partition.is_diskless());
+    if let Some(diskless) = diskless.filter(|_| may_be_diskless()) {
         call.meter = diskless.reader_meter(&request.connection, call.follower, rack.as_deref());
     }
     if let Some(rack) = rack {
@@ -119,7 +124,7 @@ pub(crate) fn handle(
     }
     // Of the partitions that are refused here, those that Apache Kafka does not read answer no earlier than the others.
     let is_refused_read = |(error, _): &Refusal| !is_refused_unread(*error);
-    if call.entries.is_empty() || call.refusals.iter().flatten().any(is_refused_read) {
+    if (call.entries.is_empty() && changes.is_none()) || call.refusals.iter().flatten().any(is_refused_read) {
         bounds.max_wait = Duration::ZERO;
     }
     let seen = fetch.read_now(&call.entries, &bounds);
@@ -138,6 +143,15 @@ pub(crate) fn handle(
                 &listener,
                 (&entries, results),
             )))
+        }
+        seen if let Some(changes) = changes => {
+            let (partitions, fetch) = (partitions.clone(), fetch.clone());
+            Ok(Answer::Later(Box::pin(async move {
+                let read = (std::mem::take(&mut call.entries), seen);
+                let widen = |entries: &mut _| call.widen(&partitions, &fetch, entries);
+                let (entries, results) = fetch.read_changes(read, bounds, &changes, widen).await;
+                call.respond(partitions.metadata(), &fetch, &header, &listener, (&entries, results))
+            })))
         }
         seen => {
             let client = peer::waiting_client(request);
@@ -170,4 +184,20 @@ struct Call {
     /// For each partition of the context: why it is not read; those without are the entries, in order.
     refusals: Vec<Option<Refusal>>,
     entries: Vec<FetchEntry>,
+}
+
+impl Call {
+    /// Adds the partitions of a follower that have changed. Returns false if one is refused, which is answered at once.
+    fn widen(
+        &mut self,
+        partitions: &Partitions,
+        fetch: &FetchService,
+        entries: &mut Vec<FetchEntry>,
+    ) -> bool {
+        let known = self.refusals.len();
+        for partition in fetch.sessions().widen(&mut self.context) {
+            self.refusals.push(admission::find(partitions, partition).map(|entry| entries.push(entry)).err());
+        }
+        self.refusals[known..].iter().all(Option::is_none)
+    }
 }

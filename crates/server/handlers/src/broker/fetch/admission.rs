@@ -4,7 +4,7 @@ use broker::Partitions;
 use broker::fetch::FetchEntry;
 use broker::fetch_sessions::{FetchPartition, TopicKey};
 use net::Request;
-use types::{ErrorCode, LeaderEpoch, NodeId};
+use types::{ErrorCode, LeaderEpoch, NodeId, TopicName};
 
 use crate::authorizer::{Authorizer, Operation, Resource};
 use crate::broker::common::errors;
@@ -29,15 +29,23 @@ pub(super) fn admit<'a>(
     if is_follower && !allows(Operation::ClusterAction, Resource::Cluster) {
         return Err((ErrorCode::TopicAuthorizationFailed, None));
     }
-    let name = match (&partition.topic, &partition.key.topic) {
-        (Some(name), _) | (None, TopicKey::Name(name)) => name,
-        (None, TopicKey::Id(_)) => return Err((ErrorCode::UnknownTopicId, None)),
-    };
-    if !is_follower && !allows(Operation::Read, Resource::Topic(name)) {
+    if !is_follower && !allows(Operation::Read, Resource::Topic(topic_name(partition)?)) {
         return Err((ErrorCode::TopicAuthorizationFailed, None));
     }
+    find(partitions, partition)
+}
+
+fn topic_name(partition: &FetchPartition) -> Result<&TopicName, Refusal> {
+    match (&partition.topic, &partition.key.topic) {
+        (Some(name), _) | (None, TopicKey::Name(name)) => Ok(name),
+        (None, TopicKey::Id(_)) => Err((ErrorCode::UnknownTopicId, None)),
+    }
+}
+
+/// The replica of a partition that the client may read.
+pub(super) fn find(partitions: &Partitions, partition: &FetchPartition) -> Result<FetchEntry, Refusal> {
     // By name first: an id without a topic whose name still exists belongs to a deleted topic with the same name.
-    let by_name = TopicKey::Name(name.clone());
+    let by_name = TopicKey::Name(topic_name(partition)?.clone());
     let refuse = |error| (errors::lookup_error(&error), errors::looked_up_leader(&error));
     let found = partitions.find(&by_name, partition.key.partition).map_err(refuse)?;
     if let TopicKey::Id(id) = partition.key.topic

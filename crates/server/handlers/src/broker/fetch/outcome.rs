@@ -34,6 +34,7 @@ impl PartitionOutcome {
             records_bytes: read.and_then(|read| read.records.as_ref()).map_or(0, |region| region.length),
             high_watermark: read.map_or(Offset(-1), |read| read.high_watermark),
             log_start_offset: read.map_or(Offset(-1), |read| read.log_start_offset),
+            log_end_offset: read.map_or(Offset(-1), |read| read.log_end_offset),
             error: self.error,
             has_redirection: read
                 .is_some_and(|read| read.diverging_epoch.is_some() || read.nearest.is_some()),

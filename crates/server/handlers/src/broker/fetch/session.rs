@@ -3,7 +3,7 @@
 use broker::AppliedMetadata;
 use broker::fetch::FetchService;
 use broker::fetch_sessions::{
-    FetchContext, FetchPartition, PartitionKey, PartitionRequest, SessionRequest, TopicKey,
+    FetchContext, FetchPartition, PartitionKey, PartitionRequest, SessionRequest, TopicKey, Watching,
 };
 use protocol::messages::fetch_request::FetchRequest;
 use types::{LeaderEpoch, Offset, PartitionIndex, Uuid};
@@ -19,6 +19,7 @@ pub(super) fn begin(
     body: FetchRequest,
     version: i16,
     is_follower: bool,
+    watching: Option<Watching>,
 ) -> FetchContext {
     let uses_topic_ids = version >= TOPIC_IDS_SINCE;
     let topic_key = |name: &str, id: Uuid| {
@@ -54,6 +55,7 @@ pub(super) fn begin(
         uses_topic_ids,
         partitions,
         forgotten: forgotten.collect(),
+        watching,
     };
     fetch.sessions().begin(session, |id| metadata.topic_name(&TopicKey::Id(*id)), fetch.uptime_ms())
 }
