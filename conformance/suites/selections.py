@@ -112,6 +112,7 @@ SUITES = [
     "cluster_flights",
     "cluster_disks",
     "cluster_power",
+    "cluster_journal",
     "cluster_faults",
     "streams",
     "streams_rust",

@@ -108,6 +108,7 @@ def failed_follower(cluster: Apart, topic: str) -> Member:
 
 def run_kafka(cluster: Apart, node: Member, topic: str, ending: Ending) -> None:
     """Kafka ignores the marker, and moves the recovery point past the lost pages."""
+    node.replay_journal()
     node.kind = "oracle"
     node.settings = {
         "log.flush.interval.messages": 1,
@@ -180,6 +181,8 @@ def check_disk(cluster: Apart, node: Member, topic: str, who: str) -> None:
     cluster.cut_power()
     with case(f"{who} has the committed records on its disk"):
         true(is_committed, "the large record is committed")
+        for stopped in (node, cluster.brokers[-1]):
+            stopped.replay_journal()
         own, others = (it.batches(topic, 0) for it in (node, cluster.brokers[-1]))
         guaranteed(LARGE in own and own == others, True, "whether both disks have the same batches, with the large record")
     cluster.start().await_replicas(SECONDS)

@@ -109,6 +109,15 @@ class Member(brokers.Node):
         """The content of a replica's segments."""
         return b"".join(file.read_bytes() for file in sorted(self.log_of(topic, index).glob("*.log")))
 
+    @property
+    def has_journal(self) -> bool:
+        """Whether its first data directory may have records that the segments lack."""
+        return "version=1" not in (self.data / "meta.properties").read_text().splitlines()
+
+    def replay_journal(self) -> str:
+        """Makes the segments of a stopped node whole, and returns what the command says."""
+        return processes.run([brokers.Milena.binary(), "storage", "replay", "--config", self.properties_file]).decode()
+
     def spawn(self, command: Sequence[str]) -> None:
         """Starts its process, in its place."""
         super().spawn([*self.within, *command])

@@ -84,6 +84,8 @@ def during_syncs(cluster: apart.Apart, topic: str) -> None:
     cluster.cut_power()
     for writer in writers:
         writer.join()
+    for node in (leader, follower) if leader.kind == "milena" else ():
+        node.replay_journal()
     lost = [
         (node.name, at, value)
         for node in (leader, follower)

@@ -16,6 +16,10 @@ pub struct ReplicationConfig {
     pub alter_log_dirs_replication_quota_window_size_seconds: i32,
     /// `replica.selector.class` is set: consumers are sent to the replica in their rack.
     pub has_rack_aware_selector: bool,
+    /// `milena.journal.bytes`.
+    pub journal_bytes: i64,
+    /// `milena.journal.enable`; `None`: in new data directories.
+    pub journal_enable: Option<bool>,
     /// Connections to each leader. May change while the node runs.
     pub num_replica_fetchers: i32,
     /// How long a partition rests after its fetch failed.
@@ -86,6 +90,10 @@ pub(crate) fn replication(values: &NodeValues) -> ReplicationConfig {
             .int("alter.log.dirs.replication.quota.window.size.seconds"),
         has_rack_aware_selector: values.text("replica.selector.class").as_deref()
             == Some(RACK_AWARE_SELECTOR),
+        journal_bytes: values.long("milena.journal.bytes"),
+        journal_enable: values
+            .is_set("milena.journal.enable")
+            .then(|| values.boolean("milena.journal.enable")),
         num_replica_fetchers: values.int("num.replica.fetchers"),
         replica_fetch_backoff_ms: values.int("replica.fetch.backoff.ms"),
         replica_fetch_max_bytes: values.int("replica.fetch.max.bytes"),

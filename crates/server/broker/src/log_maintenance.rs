@@ -151,8 +151,9 @@ impl Work {
 }
 
 /// Flushes what is beyond `bytes_max`; everything where logs hold more files open than they may: only then can they be
-/// closed. Returns how many logs.
+/// closed. Returns how many logs, without those that were flushed for a journal.
 fn flush(dirs: &LogDirs, bytes_max: u64) -> Result<usize, LogError> {
+    dirs.release_journals();
     if !dirs.open_files().is_exceeded() {
         return dirs.flush_beyond(bytes_max);
     }

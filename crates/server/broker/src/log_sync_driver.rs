@@ -1,8 +1,8 @@
 //! Syncs the logs of partitions whose records count for the high watermark only then ([`replication::ReplicaDurability`]).
 //!
-//! There is one round at a time for each data directory. All logs that wait for it are synced side by side, so that the file system can
-//! serve them with one commit of its journal; what comes meanwhile waits for the next round. A disk that hangs holds up its own directory
-//! alone. Without records there is nothing to do.
+//! All logs that wait in a data directory share one sync of its [`storage::Journal`]; what comes meanwhile waits for the next round. Logs
+//! that the journal refuses, and those of a directory without one, are synced side by side, so that the file system can serve them with one
+//! commit. A disk that hangs holds up its own directory alone. Without records there is nothing to do.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -19,6 +19,17 @@ use crate::replica_fetcher::ReplicaFetcherManager;
 const SIDE_BY_SIDE: usize = 16;
 /// How long a directory rests if there was no file descriptor for a sync.
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
+
+/// Work for a data directory, by its index, of which one round runs at a time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Lane {
+    /// One sync of the journal for all logs that wait.
+    Journal(usize),
+    /// A sync for each log. Logs that are no longer open have no directory.
+    Logs(Option<usize>),
+    /// The flushes that free half of the journal.
+    Release(usize),
+}
 
 /// Partitions whose logs are to be synced.
 #[derive(Debug, Default)]
@@ -52,36 +63,78 @@ impl LogSyncs {
 #[io::boxed]
 pub async fn run(fetchers: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver<bool>) {
     let partitions = fetchers.partitions().clone();
-    // By data directory: partitions that wait, and directories with a round under way.
+    let log_dirs = partitions.log_dirs();
+    // Partitions that wait, and the lanes with a round under way.
     let (mut waiting, mut busy) = (SortedMap::<_, Vec<Arc<Partition>>>::new(), SortedSet::new());
-    let mut rounds = TaskSet::new();
+    let mut rounds = TaskSet::<(Lane, Vec<Arc<Partition>>)>::new();
     loop {
         tokio::select! {
             biased;
             _ = stop.wait_for(|stop| *stop) => break,
             Some(ended) = rounds.join_next() => {
-                busy.remove(&ended.expect("a sync does not panic"));
+                let (lane, refused) = ended.expect("a sync does not panic");
+                busy.remove(&lane);
+                if let Lane::Journal(directory) = lane && !refused.is_empty() {
+                    waiting.entry(Lane::Logs(Some(directory))).or_default().extend(refused);
+                }
             }
             due = partitions.context().syncs().take() => for partition in due {
-                let directory = partitions.log_dirs().directory_of(partition.name());
-                waiting.entry(directory).or_default().push(partition);
+                let lane = match log_dirs.directory_of(partition.name()) {
+                    Some(directory) if log_dirs.journal(directory).is_some() => Lane::Journal(directory),
+                    directory => Lane::Logs(directory),
+                };
+                waiting.entry(lane).or_default().push(partition);
             }
         }
-        let (free, held) =
-            waiting.into_iter().partition::<SortedMap<_, _>, _>(|(directory, _)| !busy.contains(directory));
-        waiting = held;
-        for (directory, due) in free {
-            busy.insert(directory);
+        for directory in 0..log_dirs.directories().len() {
+            let lane = Lane::Release(directory);
+            if !busy.contains(&lane) && log_dirs.journal(directory).is_some_and(|it| it.take_release_due()) {
+                waiting.insert(lane, Vec::new());
+            }
+        }
+        for (lane, due) in waiting.extract_if(.., |lane, _| busy.insert(*lane)) {
             let fetchers = fetchers.clone();
-            rounds.spawn(async move {
-                sync_side_by_side(fetchers, due).await;
-                directory
-            });
+            rounds.spawn(async move { (lane, round(fetchers, lane, due).await) });
         }
     }
     while let Some(ended) = rounds.join_next().await {
         ended.expect("a sync does not panic");
     }
+}
+
+/// Returns the partitions that the journal has refused.
+async fn round(
+    fetchers: Arc<ReplicaFetcherManager>,
+    lane: Lane,
+    due: Vec<Arc<Partition>>,
+) -> Vec<Arc<Partition>> {
+    let blocking = fetchers.partitions().blocking();
+    match lane {
+        Lane::Journal(directory) => return blocking.run(move || commit(&fetchers, directory, due)).await,
+        Lane::Logs(_) => sync_side_by_side(fetchers, due).await,
+        Lane::Release(directory) => blocking.run(move || release(&fetchers, directory)).await,
+    }
+    Vec::new()
+}
+
+fn commit(
+    fetchers: &ReplicaFetcherManager,
+    directory: usize,
+    mut due: Vec<Arc<Partition>>,
+) -> Vec<Arc<Partition>> {
+    let Some(journal) = fetchers.partitions().log_dirs().journal(directory) else { return due };
+    let mut are_durable = journal.commit(&Vec::from_iter(due.iter().map(|it| it.log()))).into_iter();
+    for partition in due.extract_if(.., |_| are_durable.next() == Some(true)) {
+        if partition.note_journaled() {
+            fetchers.partitions().listeners().high_watermark_moved(&partition);
+        }
+        fetchers.fetchers().note_sync(&partition);
+    }
+    due
+}
+
+fn release(fetchers: &ReplicaFetcherManager, directory: usize) {
+    fetchers.partitions().log_dirs().journal(directory).inspect(|journal| journal.release());
 }
 
 async fn sync_side_by_side(fetchers: Arc<ReplicaFetcherManager>, due: Vec<Arc<Partition>>) {

@@ -120,7 +120,7 @@ impl Leader {
         };
         if let Some(flushing) = &*self.0.flushing.lock() {
             let told = asked.values().map(|partition| partition.fetch_offset).max().unwrap_or(0);
-            assert!(told <= flushing.log().recovery_point().0, "the leader is told of what may be lost");
+            assert!(told <= flushing.log().durable_end().0, "the leader is told of what may be lost");
         }
         let answer = || asked.values().map(|partition| self.partition(partition)).collect::<Vec<_>>();
         let has_news = |data: &PartitionData| {

@@ -135,6 +135,8 @@ impl StartingNode {
         {
             tracing::warn!(%error, "after an unclean end, the controller will assume that this broker has lost records");
         }
+        log_dirs
+            .use_journals(config.replication.journal_enable, config.replication.journal_bytes.unsigned_abs());
         let broker = Arc::new(Broker::new(BrokerParts {
             identity: BrokerIdentity { node_id: config.node_id, epoch },
             cluster_id,

@@ -182,12 +182,11 @@ pub fn format_fresh(
             write_first_snapshot(disk, &log_directory, &options.quorum, voters, &in_snapshot, now_ms)
                 .map_err(failed(log_directory))?;
         }
-        directory.set_meta(MetaProperties {
-            cluster_id: options.cluster_id.clone(),
-            node_id: options.node_id,
-            directory_id: Some(directory_id),
-            synced_epoch: None,
-        })?;
+        directory.set_meta(MetaProperties::new(
+            options.cluster_id.clone(),
+            options.node_id,
+            Some(directory_id),
+        ))?;
     }
     Ok(())
 }

@@ -93,6 +93,7 @@ impl Log {
             let bases = view.segments.iter().map(|segment| segment.base_offset).collect();
             state.snapshots.remove_strays(&bases, STRAYS_KEPT)?;
         }
+        state.flushed_end = Some(view.end);
         self.settings.flushed_bytes.0.fetch_add(covered_bytes, Ordering::Relaxed);
         self.unflushed_bytes.fetch_sub(covered_bytes.min(self.unflushed_bytes()), Ordering::Relaxed);
         self.publish(&state, |view| {

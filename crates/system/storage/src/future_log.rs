@@ -112,6 +112,7 @@ impl FutureLog {
     pub(crate) fn switch(&mut self, retired: &Path, current: &Path) -> Result<bool, LogError> {
         let log = self.log.clone();
         let _turn = log.flush_turn.lock();
+        let _left = log.leave_journal()?;
         let mut state = log.lock();
         log.check_not_failed(&state)?;
         let sources = log.sources(&state);

@@ -16,6 +16,7 @@ use types::{Mutex, Offset, RwLock};
 use crate::cleaner::CleanerMarks;
 use crate::expiration::Expiration;
 use crate::files::LogDirectory;
+use crate::journal::Member;
 use crate::producer_snapshot::ProducerSnapshots;
 use crate::segment::Segment;
 use crate::switch::Switch;
@@ -39,6 +40,7 @@ pub struct Log {
     pub(crate) flush_turn: Mutex<()>,
     pub(crate) state: Mutex<State>,
     pub(crate) cleaner: CleanerMarks,
+    pub(crate) member: Member,
     /// Segments that were missing when the log was opened.
     pub(crate) missing_segments: Vec<String>,
     /// When the log was opened, a checkpoint of the data directory had an offset above its end.
@@ -95,6 +97,8 @@ pub(crate) struct State {
     pub(crate) snapshots: ProducerSnapshots,
     /// When the oldest unflushed record was appended or found.
     pub(crate) unflushed_since_ms: Option<i64>,
+    /// The log's end at the last flush, where entries of the journal can begin.
+    pub(crate) flushed_end: Option<LogEnd>,
     /// Bytes appended since the last producer snapshot, which would be replayed after a crash.
     pub(crate) bytes_since_snapshot: u64,
     /// Segments that were completed since the last flush.
@@ -229,7 +233,7 @@ impl Log {
         self.view().first_unstable
     }
 
-    /// Everything below is durable.
+    /// Everything below is durable in the segments.
     pub fn recovery_point(&self) -> Offset {
         self.view.read().recovery_point
     }

@@ -22,6 +22,7 @@ impl Log {
     pub fn truncate_to(&self, offset: Offset, now_ms: i64) -> Result<bool, LogError> {
         // Otherwise a flush in progress would consider later appends as synced.
         let _turn = self.flush_turn.lock();
+        let _left = self.leave_journal()?;
         let mut state = self.lock();
         self.check_not_failed(&state)?;
         let view = View::clone(&self.view());
@@ -91,6 +92,7 @@ impl Log {
     /// If the disk fails. If it is only full, either nothing has changed, or as for [`Log::truncate_to`].
     pub fn truncate_fully_and_start_at(&self, offset: Offset, now_ms: i64) -> Result<(), LogError> {
         let _turn = self.flush_turn.lock();
+        let _left = self.leave_journal()?;
         let mut state = self.lock();
         self.check_not_failed(&state)?;
         self.start_over(&mut state, offset, now_ms)

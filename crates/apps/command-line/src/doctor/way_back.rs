@@ -5,11 +5,25 @@ use std::path::Path;
 use commands::checks::{Finding, State, ignored_by_kafka};
 use io::Disk;
 use quorum::{KnownNodes, METADATA_LOG_DIRECTORY, has_own_features};
+use storage::checkpoint::MetaProperties;
 
 const CHECK: &str = "kafka-files";
 
-/// What Kafka could not replay, and the ACLs that it would ignore.
+/// What keeps Kafka from taking over a directory.
 pub(super) fn check(directory: &Path) -> Vec<Finding> {
+    let mut findings = metadata(directory);
+    if MetaProperties::read(&Disk::Real, directory)
+        .is_ok_and(|meta| meta.is_some_and(|it| it.journal.is_some()))
+    {
+        let text = format!("Apache Kafka refuses {} as long as it has a journal", directory.display());
+        let help = "stop the node cleanly; if it has ended in another way: milena storage replay";
+        findings.push(Finding::new(CHECK, State::Skipped, text).help(help));
+    }
+    findings
+}
+
+/// What Kafka could not replay, and the ACLs that it would ignore.
+fn metadata(directory: &Path) -> Vec<Finding> {
     let Some(of_features) = features(directory) else { return Vec::new() };
     // `features` has read the same files, and reports their errors.
     let known = KnownNodes::read(&Disk::Real, directory).unwrap_or_default();

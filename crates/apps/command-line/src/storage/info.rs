@@ -20,6 +20,7 @@ const DIRECTORIES: &[Column] = &[
     column("SIZE", "bytes"),
     column("FREE", "free_bytes"),
     wide("CLOSED CLEANLY", "was_closed_cleanly"),
+    wide("JOURNAL", "has_journal"),
     wide("LEFTOVERS", "leftovers"),
     wide("CLUSTER", "cluster_id"),
     wide("NODE", "node_id"),
@@ -90,6 +91,7 @@ fn item(found: &FoundDirectory) -> Value {
         ("directory_id", meta.and_then(|meta| meta.directory_id).map(|id| id.to_string()).into()),
         ("used_by", found.used_by.as_deref().into()),
         ("was_closed_cleanly", found.was_closed_cleanly.into()),
+        ("has_journal", meta.map(|meta| meta.journal.is_some()).into()),
         ("logs", found.content.logs.into()),
         ("leftovers", found.content.leftovers.into()),
         ("bytes", Value::bytes(found.content.bytes)),
@@ -152,9 +154,7 @@ mod tests {
     }
 
     fn of(cluster: &str, node: i32) -> DirectoryState {
-        let (cluster_id, node_id) = (cluster.to_owned(), NodeId(node));
-        let (directory_id, synced_epoch) = (None, None);
-        DirectoryState::Formatted(MetaProperties { cluster_id, node_id, directory_id, synced_epoch })
+        DirectoryState::Formatted(MetaProperties::new(cluster.to_owned(), NodeId(node), None))
     }
 
     #[test]

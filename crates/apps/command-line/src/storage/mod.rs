@@ -9,6 +9,7 @@ pub(crate) mod info;
 mod initial_controllers;
 mod random_uuid;
 mod recover;
+mod replay;
 
 use std::path::PathBuf;
 
@@ -36,6 +37,9 @@ pub enum StorageVerb {
     /// Rebuild the metadata log from its intact parts and the partitions' directories, and restore stray
     /// partitions. Or continue with one controller after the loss of the others
     Recover(recover::RecoverArguments),
+    /// Write the journal of an uncleanly stopped node into its logs, so that Apache Kafka or an older release can start on them. A node
+    /// also does this itself when it starts
+    Replay(replay::ReplayArguments),
     /// Print a random id, for a cluster or a data directory
     RandomUuid(random_uuid::RandomUuidArguments),
 }
@@ -47,6 +51,7 @@ pub(crate) fn perform(verb: &StorageVerb) -> Result<(), Failure> {
         StorageVerb::Check(arguments) => check::check(arguments),
         StorageVerb::Forget(arguments) => forget::forget(arguments),
         StorageVerb::Recover(arguments) => recover::recover(arguments),
+        StorageVerb::Replay(arguments) => replay::replay(arguments),
         StorageVerb::RandomUuid(arguments) => random_uuid::random_uuid(arguments),
     }
 }

@@ -58,6 +58,10 @@ pub(crate) fn recover(arguments: &RecoverArguments) -> Result<(), Failure> {
     };
     let found: Vec<FoundDirectory> = paths.iter().map(|path| FoundDirectory::look(path)).collect();
     Failure::of_all(problems(&found).iter().map(|problem| Failure::runtime("data-directory", problem)))?;
+    if !arguments.dry_run {
+        // The highest producer id may be in a journal.
+        super::replay::replay_all(&paths).1?;
+    }
     let failed = |error: &dyn std::error::Error| Failure::runtime("data-directory", error);
     let locked: Result<Vec<_>, _> = paths.iter().map(|path| DataDirectory::lock(Disk::Real, path)).collect();
     let locked = locked.map_err(|error| failed(&error))?;

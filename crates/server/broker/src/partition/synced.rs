@@ -15,7 +15,7 @@ impl Partition {
         if self.log.config().flush_messages == 1 {
             return self.log.recovery_point().min(log_end);
         }
-        leadership.replicated_end(self.context.durability, self.log.recovery_point(), log_end)
+        leadership.replicated_end(self.context.durability, self.log.durable_end(), log_end)
     }
 
     /// Whether the log of this leader has records that are not committed because it does not have them synced itself.
@@ -53,6 +53,16 @@ impl Partition {
             return Err(error);
         }
         Ok(self.advance_high_watermark(|_| ()))
+    }
+
+    /// Ends a sync that the journal has done, and moves the high watermark if it waited for that. Returns whether it moved.
+    pub(crate) fn note_journaled(&self) -> bool {
+        // Who has found the flag set since the journal read the log relies on another sync.
+        self.is_sync_due.swap(false, Ordering::AcqRel);
+        if self.log.durable_end() < self.log.log_end_offset() {
+            self.ask_for_sync();
+        }
+        self.advance_high_watermark(|_| ())
     }
 
     /// Whether the disk has refused to sync the log.

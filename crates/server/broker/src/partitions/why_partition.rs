@@ -51,8 +51,10 @@ pub struct LogWhy {
     pub high_watermark: Offset,
     /// Offset of the next record.
     pub log_end: Offset,
-    /// Everything below is durable.
+    /// Everything below is durable in the segments.
     pub flushed: Offset,
+    /// The end of what survives a power failure: beyond `flushed`, the journal has it.
+    pub durable_end: Offset,
     /// Bytes above that.
     pub unflushed_bytes: u64,
     /// How long the oldest record that is not flushed has waited for it.
@@ -190,6 +192,7 @@ impl Partitions {
             high_watermark: offsets.high_watermark,
             log_end: offsets.log_end,
             flushed: log.recovery_point(),
+            durable_end: log.durable_end(),
             unflushed_bytes: log.unflushed_bytes(),
             unflushed_ms: log.unflushed_ms(now_ms),
             flush_messages: config.flush_messages,

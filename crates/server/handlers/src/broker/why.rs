@@ -236,6 +236,9 @@ fn log_facts(log: &LogWhy, report: &mut Report) {
     report.number("high watermark", log.high_watermark.0);
     report.number("log end offset", log.log_end.0);
     report.number("flushed up to offset", log.flushed.0);
+    if log.durable_end > log.flushed {
+        report.number("in the journal up to offset", log.durable_end.0);
+    }
     report.number("unflushed bytes", bytes(log.unflushed_bytes));
     if let Some(unflushed_ms) = log.unflushed_ms {
         report.number("unflushed ms", unflushed_ms);

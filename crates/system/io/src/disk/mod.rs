@@ -52,7 +52,13 @@ pub enum OpenMode {
     ReadWriteOrCreate,
     /// Read and write a new file; an existing one is an error.
     CreateNew,
+    /// Write an existing file past the page cache, where the file system can. The address, the position and the length of each write
+    /// must be multiples of [`BLOCK_BYTES`].
+    Direct,
 }
+
+/// The unit of writes with [`OpenMode::Direct`].
+pub const BLOCK_BYTES: usize = 4096;
 
 /// One name in a directory.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -40,8 +40,15 @@ pub(super) fn open(path: &Path, mode: OpenMode, is_volatile: bool) -> io::Result
         OpenMode::ReadWrite => options.write(true),
         OpenMode::ReadWriteOrCreate => options.write(true).create(true).truncate(false),
         OpenMode::CreateNew => options.write(true).create_new(true),
+        OpenMode::Direct => options.write(true).custom_flags(system::DIRECT_FLAG),
     };
-    Ok(opened(options.open(path)?, is_volatile))
+    match options.open(path) {
+        // The file system has no direct writes.
+        Err(error) if mode == OpenMode::Direct && error.kind() == io::ErrorKind::InvalidInput => {
+            open(path, OpenMode::ReadWrite, is_volatile)
+        }
+        file => Ok(opened(file?, is_volatile)),
+    }
 }
 
 /// `None` if the system or the file system cannot do it, for whatever reason.

@@ -313,7 +313,9 @@ impl SimulatedDisk {
             (Some(Node::Directory), _) => return Err(io::ErrorKind::IsADirectory.into()),
             (Some(Node::File(_)), OpenMode::CreateNew) => return Err(io::ErrorKind::AlreadyExists.into()),
             (Some(Node::File(content)), _) => content.clone(),
-            (None, OpenMode::Read | OpenMode::ReadWrite) => return Err(io::ErrorKind::NotFound.into()),
+            (None, OpenMode::Read | OpenMode::ReadWrite | OpenMode::Direct) => {
+                return Err(io::ErrorKind::NotFound.into());
+            }
             (None, OpenMode::ReadWriteOrCreate | OpenMode::CreateNew) => {
                 let parent = path.parent().unwrap_or(Path::new(""));
                 if !parent.as_os_str().is_empty() && !matches!(state.names.get(parent), Some(Node::Directory))

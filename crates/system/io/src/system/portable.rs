@@ -22,6 +22,9 @@ pub(crate) const SENDS_FILES: bool = false;
 /// A file needs a name at first.
 pub(crate) const UNNAMED_FILE_FLAG: Option<i32> = None;
 
+/// All writes use the page cache.
+pub(crate) const DIRECT_FLAG: i32 = 0;
+
 /// The directory with one entry for each open descriptor of this process.
 const DESCRIPTORS: &str = "/dev/fd";
 

@@ -18,6 +18,11 @@ pub struct MetaProperties {
     /// The last epoch of the broker in which it counted only synced records as replicated to it: all that it had acknowledged in that
     /// epoch is here, even after a power cut. Apache Kafka ignores this key.
     pub synced_epoch: Option<BrokerEpoch>,
+    /// The directory was new to a release with journals, so it gets one unless a setting says otherwise. Apache Kafka ignores this key.
+    pub prefers_journal: bool,
+    /// The id of a journal that may have records which the segments lack. It takes the place of the version, so that Apache Kafka and
+    /// releases without journals refuse the directory, and show the remedy.
+    pub journal: Option<Uuid>,
 }
 
 /// Why `meta.properties` cannot be used.
@@ -45,12 +50,20 @@ pub enum MetaPropertiesError {
 
 const NAME: &str = "meta.properties";
 const SYNCED_EPOCH: &str = "milena.synced.broker.epoch";
+const PREFERS_JOURNAL: &str = "milena.journal.default";
+/// The version of a directory with a journal, before and after the journal's id.
+const GUARD: [&str; 2] = ["journal ", ", stop the node or run milena storage replay"];
 
 impl MetaProperties {
+    /// Those of a directory that no broker has used.
+    pub fn new(cluster_id: String, node_id: NodeId, directory_id: Option<Uuid>) -> Self {
+        Self { cluster_id, node_id, directory_id, synced_epoch: None, prefers_journal: false, journal: None }
+    }
+
     /// Reads the file of the data directory `directory`; `None` if there is none: the directory is not formatted.
     ///
     /// # Errors
-    /// When the file cannot be read, its version is not 1, or a key is invalid.
+    /// When the file cannot be read, its version is unknown, or a key is invalid.
     pub fn read(disk: &Disk, directory: &Path) -> Result<Option<Self>, MetaPropertiesError> {
         let path = directory.join(NAME);
         let content = match disk.read(&path) {
@@ -65,9 +78,11 @@ impl MetaProperties {
             key,
             value: values.get(key).cloned(),
         };
-        if values.get("version").map(String::as_str) != Some("1") {
-            return Err(malformed("version"));
-        }
+        let guard = |version: &str| version.strip_prefix(GUARD[0])?.strip_suffix(GUARD[1])?.parse().ok();
+        let journal = match values.get("version").map(String::as_str) {
+            Some("1") => None,
+            version => Some(version.and_then(guard).ok_or_else(|| malformed("version"))?),
+        };
         let cluster_id = values.get("cluster.id").cloned().ok_or_else(|| malformed("cluster.id"))?;
         let node_id =
             values.get("node.id").and_then(|id| id.parse().ok()).ok_or_else(|| malformed("node.id"))?;
@@ -77,7 +92,15 @@ impl MetaProperties {
         };
         // Without it, less is known after an unclean end.
         let synced_epoch = values.get(SYNCED_EPOCH).and_then(|epoch| epoch.parse().ok()).map(BrokerEpoch);
-        Ok(Some(Self { cluster_id, node_id: NodeId(node_id), directory_id, synced_epoch }))
+        let prefers_journal = values.get(PREFERS_JOURNAL).is_some_and(|value| value == "true");
+        Ok(Some(Self {
+            cluster_id,
+            node_id: NodeId(node_id),
+            directory_id,
+            synced_epoch,
+            prefers_journal,
+            journal,
+        }))
     }
 
     /// Replaces the file of the data directory `directory`.
@@ -90,10 +113,14 @@ impl MetaProperties {
         if let Some(directory_id) = self.directory_id {
             text.push_str(&format!("directory.id={directory_id}\n"));
         }
+        if self.prefers_journal {
+            text.push_str(&format!("{PREFERS_JOURNAL}=true\n"));
+        }
         if let Some(epoch) = self.synced_epoch {
             text.push_str(&format!("{SYNCED_EPOCH}={epoch}\n"));
         }
-        text.push_str(&format!("node.id={}\nversion=1\n", self.node_id));
+        let version = self.journal.map_or("1".into(), |id| GUARD.join(&id.to_string()));
+        text.push_str(&format!("node.id={}\nversion={version}\n", self.node_id));
         disk.write_atomically(&path, text.as_bytes())
             .map_err(|source| MetaPropertiesError::Io { path, source })
     }

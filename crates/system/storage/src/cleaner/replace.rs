@@ -94,6 +94,7 @@ impl Replacement {
         let log = self.log.clone();
         // Truncation and retention wait here. Appends do not.
         let _turn = log.flush_turn.lock();
+        let _left = log.leave_journal()?;
         {
             let mut state = log.lock();
             log.check_not_failed(&state)?;

@@ -25,6 +25,10 @@ impl LogDirs {
                     is_clean = false;
                 }
             }
+            if let Some(Err(error)) = self.journal(index).map(|journal| journal.close()) {
+                tracing::error!(code = "unclean-stop", %error, "journal not removed, it will be replayed at the next start");
+                is_clean = false;
+            }
             if is_clean && let Err(error) = self.checkpoint_directory(index) {
                 tracing::error!(code = "unclean-stop", %error, "checkpoints not written, logs will be recovered at the next start");
                 is_clean = false;

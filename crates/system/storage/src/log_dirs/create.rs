@@ -92,6 +92,7 @@ impl LogDirs {
         }
         let partition = &new.partition;
         self.mark_again(|unmarked| unmarked == partition)?;
+        self.cancel_entries_of(partition)?;
         self.set_kept_aside(partition);
         self.clear_checkpoints_of(partition)?;
         self.remove_half_made(partition)?;

@@ -15,6 +15,7 @@ use crate::checkpoint::{
     CheckpointError, CleanShutdownFile, MetaProperties, MetaPropertiesError, OffsetCheckpoint,
     OffsetCheckpointKind,
 };
+use crate::{LogError, Replayed, journal};
 
 /// Why a data directory cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -36,6 +37,9 @@ pub enum DataDirectoryError {
     /// `meta.properties` is invalid.
     #[error(transparent)]
     MetaProperties(#[from] MetaPropertiesError),
+    /// The journal has acknowledged records that cannot be written to their logs. It stays as it is.
+    #[error("the journal cannot be replayed: {0}")]
+    Journal(#[from] LogError),
 }
 
 /// A locked data directory. The lock is held until this is dropped.
@@ -105,7 +109,9 @@ impl DataDirectory {
         if self.disk.leads_to(&path, &lock) {
             return Ok(());
         }
-        if MetaProperties::read(&self.disk, &self.path)? != self.meta {
+        // The journal sets and removes its guard by itself.
+        let unguarded = |meta| MetaProperties { journal: None, ..meta };
+        if MetaProperties::read(&self.disk, &self.path)?.map(unguarded) != self.meta.clone().map(unguarded) {
             return Err(DataDirectoryError::Gone(self.path.clone()));
         }
         *lock = lock_file(&self.disk, &self.path)?;
@@ -160,6 +166,19 @@ impl DataDirectory {
         meta.write(&self.disk, &self.path)?;
         self.meta = Some(meta);
         Ok(())
+    }
+
+    /// Writes what the journal has into the logs, and removes it. No log of the directory may be open.
+    ///
+    /// # Errors
+    /// If the file system fails; then it can be repeated.
+    pub fn replay_journal(&mut self) -> Result<Replayed, DataDirectoryError> {
+        let journal = self.meta.as_ref().and_then(|meta| meta.journal);
+        let replayed = journal::replay(&self.disk, &self.path, journal)?;
+        if journal.is_some() {
+            self.meta = MetaProperties::read(&self.disk, &self.path)?;
+        }
+        Ok(replayed)
     }
 
     /// Reads the checkpoints and removes the clean-shutdown marker. A checkpoint that cannot be read is treated as
@@ -265,7 +284,7 @@ mod tests {
         let mut directory = DataDirectory::lock(disk.clone(), path).expect("free");
         disk.sync_directory(Path::new("/")).expect("synced");
         let (cluster_id, node_id) = ("c".to_owned(), types::NodeId(1));
-        let meta = MetaProperties { cluster_id, node_id, directory_id: None, synced_epoch: None };
+        let meta = MetaProperties::new(cluster_id, node_id, None);
         // The sync of its content succeeds, and the sync of its name fails.
         simulated.set_syncs_left(Some(1));
         directory.set_meta(meta.clone()).expect_err("the disk refuses");

@@ -84,7 +84,7 @@ impl LogDirs {
     }
 
     /// The directories of partitions in a data directory.
-    fn list(&self, directory: usize) -> Result<Vec<(DirectoryName, PathBuf)>, DataDirectoryError> {
+    pub(super) fn list(&self, directory: usize) -> Result<Vec<(DirectoryName, PathBuf)>, DataDirectoryError> {
         let data = self.directories[directory].path();
         let listed = self.disk.read_directory(data);
         let listed = listed.map_err(|source| DataDirectoryError::Io { path: data.to_owned(), source })?;

@@ -24,12 +24,7 @@ fn start(disk: &Disk) -> LogDirs {
 pub(super) fn start_with(disk: &Disk, paths: &[&str]) -> LogDirs {
     let lock = |(at, path): (usize, &&str)| {
         let mut directory = DataDirectory::lock(disk.clone(), Path::new(path)).expect("free");
-        let meta = MetaProperties {
-            cluster_id: "c".to_owned(),
-            node_id: NodeId(1),
-            directory_id: Some(Uuid::from_halves(7, 7 + at as u64)),
-            synced_epoch: None,
-        };
+        let meta = MetaProperties::new("c".to_owned(), NodeId(1), Some(Uuid::from_halves(7, 7 + at as u64)));
         directory.set_meta(meta).expect("written");
         directory
     };
@@ -785,7 +780,7 @@ fn the_epoch_of_a_broker_that_syncs_is_known_after_a_power_cut_if_all_directorie
     };
     for path in ["/a", "/b", "/c"] {
         let (cluster_id, node_id) = ("c".to_owned(), NodeId(1));
-        let meta = MetaProperties { cluster_id, node_id, directory_id: None, synced_epoch: None };
+        let meta = MetaProperties::new(cluster_id, node_id, None);
         lock(path).set_meta(meta).expect("written");
         simulated.release_locks();
     }

@@ -15,6 +15,7 @@ mod describe;
 mod directory_name;
 mod find;
 mod findings;
+mod journals;
 mod kept_copies;
 mod maintenance;
 mod moves;
@@ -38,7 +39,7 @@ use ::io::{Disk, Entropy};
 use types::{BrokerEpoch, Mutex, RwLock, SortedMap, SortedSet, TopicPartition, Uuid};
 
 use crate::checkpoint::{MetaProperties, OffsetCheckpointKind};
-use crate::{Log, LogSettings, OpenFiles};
+use crate::{Journal, Log, LogSettings, OpenFiles};
 use delete::UnmarkedLog;
 use offline::Refusals;
 
@@ -63,6 +64,8 @@ pub struct LogDirs {
     entropy: Entropy,
     settings: LogSettings,
     directories: Vec<DataDirectory>,
+    /// By directory: its journal, if it may have one.
+    journals: Vec<Option<Arc<Journal>>>,
     /// The directory of the metadata log, if it may not contain partitions: locked, and otherwise not used.
     metadata_only: Option<DataDirectory>,
     /// The directory of the metadata log itself, if it must be monitored.
@@ -136,7 +139,8 @@ fn is_named(path: &Path, name: &Path) -> bool {
 impl LogDirs {
     /// Manages the logs in `directories`. Before their logs are opened, [`LogDirs::find`] must be called.
     ///
-    /// A directory whose clean-shutdown marker cannot be removed is offline from the beginning.
+    /// Journals are replayed first. A directory where that fails, or whose clean-shutdown marker cannot be removed, is offline from the
+    /// beginning.
     ///
     /// # Errors
     /// If this happens to all of them.
@@ -144,14 +148,15 @@ impl LogDirs {
         disk: Disk,
         entropy: Entropy,
         settings: LogSettings,
-        directories: Vec<DataDirectory>,
+        mut directories: Vec<DataDirectory>,
     ) -> Result<Self, DataDirectoryError> {
         let mut offline = SortedMap::new();
         let mut states: Vec<DirectoryState> = Vec::with_capacity(directories.len());
-        for (index, directory) in directories.iter().enumerate() {
-            match directory.begin() {
+        let count = directories.len();
+        for (index, directory) in directories.iter_mut().enumerate() {
+            match journals::replay(directory).and_then(|()| directory.begin()) {
                 Ok(state) => states.push(state),
-                Err(error) if offline.len() + 1 == directories.len() => return Err(error),
+                Err(error) if offline.len() + 1 == count => return Err(error),
                 Err(error) => {
                     offline.insert(index, error.to_string());
                     states.push(DirectoryState::default());
@@ -166,6 +171,7 @@ impl LogDirs {
             entropy,
             settings,
             directories,
+            journals: vec![None; count],
             metadata_only: None,
             metadata_log: None,
             unusable: Vec::new(),
@@ -241,14 +247,19 @@ impl LogDirs {
     }
 
     /// Writes down in every directory that from this epoch on, the broker counts only synced records as replicated to it. This is called
-    /// before any log is opened.
+    /// before any log is opened. A new directory is noted as one that prefers a journal.
     ///
     /// # Errors
     /// If one of the directories refuses. Then nothing is known of this epoch after an unclean end.
     pub fn set_synced_epoch(&mut self, epoch: BrokerEpoch) -> Result<(), DataDirectoryError> {
-        for directory in &mut self.directories {
-            if let Some(meta) = directory.meta().cloned() {
-                directory.set_meta(MetaProperties { synced_epoch: Some(epoch), ..meta })?;
+        for index in 0..self.directories.len() {
+            if let Some(meta) = self.directories[index].meta().cloned() {
+                let prefers_journal = meta.prefers_journal || self.is_new(index);
+                self.directories[index].set_meta(MetaProperties {
+                    synced_epoch: Some(epoch),
+                    prefers_journal,
+                    ..meta
+                })?;
             }
         }
         Ok(())

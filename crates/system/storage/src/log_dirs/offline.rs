@@ -139,6 +139,7 @@ impl LogDirs {
     /// Takes a directory offline.
     pub(super) fn lose(&self, index: usize, reason: String) -> LostDirectory {
         let _staying = self.while_nothing_switches();
+        self.journal(index).inspect(|journal| journal.abandon());
         let mut open = self.lock();
         let directory = self.offline_directory(index, &reason);
         let is_here = |path: &Path| path.starts_with(self.directories[index].path());

@@ -24,6 +24,7 @@ use crate::checkpoint::LeaderEpochCheckpoint;
 use crate::cleaner::CleanerMarks;
 use crate::epochs::write_epochs;
 use crate::files::LogDirectory;
+use crate::journal::Member;
 use crate::log::{LogSettings, State};
 use crate::producer_snapshot::ProducerSnapshots;
 use crate::roll::roll_jitter_ms;
@@ -125,6 +126,7 @@ impl Log {
             producers: ProducerState::default(),
             snapshots: ProducerSnapshots::new(directory.clone(), files.snapshots.iter().copied()),
             unflushed_since_ms: None,
+            flushed_end: None,
             bytes_since_snapshot: 0,
             unwritten_epochs_from: None,
             unsynced_indexes: Vec::new(),
@@ -260,6 +262,7 @@ impl Log {
             flush_turn: Mutex::new(()),
             state: Mutex::new(state),
             cleaner: CleanerMarks::default(),
+            member: Member::default(),
             missing_segments,
             is_below_checkpoints,
         })

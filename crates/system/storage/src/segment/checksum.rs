@@ -2,6 +2,7 @@
 
 use record::checksum::Checksum;
 
+use super::header::{BatchHeader, Parsed};
 use super::scan::{CHECK_BYTES, HeaderScan, Located};
 use crate::{IoMode, LogError};
 
@@ -11,18 +12,34 @@ const V2_CHECKSUM: usize = 17;
 const LEGACY_COVERED: usize = 16;
 const LEGACY_CHECKSUM: usize = 12;
 
+/// Whether these bytes are whole batches with correct checksums.
+pub(crate) fn are_intact(mut batches: &[u8]) -> bool {
+    while let Parsed::Header(header) = BatchHeader::parse(batches) {
+        if !batches.split_off(..header.size as usize).is_some_and(|batch| is_intact(batch, header.magic)) {
+            return false;
+        }
+    }
+    batches.is_empty()
+}
+
+fn is_intact(batch: &[u8], magic: i8) -> bool {
+    let ((checksum_at, covered_at), mut computed) = (layout(magic), Checksum::of_magic(magic));
+    computed.update(&batch[covered_at..]);
+    batch[checksum_at..checksum_at + 4] == computed.get().to_be_bytes()
+}
+
+fn layout(magic: i8) -> (usize, usize) {
+    if magic >= 2 { (V2_CHECKSUM, V2_COVERED) } else { (LEGACY_CHECKSUM, LEGACY_COVERED) }
+}
+
 impl HeaderScan<'_> {
     /// Whether the checksum of a batch is correct. A batch that is larger than one read is processed in parts.
     pub(crate) fn is_intact(&mut self, located: &Located) -> Result<bool, LogError> {
-        let (checksum_at, covered_at) = match located.header.magic {
-            2.. => (V2_CHECKSUM, V2_COVERED),
-            _ => (LEGACY_CHECKSUM, LEGACY_COVERED),
-        };
-        let mut computed = Checksum::of_magic(located.header.magic);
+        let magic = located.header.magic;
         if let Some(bytes) = self.bytes(located)? {
-            computed.update(&bytes[covered_at..]);
-            return Ok(bytes[checksum_at..checksum_at + 4] == computed.get().to_be_bytes());
+            return Ok(is_intact(bytes, magic));
         }
+        let ((checksum_at, covered_at), mut computed) = (layout(magic), Checksum::of_magic(magic));
         let file = self.scanned().open(IoMode::Blocking)?;
         let read = |buffer: &mut [u8], position| {
             file.read_at(buffer, position).map_err(LogError::io(self.scanned().path()))

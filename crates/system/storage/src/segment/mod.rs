@@ -23,6 +23,7 @@ use crate::segment_file::SegmentFile;
 use crate::{IoMode, LogError};
 
 pub(crate) use append::{Incoming, RollRules};
+pub(crate) use checksum::are_intact;
 pub(crate) use read::BatchPosition;
 pub(crate) use recover::marker;
 

@@ -28,6 +28,7 @@ impl Log {
     /// opening removes both unless it does.
     pub(crate) fn skip_tier(&self, start: &TierStart, now_ms: i64) -> Result<(), LogError> {
         let _turn = self.flush_turn.lock();
+        let _left = self.leave_journal()?;
         let mut state = self.lock();
         self.check_not_failed(&state)?;
         let (view, offset) = (self.view(), start.local_start);

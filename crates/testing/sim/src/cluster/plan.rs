@@ -126,6 +126,8 @@ impl Plan {
             ("replica.high.watermark.checkpoint.interval.ms", &["5000", "100"]),
             ("log.flush.interval.messages", &["9223372036854775807", "9223372036854775807", "1"]),
             ("log.flush.offset.checkpoint.interval.ms", &["60000", "100"]),
+            ("milena.journal.bytes", &["65536", "262144"]),
+            ("milena.journal.enable", &["true", "true", "true", "false"]),
             ("num.replica.fetchers", &["1", "2"]),
         ];
         let draw = |values: &[&'static str]| values[entropy.below(values.len() as u64) as usize];

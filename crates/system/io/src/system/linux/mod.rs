@@ -29,6 +29,9 @@ pub(crate) const SENDS_FILES: bool = true;
 /// The flag with which the opening of a directory creates a file without a name in it.
 pub(crate) const UNNAMED_FILE_FLAG: Option<i32> = Some(libc::O_TMPFILE);
 
+/// The flag with which a file is written past the page cache.
+pub(crate) const DIRECT_FLAG: i32 = libc::O_DIRECT;
+
 /// The directory with one entry for each open descriptor of this process.
 const DESCRIPTORS: &str = "/proc/self/fd";
 

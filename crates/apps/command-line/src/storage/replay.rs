@@ -1,0 +1,81 @@
+//! `milena storage replay`.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use commands::arguments::OutputArguments;
+use io::Disk;
+use storage::log_dirs::DataDirectory;
+use terminal::failure::Failure;
+use terminal::output::{Report, Value, View};
+
+use super::directory::FoundDirectory;
+use super::info::problems;
+use super::{NodeArguments, directories};
+
+#[derive(Args, Clone, Debug)]
+pub struct ReplayArguments {
+    /// Data directories of a node that is not running [default: those of the settings].
+    #[arg(value_name = "DIR")]
+    pub directories: Vec<PathBuf>,
+
+    /// The node.
+    #[command(flatten)]
+    pub node: NodeArguments,
+
+    /// The output format.
+    #[command(flatten)]
+    pub output: OutputArguments,
+}
+
+/// A directory with a fault does not hold up the others.
+pub(crate) fn replay(arguments: &ReplayArguments) -> Result<(), Failure> {
+    let paths = match arguments.directories.as_slice() {
+        [] => directories(&arguments.node.settings()?),
+        named => named.to_vec(),
+    };
+    let (items, outcome) = replay_all(&paths);
+    Report::many(items, View::Sentences("{name}: {outcome}")).print(&arguments.output.output)?;
+    outcome
+}
+
+/// An item for each directory that has no journal any more, and all faults.
+pub(super) fn replay_all(paths: &[PathBuf]) -> (Vec<Value>, Result<(), Failure>) {
+    let (mut items, mut faults) = (Vec::new(), Vec::new());
+    for path in paths {
+        match problems(&[FoundDirectory::look(path)]).pop() {
+            Some(problem) => faults.push(problem),
+            None => items.extend(replay_in(path, &mut faults)),
+        }
+    }
+    (items, Failure::of_all(faults.iter().map(|fault| Failure::runtime("data-directory", fault))))
+}
+
+fn replay_in(path: &Path, faults: &mut Vec<String>) -> Option<Value> {
+    let replayed = DataDirectory::lock(Disk::Real, path).and_then(|mut directory| {
+        let had_journal = directory.meta().is_some_and(|meta| meta.journal.is_some());
+        Ok((had_journal, directory.replay_journal()?))
+    });
+    let (had_journal, replayed) = replayed.map_err(|error| faults.push(error.to_string())).ok()?;
+    let doubt = |doubt| {
+        format!("{doubt}: this replica may lack acknowledged records, and has to copy them from another one")
+    };
+    faults.extend(replayed.doubts.iter().map(doubt));
+    if let Some(error) = &replayed.guard_error {
+        faults.push(format!("{error}: the logs are whole, but other programs still refuse the directory"));
+        return None;
+    }
+    let outcome = match had_journal {
+        true => format!(
+            "the journal is replayed and removed; segments checked: {}, bytes restored: {}",
+            replayed.segments, replayed.restored_bytes
+        ),
+        false => "it has no journal".to_owned(),
+    };
+    Some(Value::object([
+        ("name", path.display().to_string().into()),
+        ("outcome", outcome.into()),
+        ("segments", replayed.segments.into()),
+        ("restored_bytes", Value::bytes(replayed.restored_bytes)),
+    ]))
+}

@@ -1,0 +1,484 @@
+//! Journals across power cuts, changes of their logs and failures of the disk.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use ::io::disk::{BLOCK_BYTES, SimulatedDisk};
+use ::io::{Disk, Entropy};
+use config::TopicConfig;
+use record::{BatchBuilder, BatchOptions};
+use types::{BrokerEpoch, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
+
+use super::format::{Lap, Place, Round, entries};
+use crate::checkpoint::MetaProperties;
+use crate::cleaner::CleanerSettings;
+use crate::log_dirs::{DataDirectory, DirectoryKind, LogDirs};
+use crate::{AppendContext, Log, LogSettings, ReadRequest, ReadUpTo};
+
+const NOW_MS: i64 = 1_000_000;
+const TOPIC_ID: Uuid = Uuid::from_halves(1, 2);
+const EPOCH: BrokerEpoch = BrokerEpoch(7);
+const JOURNAL_BYTES: u64 = 64 << 10;
+const FILES: [&str; 2] = ["/a/milena-journal-0", "/a/milena-journal-1"];
+const SEGMENT: &str = "/a/t-0/00000000000000000000.log";
+
+/// A broker's data directories, with the logs of one topic.
+struct Node {
+    simulated: SimulatedDisk,
+    paths: &'static [&'static str],
+    config: Arc<TopicConfig>,
+    dirs: LogDirs,
+    /// What the start found, before it wrote the epoch.
+    synced_epoch: Option<BrokerEpoch>,
+}
+
+fn partition(index: usize) -> TopicPartition {
+    TopicPartition::new("t", index as i32)
+}
+
+impl Node {
+    fn new(logs: usize) -> Self {
+        Self::with(&["/a"], TopicConfig::default(), logs)
+    }
+
+    /// Each log has a flushed batch with the mark 0.
+    fn with(paths: &'static [&'static str], config: TopicConfig, logs: usize) -> Self {
+        let node = Self::start(formatted(paths), paths, Arc::new(config), None);
+        (0..logs).for_each(|index| node.create(index, 0));
+        node
+    }
+
+    fn start(
+        simulated: SimulatedDisk,
+        paths: &'static [&'static str],
+        config: Arc<TopicConfig>,
+        is_enabled: Option<bool>,
+    ) -> Self {
+        let disk = Disk::Simulated(simulated.clone());
+        let lock = |path: &&str| DataDirectory::lock(disk.clone(), Path::new(path)).expect("free");
+        let directories = paths.iter().map(lock).collect();
+        let dirs = LogDirs::begin(disk, Entropy::from_seed(1), LogSettings::default(), directories);
+        let mut dirs = dirs.expect("begun");
+        let synced_epoch = dirs.synced_epoch();
+        dirs.set_synced_epoch(EPOCH).expect("written");
+        dirs.use_journals(is_enabled, JOURNAL_BYTES);
+        for found in dirs.find().expect("listed").iter().filter(|it| it.name.kind == DirectoryKind::Current) {
+            dirs.open(found, config.clone(), NOW_MS).expect("opened");
+        }
+        Self { simulated, paths, config, dirs, synced_epoch }
+    }
+
+    /// Starts again after `stop` has happened to the disk.
+    fn restart(self, stop: impl FnOnce(&SimulatedDisk)) -> Self {
+        let Self { simulated, paths, config, dirs, .. } = self;
+        drop(dirs);
+        simulated.set_syncs_left(None);
+        simulated.set_bytes_left(None);
+        stop(&simulated);
+        simulated.release_locks();
+        Self::start(simulated, paths, config, None)
+    }
+
+    fn cut_power(self, seed: u64) -> Self {
+        self.restart(|disk| disk.crash(&Entropy::from_seed(seed)))
+    }
+
+    fn disk(&self) -> Disk {
+        Disk::Simulated(self.simulated.clone())
+    }
+
+    fn log(&self, index: usize) -> Arc<Log> {
+        self.dirs.get(&partition(index)).expect("open")
+    }
+
+    fn create(&self, index: usize, mark: u8) {
+        self.dirs.create(&partition(index), TOPIC_ID, self.config.clone(), NOW_MS).expect("made");
+        self.append(index, mark);
+        assert_eq!(self.commit(&[index]), [false], "a replay creates no file");
+        self.log(index).flush().expect("flushed");
+    }
+
+    fn append(&self, index: usize, mark: u8) {
+        self.append_bytes(index, &[mark; 300]);
+    }
+
+    fn append_bytes(&self, index: usize, value: &[u8]) {
+        let mut builder = BatchBuilder::new(BatchOptions::default()).expect("no options are wrong");
+        builder.append(NOW_MS, Some(b"key"), Some(value), &[]).expect("fits");
+        let batch = builder.build().expect("built").expect("not empty");
+        self.log(index)
+            .append_as_leader(batch, AppendContext::client(LeaderEpoch(0), NOW_MS))
+            .expect("appended");
+    }
+
+    /// The logs are in one directory.
+    fn commit(&self, indexes: &[usize]) -> Vec<bool> {
+        let logs: Vec<_> = indexes.iter().map(|index| self.log(*index)).collect();
+        let directory = self.dirs.directory_of(&partition(indexes[0])).expect("open");
+        self.dirs.journal(directory).expect("it has one").commit(&Vec::from_iter(&logs))
+    }
+
+    /// Appends a batch that only the journal makes durable.
+    fn journal(&self, index: usize, mark: u8) {
+        self.append(index, mark);
+        assert_eq!(self.commit(&[index]), [true]);
+    }
+
+    /// The mark of each batch.
+    fn marks(&self, index: usize) -> Vec<u8> {
+        let (log, mut marks) = (self.log(index), Vec::new());
+        let mut from = log.log_start_offset();
+        while from < log.log_end_offset() {
+            let request =
+                ReadRequest { from, bytes_max: 1, up_to: ReadUpTo::LogEnd, whole_first_batch: true };
+            let batch = log.read(request).expect("read").region.expect("a batch").read().expect("read");
+            assert!(crate::segment::are_intact(&batch));
+            marks.push(batch[batch.len() - 2]);
+            from = Offset(i64::from_be_bytes(*batch.first_chunk().expect("a header")) + 1);
+        }
+        marks
+    }
+
+    fn is_guarded(&self) -> bool {
+        let text = self.disk().read(Path::new("/a/meta.properties")).expect("read");
+        !String::from_utf8_lossy(&text).lines().any(|line| line == "version=1")
+    }
+
+    fn has_files(&self) -> bool {
+        FILES.iter().any(|path| self.disk().exists(Path::new(path)))
+    }
+}
+
+fn formatted(paths: &[&str]) -> SimulatedDisk {
+    let simulated = SimulatedDisk::default();
+    let disk = Disk::Simulated(simulated.clone());
+    for (at, path) in paths.iter().enumerate() {
+        let meta = MetaProperties::new("c".to_owned(), NodeId(1), Some(Uuid::from_halves(7, 7 + at as u64)));
+        DataDirectory::lock(disk.clone(), Path::new(path)).expect("free").set_meta(meta).expect("written");
+    }
+    disk.sync_directory(Path::new("/")).expect("synced");
+    simulated.release_locks();
+    simulated
+}
+
+fn change_file(simulated: &SimulatedDisk, path: &str, change: impl FnOnce(&mut Vec<u8>)) {
+    let disk = Disk::Simulated(simulated.clone());
+    let mut bytes = disk.read(Path::new(path)).expect("read").to_vec();
+    change(&mut bytes);
+    disk.write_atomically(Path::new(path), &bytes).expect("written");
+}
+
+#[test]
+fn one_sync_makes_many_logs_durable() {
+    for seed in 0..8 {
+        let node = Node::new(5);
+        node.journal(0, 1);
+        (0..5).for_each(|index| node.append(index, 2));
+        node.simulated.set_syncs_left(Some(1));
+        assert_eq!(node.commit(&[0, 1, 2, 3, 4]), [true; 5]);
+        assert_eq!((node.log(4).recovery_point(), node.log(4).durable_end()), (Offset(1), Offset(2)));
+        assert!(node.is_guarded());
+        let node = node.cut_power(seed);
+        assert_eq!(node.marks(0), [0, 1, 2]);
+        (1..5).for_each(|index| assert_eq!(node.marks(index), [0, 2]));
+        assert_eq!(node.synced_epoch, Some(EPOCH));
+        assert!(!node.is_guarded() && !node.has_files());
+    }
+}
+
+#[test]
+fn a_clean_stop_leaves_nothing_of_the_journal() {
+    let node = Node::new(1);
+    assert!(!node.is_guarded() && !node.has_files(), "nothing was entered");
+    node.journal(0, 1);
+    assert_eq!(node.dirs.close(EPOCH), Vec::<PathBuf>::new());
+    node.simulated.crash(&Entropy::from_seed(0));
+    assert!(!node.is_guarded());
+    assert_eq!(node.restart(|_| ()).marks(0), [0, 1]);
+}
+
+#[test]
+fn a_directory_of_another_program_gets_a_journal_only_by_the_setting() {
+    let node = Node::new(1);
+    node.dirs.close(EPOCH);
+    let node = node.restart(|disk| {
+        change_file(disk, "/a/meta.properties", |text| {
+            *text = b"cluster.id=c\nnode.id=1\nversion=1\n".into()
+        });
+    });
+    assert!(node.dirs.journal(0).is_none());
+    let mut node = node.cut_power(0);
+    assert!(node.dirs.journal(0).is_none(), "nor at the second start");
+    node.dirs.use_journals(Some(true), JOURNAL_BYTES);
+    assert!(node.dirs.journal(0).is_some());
+    let new = Node::start(formatted(&["/a"]), &["/a"], Arc::default(), Some(false));
+    assert!(new.dirs.journal(0).is_none());
+}
+
+#[test]
+fn a_full_journal_refuses_until_its_logs_are_flushed() {
+    let node = Node::new(2);
+    node.journal(1, 1);
+    let taken = (1..100).take_while(|mark| {
+        node.append(0, *mark);
+        node.commit(&[0]) == [true]
+    });
+    let refused = taken.count() as u8 + 1;
+    assert_eq!(refused, 14, "each file has room for seven rounds");
+    let journal = node.dirs.journal(0).expect("it has one");
+    assert!(journal.take_release_due() && !journal.take_release_due());
+    journal.release();
+    assert_eq!(node.log(1).recovery_point(), Offset(2));
+    node.journal(0, 100);
+    let node = node.cut_power(0);
+    assert_eq!(node.marks(0), Vec::from_iter((0..=refused).chain([100])));
+    assert_eq!(node.marks(1), [0, 1]);
+}
+
+#[test]
+fn large_appends_and_topics_that_flush_each_record_are_refused() {
+    let node = Node::new(1);
+    node.append_bytes(0, &[1; 20_000]);
+    assert_eq!(node.commit(&[0]), [false]);
+    let node = Node::with(&["/a"], TopicConfig { flush_messages: 1, ..TopicConfig::default() }, 1);
+    node.append(0, 1);
+    assert_eq!((node.commit(&[0]), node.has_files()), (vec![false], false));
+}
+
+#[test]
+fn truncated_batches_do_not_return() {
+    for seed in 0..8 {
+        let node = Node::new(1);
+        (1..4).for_each(|mark| node.journal(0, mark));
+        node.dirs.truncate_to(&partition(0), Offset(2), NOW_MS).expect("cut");
+        assert_eq!(node.log(0).durable_end(), Offset(2));
+        let node = node.cut_power(seed);
+        assert_eq!((node.marks(0), node.synced_epoch), (vec![0, 1], Some(EPOCH)));
+    }
+}
+
+#[test]
+fn a_deleted_log_leaves_nothing_in_its_successor() {
+    for seed in 0..8 {
+        let node = Node::new(2);
+        (1..4).for_each(|mark| node.journal(0, mark));
+        node.dirs.delete(&partition(0), NOW_MS).expect("deleted");
+        node.create(0, 0);
+        node.journal(1, 5);
+        node.dirs.delete(&partition(1), NOW_MS).expect("deleted");
+        node.dirs.remove_deleted(i64::MAX).expect("removed");
+        let node = node.cut_power(seed);
+        assert_eq!((node.marks(0), node.synced_epoch), (vec![0], Some(EPOCH)));
+    }
+}
+
+#[test]
+fn compacted_batches_do_not_return() {
+    let mut config = TopicConfig::default();
+    config.cleanup_policy.compact = true;
+    let node = Node::with(&["/a"], config, 1);
+    (1..4).for_each(|mark| node.journal(0, mark));
+    let log = node.log(0);
+    log.maybe_increment_high_watermark(Offset(4));
+    log.roll(NOW_MS).expect("rolled");
+    let dirty = node.dirs.next_to_clean(NOW_MS).expect("dirty");
+    let cleaning = node.dirs.begin_cleaning(&dirty, CleanerSettings::default(), NOW_MS).expect("begun");
+    cleaning.expect("no other is under way").run().expect("cleaned");
+    let node = node.cut_power(0);
+    assert_eq!((node.marks(0), node.synced_epoch), (vec![3], Some(EPOCH)));
+}
+
+#[test]
+fn a_moved_log_changes_journals() {
+    let node = Node::with(&["/a", "/b"], TopicConfig::default(), 1);
+    for (mark, to) in [(1, "/b"), (3, "/a")] {
+        node.journal(0, mark);
+        node.dirs.begin_move(&partition(0), TOPIC_ID, Path::new(to)).expect("begun");
+        while let Some(moving) = node.dirs.moves().pop() {
+            if node.dirs.continue_move(&moving, 1 << 20).expect("copied").is_some_and(|it| it.is_caught_up) {
+                node.dirs.finish_move(&moving, NOW_MS).expect("moved");
+            }
+        }
+        node.append(0, mark + 1);
+        node.log(0).flush().expect("flushed");
+    }
+    node.journal(0, 5);
+    let node = node.cut_power(0);
+    assert_eq!((node.marks(0), node.synced_epoch), (vec![0, 1, 2, 3, 4, 5], Some(EPOCH)));
+}
+
+#[test]
+fn a_journal_that_fails_acknowledges_nothing_and_goes_away() {
+    let failures: [fn(&SimulatedDisk); 2] =
+        [|disk| disk.set_syncs_left(Some(0)), |disk| disk.set_bytes_left(Some(100))];
+    for fail in failures {
+        let node = Node::new(2);
+        node.journal(1, 1);
+        node.append(0, 1);
+        fail(&node.simulated);
+        assert_eq!((node.commit(&[0]), node.log(0).durable_end()), (vec![false], Offset(1)));
+        node.simulated.set_syncs_left(None);
+        node.simulated.set_bytes_left(None);
+        assert_eq!(node.commit(&[0]), [false], "a second sync proves nothing");
+        node.dirs.truncate_to(&partition(1), Offset(1), NOW_MS).expect_err("its entry cannot be cancelled");
+        node.dirs.release_journals();
+        assert!(!node.is_guarded() && !node.has_files());
+        node.dirs.truncate_to(&partition(0), Offset(1), NOW_MS).expect("cut");
+        let node = node.cut_power(0);
+        assert_eq!((node.marks(0), node.marks(1)), (vec![0], vec![0, 1]));
+    }
+}
+
+#[test]
+fn entries_stay_if_their_segment_cannot_be_synced() {
+    let node = Node::new(1);
+    node.journal(0, 1);
+    node.simulated.set_syncs_left(Some(0));
+    node.log(0).flush().expect_err("the disk refuses");
+    node.simulated.set_syncs_left(None);
+    assert_eq!(node.dirs.close(EPOCH), [Path::new("/a")]);
+    assert!(node.is_guarded());
+    assert_eq!(node.cut_power(0).marks(0), [0, 1]);
+}
+
+#[test]
+fn a_replay_that_is_interrupted_is_repeated() {
+    for syncs in 0.. {
+        let node = Node::new(2);
+        (1..10).for_each(|mark| node.journal(usize::from(mark % 2), mark));
+        let mut is_complete = false;
+        let node = node.restart(|simulated| {
+            simulated.crash(&Entropy::from_seed(syncs));
+            let directory = DataDirectory::lock(Disk::Simulated(simulated.clone()), Path::new("/a"));
+            simulated.set_syncs_left(Some(syncs));
+            is_complete = directory.expect("free").replay_journal().is_ok_and(|it| it.guard_error.is_none());
+            simulated.set_syncs_left(None);
+            simulated.crash(&Entropy::from_seed(syncs));
+        });
+        assert_eq!((node.marks(0), node.marks(1)), (vec![0, 2, 4, 6, 8], vec![0, 1, 3, 5, 7, 9]), "{syncs}");
+        assert_eq!(node.synced_epoch, Some(EPOCH), "{syncs}");
+        if is_complete {
+            break;
+        }
+    }
+}
+
+/// The segment of a log with these marks, as another program would write it.
+fn other_segment(marks: &[u8]) -> Vec<u8> {
+    let other = Node::new(0);
+    other.create(0, marks[0]);
+    marks[1..].iter().for_each(|mark| other.append(0, *mark));
+    other.disk().read(Path::new(SEGMENT)).expect("read").to_vec()
+}
+
+#[test]
+fn a_journal_is_not_replayed_over_what_another_program_has_written() {
+    for (marks, is_guard_removed) in [(&[0][..], true), (&[0, 8], false), (&[0, 1, 8], false), (&[8], false)]
+    {
+        let node = Node::new(1);
+        (1..3).for_each(|mark| node.journal(0, mark));
+        let node = node.restart(|simulated| {
+            change_file(simulated, SEGMENT, |bytes| *bytes = other_segment(marks));
+            if is_guard_removed {
+                let disk = Disk::Simulated(simulated.clone());
+                super::files::change_meta(&disk, Path::new("/a"), |meta| meta.journal = None)
+                    .expect("written");
+            }
+        });
+        assert_eq!(node.marks(0), marks);
+        assert_eq!(node.synced_epoch.is_some(), is_guard_removed, "{marks:?}");
+        assert!(!node.has_files());
+    }
+}
+
+#[test]
+fn a_damaged_journal_withdraws_the_promise_of_the_directory() {
+    let damages: [fn(&SimulatedDisk); 4] = [
+        |disk| Disk::Simulated(disk.clone()).remove_file(Path::new(FILES[0])).expect("removed"),
+        |disk| change_file(disk, FILES[0], Vec::clear),
+        |disk| change_file(disk, FILES[0], |bytes| bytes[10] ^= 1),
+        |disk| change_file(disk, FILES[0], |bytes| bytes[2 * BLOCK_BYTES + 200] ^= 1),
+    ];
+    for (index, damage) in damages.into_iter().enumerate() {
+        let node = Node::new(1);
+        (1..4).for_each(|mark| node.journal(0, mark));
+        let node = node.restart(damage);
+        assert_eq!((node.marks(0), node.synced_epoch), (vec![0, 1, 2, 3], None), "{index}");
+    }
+}
+
+#[test]
+fn a_torn_last_round_is_no_damage() {
+    let node = Node::new(1);
+    (1..4).for_each(|mark| node.journal(0, mark));
+    let node = node.restart(|disk| {
+        change_file(disk, FILES[0], |bytes| bytes[3 * BLOCK_BYTES + 200..].fill(0));
+        change_file(disk, SEGMENT, |bytes| *bytes = other_segment(&[0]));
+    });
+    assert_eq!((node.marks(0), node.synced_epoch), (vec![0, 1, 2], Some(EPOCH)));
+}
+
+#[test]
+fn random_lives_keep_what_was_durable_and_nothing_that_was_removed() {
+    for seed in 0..200 {
+        let entropy = Entropy::from_seed(seed);
+        let mut node = Node::with(&["/a"], TopicConfig { segment_bytes: 4_000, ..TopicConfig::default() }, 3);
+        let mut model = vec![vec![0]; 3];
+        for mark in 1..150 {
+            let index = entropy.below(3) as usize;
+            match entropy.below(40) {
+                0 => {
+                    let durable = [0, 1, 2].map(|index| node.log(index).durable_end().0 as usize);
+                    node = node.cut_power(entropy.below(1 << 30));
+                    assert_eq!(node.synced_epoch, Some(EPOCH), "seed {seed}");
+                    for (index, marks) in model.iter_mut().enumerate() {
+                        let found = node.marks(index);
+                        assert!(marks.starts_with(&found), "seed {seed}: {found:?} of {marks:?}");
+                        assert!(found.len() >= durable[index], "seed {seed}: {found:?} of {marks:?}");
+                        *marks = found;
+                    }
+                }
+                1 | 2 => {
+                    let end = model[index].len().saturating_sub(entropy.below(4) as usize);
+                    node.dirs.truncate_to(&partition(index), Offset(end as i64), NOW_MS).expect("cut");
+                    model[index].truncate(end);
+                }
+                3 => {
+                    node.dirs.delete(&partition(index), NOW_MS).expect("deleted");
+                    node.create(index, mark);
+                    model[index] = vec![mark];
+                }
+                4..8 => node.dirs.release_journals(),
+                8..22 => {
+                    for (index, _) in node.commit(&[0, 1, 2]).iter().enumerate().filter(|(_, taken)| !**taken)
+                    {
+                        node.log(index).flush().expect("flushed");
+                    }
+                    assert_eq!(node.log(index).durable_end().0 as usize, model[index].len(), "seed {seed}");
+                }
+                _ => {
+                    node.append(index, mark);
+                    model[index].push(mark);
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_round_has_these_bytes() {
+    let (mut round, lap) = (Round::new(BLOCK_BYTES), Lap { journal: Uuid::from_halves(1, 2), number: 3 });
+    let place = Place { log: "t-0", base_offset: Offset(4), position: 5 };
+    assert!(round.add(place, 2, |bytes| {
+        bytes.copy_from_slice(b"ab");
+        true
+    }));
+    let (bytes, padding) = round.seal(lap, BLOCK_BYTES).split_at(59);
+    let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+    let expected = "472fb580 0000003b 00000000000000010000000000000002 0000000000000003 \
+        0003 00000002 0000000000000004 0000000000000005 742d30 6162";
+    assert_eq!(hex, expected.replace(' ', ""));
+    assert!(padding.iter().all(|byte| *byte == 0));
+    assert_eq!(entries(bytes).expect("intact")[0].place, place);
+    assert!((0..bytes.len()).all(|length| entries(&bytes[..length]).is_none()));
+}
