@@ -42,8 +42,8 @@ replicated  three nodes, three replicas, min.insync.replicas=2 and the producer'
             The highest rate of Java's producer and of kcat for N/5 megabytes; p99 at 5 MB/s, also end to end with a consumer
             group; the brokers' CPU time for each; syncs, system calls, context switches and instructions for a batch (by perf).
             Medians of three rounds (--rounds N)
-replicated-6, replicated-100, replicated-1000
-            `replicated` with one number of partitions
+replicated-6, replicated-100, replicated-1000, replicated-curve
+            parts of `replicated`: one number of partitions, or p99 at four rates with 100. Several share one warm Kafka
 replicated-floor  CPU time and time of a bare loop that receives batches, appends them to 100 files, and syncs in five ways
 idle        the nodes of `cluster`: CPU and memory with 3,000 partitions of three replicas that nobody uses
 many        three nodes of each, all brokers and controllers: the time until 10,000 partitions of three replicas are served
@@ -178,6 +178,7 @@ MEASUREMENTS = [
 ]
 BUS = ["bus-matching", *bus_costs.PARTS]
 REPLICATED = {f"replicated-{partitions}": partitions for partitions in comparison.PARTITIONS}
+CURVE = "replicated-curve"
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
 SINGLE = {verb if kind == "plain" else f"{verb}-{kind}": (kind, verb) for verb in throughput.VERBS for kind in throughput.KINDS}
 CONNECT: dict[str, Callable[[stage.Stage, int], Iterator[throughput.Figure]]] = {
@@ -640,7 +641,7 @@ def main():
         parser.add_argument(f"--{amount.replace('_', '-')}", type=int, default=default)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--only", choices=sorted(brokers.KINDS))
-    known = [*MEASUREMENTS, *SINGLE, *CONNECT, *streams_costs.PARTS, *BUS, *REPLICATED]
+    known = [*MEASUREMENTS, *SINGLE, *CONNECT, *streams_costs.PARTS, *BUS, *REPLICATED, CURVE]
     parser.add_argument("measurements", nargs="*", metavar="MEASUREMENT", help=f"of: {', '.join(known)}")
     options = parser.parse_args()
     if unknown := set(options.measurements) - set(known):
@@ -650,7 +651,11 @@ def main():
     # As Kafka's own scripts start it.
     brokers.Oracle.jvm = ["-Xmx1G", "-Xms1G", "-XX:+UseG1GC"]
     rows: dict[str, tuple[str, dict[str, float]]] = {}
-    for measurement in options.measurements or MEASUREMENTS:
+    asked = options.measurements or MEASUREMENTS
+    if parts := [part for part in [*REPLICATED, CURVE] if part in asked or "replicated" in asked]:
+        sizes = [REPLICATED[part] for part in parts if part != CURVE]
+        columns(comparison.measured(names, sizes, CURVE in parts, options.megabytes / 5, options.rounds))
+    for measurement in (name for name in asked if name not in ["replicated", *parts]):
         if measurement == "connect" or measurement in CONNECT:
             connect(names, CONNECT if measurement == "connect" else [measurement], options.rows)
             continue
@@ -660,10 +665,6 @@ def main():
             continue
         if measurement == "bus" or measurement in BUS:
             bus(names, BUS if measurement == "bus" else [measurement])
-            continue
-        if measurement == "replicated" or measurement in REPLICATED:
-            sizes = [REPLICATED[measurement]] if measurement in REPLICATED else comparison.PARTITIONS
-            columns(comparison.measured(names, sizes, options.megabytes / 5, options.rounds))
             continue
         if measurement == "replicated-floor":
             columns(sync_floor.measured(options.megabytes / 10, options.rounds))

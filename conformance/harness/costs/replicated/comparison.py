@@ -19,6 +19,7 @@ from harness.services.apicurio import compiler_seconds
 
 PARTITIONS = (6, 100, 1000)
 PACE_MEGABYTES, PACED_SECONDS = 5, 20
+CURVE_PARTITIONS, CURVE_MEGABYTES = 100, (5, 10, 15, 20)
 WARMING_PARTITIONS, WARMING_MEGABYTES, WARMING_TURNS_MAX = 100, 400, 4
 SETTINGS = {"log.segment.delete.delay.ms": 0}
 NUMBERS = itertools.count()
@@ -30,24 +31,34 @@ class Column(NamedTuple):
     topic_settings: dict[str, object]
 
 
-def measured(kinds: Sequence[str], sizes: Sequence[int], megabytes: float, round_count: int) -> Iterator[tuple[str, Figure]]:
-    """The column and the median of each figure. Every other round has the reverse order."""
+def measured(
+    kinds: Sequence[str], sizes: Sequence[int], has_curve: bool, megabytes: float, round_count: int
+) -> Iterator[tuple[str, Figure]]:
+    """The column and the median of each figure, for each number of partitions; and the latencies at several rates."""
     has_counts = counts.is_available()
     if not has_counts:
         rounds.unsteady.append("nothing was counted: that needs perf, and root")
     with contextlib.ExitStack() as running:
-        columns = [column for kind in kinds for column in started(kind, running)]
+        clusters = [started(kind, running) for kind in kinds]
         for partitions in sizes:
-            found: dict[tuple[str, str, str], list[float]] = {}
-            for number in range(round_count):
-                for column in columns[:: -1 if number % 2 else 1]:
-                    for title, figure, unit in turn(column, partitions, megabytes, has_counts and number == 0):
-                        print(
-                            f"{column.name}: {partitions} partitions: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True
-                        )
-                        found.setdefault((column.name, title, unit), []).append(figure)
-            for (name, title, unit), figures in found.items():
-                yield name, (f"{partitions:,} partitions, {title}", statistics.median(figures), unit)
+            of_size = lambda column, number, size=partitions: turn(column, size, megabytes, has_counts and number == 0)
+            yield from medians([it for columns in clusters for it in columns], partitions, round_count, of_size)
+        if has_curve:
+            yield from medians([columns[0] for columns in clusters], CURVE_PARTITIONS, round_count, lambda it, _: curve(it))
+
+
+def medians(
+    columns: Sequence[Column], partitions: int, round_count: int, figures_of: Callable[[Column, int], Iterator[Figure]]
+) -> Iterator[tuple[str, Figure]]:
+    """Every other round has the reverse order."""
+    found: dict[tuple[str, str, str], list[float]] = {}
+    for number in range(round_count):
+        for column in columns[:: -1 if number % 2 else 1]:
+            for title, figure, unit in figures_of(column, number):
+                print(f"{column.name}: {partitions} partitions: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True)
+                found.setdefault((column.name, title, unit), []).append(figure)
+    for (name, title, unit), figures in found.items():
+        yield name, (f"{partitions:,} partitions, {title}", statistics.median(figures), unit)
 
 
 def started(kind: str, running: contextlib.ExitStack) -> list[Column]:
@@ -99,6 +110,12 @@ def turn(column: Column, partitions: int, megabytes: float, is_counted: bool) ->
         # Counting slows the nodes down, so it has loads of its own.
         for load, work in (("highest rate", highest), (pace, evenly)) if is_counted else ():
             yield from ((f"{load}: {name} for a batch", count, "") for name, count in counts.per_batch(topic, work).items())
+
+
+def curve(column: Column) -> Iterator[Figure]:
+    with topic_of(column, CURVE_PARTITIONS) as topic:
+        for rate in CURVE_MEGABYTES:
+            yield f"curve: p99 at {rate} MB/s", loads.java(topic, loads.records_in(rate * PACED_SECONDS), rate).p99_ms, "ms"
 
 
 def costed(column: Column, load: str, title: str, unit: str, records: int, work: Callable[[], float]) -> Iterator[Figure]:

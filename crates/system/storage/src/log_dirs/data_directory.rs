@@ -38,7 +38,10 @@ pub enum DataDirectoryError {
     #[error(transparent)]
     MetaProperties(#[from] MetaPropertiesError),
     /// The journal has acknowledged records that cannot be written to their logs. It stays as it is.
-    #[error("the journal cannot be replayed: {0}")]
+    #[error(
+        "the journal cannot be replayed: {0}; after a failed sync, mount the disk again or reboot. If the file of a partition stays unusable \
+         and another replica leads, remove that partition's directory"
+    )]
     Journal(#[from] LogError),
 }
 
