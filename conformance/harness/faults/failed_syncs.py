@@ -111,7 +111,6 @@ def failed_follower(cluster: Apart, topic: str) -> Member:
 
 def run_kafka(cluster: Apart, node: Member, topic: str, ending: Ending) -> None:
     """Kafka ignores the marker, and moves the recovery point past the lost pages."""
-    node.replay_journal()
     node.kind = "oracle"
     node.settings = {
         "log.flush.interval.messages": 1,

@@ -112,7 +112,8 @@ class Member(brokers.Node):
     @property
     def has_journal(self) -> bool:
         """Whether its first data directory may have records that the segments lack."""
-        return "version=1" not in (self.data / "meta.properties").read_text().splitlines()
+        meta = self.data / "meta.properties"
+        return meta.exists() and "version=journal" in meta.read_text()
 
     def replay_journal(self) -> str:
         """Makes the segments of a stopped node whole, and returns what the command says."""
@@ -123,11 +124,13 @@ class Member(brokers.Node):
         super().spawn([*self.within, *command])
 
     def prepare(self) -> None:
-        """Writes the file, and formats a directory that is fresh."""
+        """Writes the file, formats a directory that is fresh, and makes one that Milena has left whole for Kafka."""
         settings = self.cluster.settings_of(self)
         self.properties_file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
         if not (self.data / "meta.properties").exists():
             self.cluster.format_storage("-t", self.cluster.id, "-c", self.properties_file, *self.cluster.formatting(self))
+        if self.kind == "oracle" and self.has_journal:
+            self.replay_journal()
 
     def command(self) -> list[str]:
         """The command line that starts the node."""
