@@ -59,7 +59,7 @@ def of_dropped_pages(cluster: Apart) -> None:
     # A node ends if its journal has records for pages that cannot be read.
     processes.wait_until(lambda: not failing.runs or failing.is_ready(), SECONDS, "the node starts or ends", pause=0.1)
     if any(failing.log_of("dropped", 0).glob("*.unsynced")):
-        true(failing.said("cannot be replayed") or failing.said("mount the disk again or reboot"), "the node names the remedy")
+        true(failing.said("mount the disk again or reboot"), "the node names the remedy")
         if failing.runs:
             failing.stop()
         disk.start_again()
