@@ -57,6 +57,8 @@ impl std::io::Write for Lines {
 
 #[tokio::test]
 async fn groups_are_not_served_and_the_log_names_the_setting() {
+    // With a single dispatcher, tracing asks only the thread that reaches a line first whether anybody wants it.
+    let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
     let lines = Lines::default();
     let writer = lines.clone();
     let logging = tracing_subscriber::fmt().with_ansi(false).with_writer(move || writer.clone()).finish();

@@ -19,6 +19,9 @@ impl std::io::Write for Lines {
 impl Lines {
     /// What this thread logs while the guard exists.
     pub(super) fn capture() -> (Self, tracing::subscriber::DefaultGuard) {
+        // With a single dispatcher, tracing asks only the thread that reaches a line first whether anybody wants it.
+        static SECOND: std::sync::OnceLock<tracing::Dispatch> = std::sync::OnceLock::new();
+        SECOND.get_or_init(|| tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new()));
         let lines = Self::default();
         let writer = lines.clone();
         let logging = tracing_subscriber::fmt().with_ansi(false).with_writer(move || writer.clone()).finish();
@@ -30,6 +33,15 @@ impl Lines {
         let text = String::from_utf8(std::mem::take(&mut *self.0.lock())).unwrap();
         text.lines().map(str::to_owned).collect()
     }
+}
+
+#[test]
+fn a_line_is_captured_although_another_test_has_reached_it_first() {
+    let (lines, _guard) = Lines::capture();
+    let log = || tracing::warn!("a line");
+    std::thread::spawn(log).join().unwrap();
+    log();
+    assert_eq!(lines.take().len(), 1);
 }
 
 #[tokio::test(start_paused = true)]
