@@ -55,13 +55,10 @@ def of_dropped_pages(cluster: Apart) -> None:
     failing = failed_follower(cluster, "dropped")
     disk = cluster.disks[failing.node_id]
     disk.drop_cached()
-    failing.launch()
-    # A node ends if its journal has records for pages that cannot be read.
-    processes.wait_until(lambda: not failing.runs or failing.is_ready(), SECONDS, "the node starts or ends", pause=0.1)
+    failing.start()
     if any(failing.log_of("dropped", 0).glob("*.unsynced")):
         true(failing.said("mount the disk again or reboot"), "the node names the remedy")
-        if failing.runs:
-            failing.stop()
+        failing.stop()
         disk.start_again()
     check_disk(cluster, failing, "dropped", "a follower whose lost pages have left the cache")
 

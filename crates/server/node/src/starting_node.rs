@@ -130,13 +130,12 @@ impl StartingNode {
             }
             Err(_) => return Err(metadata.failed().await),
         }
-        if config.replication.replica_durability == ReplicaDurability::Synced
-            && let Err(error) = log_dirs.set_synced_epoch(epoch)
-        {
+        let is_synced = config.replication.replica_durability == ReplicaDurability::Synced;
+        if is_synced && let Err(error) = log_dirs.set_synced_epoch(epoch) {
             tracing::warn!(%error, "after an unclean end, the controller will assume that this broker has lost records");
         }
-        log_dirs
-            .use_journals(config.replication.journal_enable, config.replication.journal_bytes.unsigned_abs());
+        let has_journals = if is_synced { config.replication.journal_enable } else { Some(false) };
+        log_dirs.use_journals(has_journals, config.replication.journal_bytes.unsigned_abs());
         let broker = Arc::new(Broker::new(BrokerParts {
             identity: BrokerIdentity { node_id: config.node_id, epoch },
             cluster_id,

@@ -17,6 +17,7 @@ pub(super) fn check(directory: &Path) -> Vec<Finding> {
     {
         let text = format!("Apache Kafka refuses {} as long as it has a journal", directory.display());
         let help = "stop the node cleanly; if it has ended in another way: milena storage replay";
+        findings.retain(|it| it.state != State::Fine);
         findings.push(Finding::new(CHECK, State::Skipped, text).help(help));
     }
     findings

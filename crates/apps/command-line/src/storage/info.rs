@@ -1,14 +1,10 @@
 //! `milena storage info`.
 
-use std::path::PathBuf;
-
-use clap::Args;
-use commands::arguments::OutputArguments;
 use terminal::failure::Failure;
 use terminal::output::{Column, Report, Value, View, column, wide};
 
+use super::DirectoriesArguments;
 use super::directory::{DirectoryState, FoundDirectory};
-use super::{NodeArguments, directories};
 
 const FACTS: &[Column] = &[column("cluster", "cluster_id"), column("node", "node_id")];
 
@@ -29,26 +25,8 @@ const DIRECTORIES: &[Column] = &[
 
 const PROBLEMS: &[Column] = &[column("PROBLEM", "problem")];
 
-#[derive(Args, Clone, Debug)]
-pub struct InfoArguments {
-    /// The directories [default: those of the node].
-    #[arg(value_name = "DIR")]
-    pub directories: Vec<PathBuf>,
-
-    /// The node.
-    #[command(flatten)]
-    pub node: NodeArguments,
-
-    /// The output format.
-    #[command(flatten)]
-    pub output: OutputArguments,
-}
-
-pub(crate) fn info(arguments: &InfoArguments) -> Result<(), Failure> {
-    let paths = match arguments.directories.as_slice() {
-        [] => directories(&arguments.node.settings()?),
-        named => named.to_vec(),
-    };
+pub(crate) fn info(arguments: &DirectoriesArguments) -> Result<(), Failure> {
+    let paths = arguments.paths()?;
     let found: Vec<FoundDirectory> = paths.iter().map(|path| FoundDirectory::look(path)).collect();
     let problems = problems(&found);
     let owner = found.iter().find_map(|directory| match &directory.state {

@@ -14,6 +14,7 @@ mod replay;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use commands::arguments::OutputArguments;
 use commands::completion;
 use config::{KeyFamily, Properties};
 use terminal::failure::Failure;
@@ -29,7 +30,7 @@ pub enum StorageVerb {
     /// Format empty data directories. A node also does this itself when it starts
     Format(format::FormatArguments),
     /// Show the node, state and content of data directories
-    Info(info::InfoArguments),
+    Info(DirectoriesArguments),
     /// Try the bucket or directory that the settings name for tiered storage: write, read, list and delete objects there
     Check(check::CheckArguments),
     /// Abandon the logs in a data directory that is permanently lost
@@ -39,7 +40,7 @@ pub enum StorageVerb {
     Recover(recover::RecoverArguments),
     /// Write the journal of an uncleanly stopped node into its logs, so that Apache Kafka or an older release can start on them. A node
     /// also does this itself when it starts
-    Replay(replay::ReplayArguments),
+    Replay(DirectoriesArguments),
     /// Print a random id, for a cluster or a data directory
     RandomUuid(random_uuid::RandomUuidArguments),
 }
@@ -53,6 +54,30 @@ pub(crate) fn perform(verb: &StorageVerb) -> Result<(), Failure> {
         StorageVerb::Recover(arguments) => recover::recover(arguments),
         StorageVerb::Replay(arguments) => replay::replay(arguments),
         StorageVerb::RandomUuid(arguments) => random_uuid::random_uuid(arguments),
+    }
+}
+
+#[derive(Args, Clone, Debug)]
+pub struct DirectoriesArguments {
+    /// The directories [default: those of the node].
+    #[arg(value_name = "DIR")]
+    pub directories: Vec<PathBuf>,
+
+    /// The node.
+    #[command(flatten)]
+    pub node: NodeArguments,
+
+    /// The output format.
+    #[command(flatten)]
+    pub output: OutputArguments,
+}
+
+impl DirectoriesArguments {
+    fn paths(&self) -> Result<Vec<PathBuf>, Failure> {
+        match self.directories.as_slice() {
+            [] => Ok(directories(&self.node.settings()?)),
+            named => Ok(named.to_vec()),
+        }
     }
 }
 

@@ -15,7 +15,7 @@ use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::Uuid;
 
-use super::directory::FoundDirectory;
+use super::directory::{DirectoryState, FoundDirectory};
 use super::info::problems;
 use super::{NodeArguments, directories};
 
@@ -58,9 +58,19 @@ pub(crate) fn recover(arguments: &RecoverArguments) -> Result<(), Failure> {
     };
     let found: Vec<FoundDirectory> = paths.iter().map(|path| FoundDirectory::look(path)).collect();
     Failure::of_all(problems(&found).iter().map(|problem| Failure::runtime("data-directory", problem)))?;
-    if !arguments.dry_run {
-        // The highest producer id may be in a journal.
-        super::replay::replay_all(&paths).1?;
+    // What has to be recovered depends on the newest batches: on their leader epochs and producer ids.
+    for directory in found
+        .iter()
+        .filter(|it| matches!(&it.state, DirectoryState::Formatted(meta) if meta.journal.is_some()))
+    {
+        let note = match arguments.dry_run {
+            true => "its journal is not read; a real run replays it first",
+            false => {
+                super::replay::replay_all(std::slice::from_ref(&directory.path)).1?;
+                "its journal was replayed first, as at a start"
+            }
+        };
+        terminal::log_output::print(format_args!("{}: {note}", directory.path.display()));
     }
     let failed = |error: &dyn std::error::Error| Failure::runtime("data-directory", error);
     let locked: Result<Vec<_>, _> = paths.iter().map(|path| DataDirectory::lock(Disk::Real, path)).collect();

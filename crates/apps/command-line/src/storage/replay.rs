@@ -2,39 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
-use clap::Args;
-use commands::arguments::OutputArguments;
 use io::Disk;
 use storage::log_dirs::DataDirectory;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 
+use super::DirectoriesArguments;
 use super::directory::FoundDirectory;
 use super::info::problems;
-use super::{NodeArguments, directories};
-
-#[derive(Args, Clone, Debug)]
-pub struct ReplayArguments {
-    /// Data directories of a node that is not running [default: those of the settings].
-    #[arg(value_name = "DIR")]
-    pub directories: Vec<PathBuf>,
-
-    /// The node.
-    #[command(flatten)]
-    pub node: NodeArguments,
-
-    /// The output format.
-    #[command(flatten)]
-    pub output: OutputArguments,
-}
 
 /// A directory with a fault does not hold up the others.
-pub(crate) fn replay(arguments: &ReplayArguments) -> Result<(), Failure> {
-    let paths = match arguments.directories.as_slice() {
-        [] => directories(&arguments.node.settings()?),
-        named => named.to_vec(),
-    };
-    let (items, outcome) = replay_all(&paths);
+pub(crate) fn replay(arguments: &DirectoriesArguments) -> Result<(), Failure> {
+    let (items, outcome) = replay_all(&arguments.paths()?);
     Report::many(items, View::Sentences("{name}: {outcome}")).print(&arguments.output.output)?;
     outcome
 }
@@ -61,6 +40,10 @@ fn replay_in(path: &Path, faults: &mut Vec<String>) -> Option<Value> {
         format!("{doubt}: this replica may lack acknowledged records, and has to copy them from another one")
     };
     faults.extend(replayed.doubts.iter().map(doubt));
+    if !replayed.refused.is_empty() {
+        faults.extend(replayed.refused.values().cloned());
+        return None;
+    }
     if let Some(error) = &replayed.guard_error {
         faults.push(format!("{error}: the logs are whole, but other programs still refuse the directory"));
         return None;

@@ -3,7 +3,7 @@
 use client::ClientError;
 use client::admin::{Admin, NodeDescription};
 use types::ErrorCode;
-use waits::{Explanation, Report};
+use waits::{Explanation, FactValue, Report};
 
 use super::finding::{Finding, State};
 use crate::tiering::reports::Facts;
@@ -23,7 +23,7 @@ pub(super) async fn check(admin: &Admin, node: &NodeDescription, facts: &mut Fac
     match admin.why_node(node.id).await {
         Ok(answer) => {
             facts.add(node.id, answer.facts.clone());
-            findings(node, &answer)
+            [findings(node, &answer), journals(node, &answer)].concat()
         }
         Err(ClientError::NotMilena { .. } | ClientError::Topic { code: ErrorCode::InvalidRequest, .. }) => {
             vec![Finding::new(
@@ -45,6 +45,29 @@ fn findings(node: &NodeDescription, answer: &Report) -> Vec<Finding> {
         )];
     }
     answer.waits.iter().map(defect).collect()
+}
+
+fn journals(node: &NodeDescription, answer: &Report) -> Vec<Finding> {
+    let finding = |fact: &waits::Fact| {
+        let FactValue::List(directories) = &fact.value else { return None };
+        let (state, cause, help) = match &*fact.name {
+            _ if directories.is_empty() => return None,
+            "stalled journals" => (
+                State::Warning,
+                "its journal has to keep records that a log could not take",
+                "the lines about the journal in the node's log name the file; mend its disk, and restart the node",
+            ),
+            "directories without a journal" => (
+                State::Skipped,
+                "a directory that Apache Kafka or an older release has used gets no journal by default",
+                "small batches need fewer syncs with milena.journal.enable=true",
+            ),
+            _ => return None,
+        };
+        let text = format!("node {} syncs each log alone: {cause}", node.id);
+        Some(Finding::new("journal", state, text).seen(directories.iter().cloned()).help(help))
+    };
+    answer.facts.iter().filter_map(finding).collect()
 }
 
 fn defect(wait: &Explanation) -> Finding {

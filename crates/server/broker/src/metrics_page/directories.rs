@@ -2,6 +2,7 @@
 
 use ::metrics::Page;
 use ::metrics::items::logs;
+use storage::log_dirs::JournalState;
 
 use crate::partitions::Partitions;
 
@@ -17,4 +18,9 @@ pub(super) fn write(partitions: &Partitions, page: &mut Page) {
         }
     }
     page.add(&logs::OFFLINE_DIRECTORIES, &[], offline);
+    for (path, state) in partitions.log_dirs().journal_states() {
+        if let JournalState::Working | JournalState::Stalled = state {
+            page.add(&logs::JOURNAL_STALLED, &[&path.to_string_lossy()], state != JournalState::Working);
+        }
+    }
 }

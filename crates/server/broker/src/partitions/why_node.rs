@@ -1,6 +1,7 @@
 //! What is wrong with the partitions that a broker leads, for `milena doctor`. The metadata says which partitions those are, and
 //! their logs say whether they are served.
 
+use storage::log_dirs::JournalState;
 use types::{TopicIdPartition, TopicPartition};
 use waits::PartitionWait;
 
@@ -17,6 +18,10 @@ pub struct NodeWhy {
     pub led: usize,
     /// Problems that do not end without action within moments.
     pub defects: Vec<(TopicPartition, PartitionWait)>,
+    /// Data directories whose journals have to keep their entries. The log has the reasons, which name topics.
+    pub stalled_journals: Vec<String>,
+    /// Data directories that would gain from `milena.journal.enable=true`.
+    pub without_journal: Vec<String>,
 }
 
 impl Partitions {
@@ -44,6 +49,15 @@ impl Partitions {
                 };
                 defects.extend(records_lost.remove(&name));
                 why.defects.extend(defects.into_iter().map(|defect| (name.clone(), defect)));
+            }
+        }
+        let mut states = image.topics.iter().flat_map(|topic| topic.partitions.iter());
+        let replicates = states.any(|(_, it)| it.replicas.len() > 1 && it.replicas.contains(&node));
+        for (path, state) in self.log_dirs().journal_states() {
+            match state {
+                JournalState::Stalled => why.stalled_journals.push(path.display().to_string()),
+                JournalState::Unset if replicates => why.without_journal.push(path.display().to_string()),
+                _ => {}
             }
         }
         why

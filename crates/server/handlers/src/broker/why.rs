@@ -204,10 +204,12 @@ fn partition_report(why: &PartitionWhy) -> Report {
 }
 
 fn node(broker: &Broker, may_tell_of: impl Fn(&str) -> bool) -> Report {
-    let NodeWhy { led, mut defects } = broker.partitions().why_node();
+    let NodeWhy { led, mut defects, stalled_journals, without_journal } = broker.partitions().why_node();
     defects.retain(|(partition, _)| may_tell_of(&partition.topic));
     let mut report = Report::default();
     report.number("partitions led", count(led));
+    report.list("stalled journals", stalled_journals);
+    report.list("directories without a journal", without_journal);
     // Before the quorum is looked at: a purge is due before the image shows the lower level.
     let image = broker.metadata().image();
     let features = metadata::OWN_FEATURES.into_iter().filter(|name| image.features.level(name) > 0);

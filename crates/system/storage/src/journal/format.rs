@@ -63,7 +63,7 @@ impl Round {
         ENTRY_HEADER_BYTES + log.len() + bytes
     }
 
-    /// Adds an entry, unless `fill` fails to provide its bytes. An entry without bytes cancels all earlier entries of its log.
+    /// Adds an entry, unless `fill` fails to provide its bytes.
     pub(super) fn add(
         &mut self,
         place: Place<'_>,
@@ -85,6 +85,11 @@ impl Round {
         let is_filled = fill(rest);
         self.length += if is_filled { size } else { 0 };
         is_filled
+    }
+
+    /// Adds an entry without bytes, which cancels all earlier entries of its log.
+    pub(super) fn cancel(&mut self, log: &str) {
+        self.add(Place { log, base_offset: Offset(0), position: 0 }, 0, |_| true);
     }
 
     /// Completes the round, pads it with zeros up to `size`, and begins the next one.

@@ -12,7 +12,7 @@ use types::{BrokerEpoch, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
 use super::format::{Lap, Place, Round, entries};
 use crate::checkpoint::MetaProperties;
 use crate::cleaner::CleanerSettings;
-use crate::log_dirs::{DataDirectory, DirectoryKind, LogDirs};
+use crate::log_dirs::{DataDirectory, DirectoryKind, JournalState, LogDirs, OpenLogError};
 use crate::{AppendContext, Log, LogSettings, ReadRequest, ReadUpTo};
 
 const NOW_MS: i64 = 1_000_000;
@@ -63,7 +63,8 @@ impl Node {
         dirs.set_synced_epoch(EPOCH).expect("written");
         dirs.use_journals(is_enabled, JOURNAL_BYTES);
         for found in dirs.find().expect("listed").iter().filter(|it| it.name.kind == DirectoryKind::Current) {
-            dirs.open(found, config.clone(), NOW_MS).expect("opened");
+            let opened = dirs.open(found, config.clone(), NOW_MS);
+            assert!(matches!(opened, Ok(_) | Err(OpenLogError::NotReplayed(_))), "{opened:?}");
         }
         Self { simulated, paths, config, dirs, synced_epoch }
     }
@@ -206,7 +207,7 @@ fn a_directory_of_another_program_gets_a_journal_only_by_the_setting() {
             *text = b"cluster.id=c\nnode.id=1\nversion=1\n".into()
         });
     });
-    assert!(node.dirs.journal(0).is_none());
+    assert_eq!(node.dirs.journal_states()[0].1, JournalState::Unset);
     let mut node = node.cut_power(0);
     assert!(node.dirs.journal(0).is_none(), "nor at the second start");
     node.dirs.use_journals(Some(true), JOURNAL_BYTES);
@@ -342,6 +343,83 @@ fn entries_stay_if_their_segment_cannot_be_synced() {
 }
 
 #[test]
+fn a_journal_is_stalled_while_it_has_entries_of_a_failed_log() {
+    let node = Node::new(2);
+    node.journal(0, 1);
+    node.simulated.set_syncs_left(Some(0));
+    node.log(0).flush().expect_err("the disk refuses");
+    node.simulated.set_syncs_left(None);
+    (1..9).for_each(|mark| node.journal(1, mark));
+    node.dirs.release_journals();
+    assert_eq!(node.dirs.journal_states()[0].1, JournalState::Stalled);
+    node.dirs.delete(&partition(0), NOW_MS).expect("deleted");
+    node.dirs.release_journals();
+    assert_eq!(node.dirs.journal_states()[0].1, JournalState::Working);
+}
+
+/// Three logs with the marks 0 to 2. The first `refusing` ones have refused the replay, and can be written again.
+fn after_refused_replay(refusing: usize, seed: u64) -> Node {
+    let node = Node::new(3);
+    (0..6).for_each(|step| node.journal(step % 3, 1 + step as u8 / 3));
+    let set_full = |disk: &SimulatedDisk, is_full| {
+        (0..refusing).for_each(|index| disk.set_full(Path::new(&format!("/a/t-{index}")), is_full));
+    };
+    set_full(&node.simulated, true);
+    let node = node.cut_power(seed);
+    set_full(&node.simulated, false);
+    node
+}
+
+#[test]
+fn a_log_that_refuses_the_replay_stays_closed_alone_and_keeps_its_entries() {
+    for seed in 0..8 {
+        let node = after_refused_replay(1, seed);
+        assert!(node.dirs.get(&partition(0)).is_none() && node.is_guarded());
+        assert_eq!(node.dirs.journal_states()[0].1, JournalState::Stalled);
+        node.dirs.create(&partition(0), TOPIC_ID, node.config.clone(), NOW_MS).expect_err("it exists");
+        node.dirs.truncate_to(&partition(1), Offset(1), NOW_MS).expect("cut");
+        let node = node.cut_power(seed);
+        assert_eq!([0, 1, 2].map(|index| node.marks(index)), [&[0, 1, 2][..], &[0], &[0, 1, 2]]);
+        assert_eq!((node.synced_epoch, node.is_guarded()), (Some(EPOCH), false));
+    }
+}
+
+#[test]
+fn a_log_that_has_refused_the_replay_leaves_nothing_in_its_successor() {
+    for refusing in [1, 2] {
+        let node = after_refused_replay(refusing, 0);
+        node.disk().remove_directory(Path::new("/a/t-0")).expect("removed");
+        node.dirs.create(&partition(0), TOPIC_ID, node.config.clone(), NOW_MS).expect("made");
+        node.append(0, 0);
+        node.log(0).flush().expect("flushed");
+        assert_eq!(node.is_guarded(), refusing == 2);
+        let node = node.cut_power(0);
+        assert_eq!((node.marks(0), node.marks(1), node.synced_epoch), (vec![0], vec![0, 1, 2], Some(EPOCH)));
+    }
+}
+
+#[test]
+fn a_journal_without_file_descriptors_leaves_the_sync_to_the_log() {
+    for opens in 0.. {
+        let node = Node::new(1);
+        node.append(0, 1);
+        node.simulated.set_opens_left(Some(opens));
+        let is_taken = node.commit(&[0]) == [true];
+        node.simulated.set_opens_left(None);
+        if !is_taken {
+            node.log(0).flush().expect("flushed");
+            node.dirs.release_journals();
+            assert!(!node.is_guarded() && !node.has_files(), "{opens}");
+        }
+        let node = node.cut_power(opens);
+        assert_eq!((node.marks(0), node.synced_epoch), (vec![0, 1], Some(EPOCH)), "{opens}");
+        if is_taken {
+            break;
+        }
+    }
+}
+
+#[test]
 fn a_replay_that_is_interrupted_is_repeated() {
     for syncs in 0.. {
         let node = Node::new(2);
@@ -351,7 +429,10 @@ fn a_replay_that_is_interrupted_is_repeated() {
             simulated.crash(&Entropy::from_seed(syncs));
             let directory = DataDirectory::lock(Disk::Simulated(simulated.clone()), Path::new("/a"));
             simulated.set_syncs_left(Some(syncs));
-            is_complete = directory.expect("free").replay_journal().is_ok_and(|it| it.guard_error.is_none());
+            is_complete = directory
+                .expect("free")
+                .replay_journal()
+                .is_ok_and(|it| it.guard_error.is_none() && it.refused.is_empty());
             simulated.set_syncs_left(None);
             simulated.crash(&Entropy::from_seed(syncs));
         });

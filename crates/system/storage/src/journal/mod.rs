@@ -32,7 +32,7 @@ use member::{Entered, Tail};
 
 pub(crate) use member::Member;
 pub use replay::Replayed;
-pub(crate) use replay::replay;
+pub(crate) use replay::{give_up, replay};
 
 /// A log with more new bytes is flushed: writing them twice would cost more than a sync of their own.
 const TAIL_BYTES_MAX: u64 = 128 << 10;
@@ -48,8 +48,9 @@ pub struct Journal {
     file_bytes: u64,
     /// Held during a round.
     state: Mutex<State>,
-    /// Held while logs are flushed so that entries can go: whether that failed the last time.
-    releasing: Mutex<bool>,
+    /// Held while logs are flushed so that entries can go.
+    releasing: Mutex<()>,
+    is_stalled: AtomicBool,
     is_release_due: AtomicBool,
     /// The directory is offline, and its logs are closed without a flush: the next start needs all entries.
     is_abandoned: AtomicBool,
@@ -88,6 +89,7 @@ impl Journal {
             file_bytes: bytes / 2,
             state: Mutex::default(),
             releasing: Mutex::default(),
+            is_stalled: AtomicBool::new(false),
             is_release_due: AtomicBool::new(false),
             is_abandoned: AtomicBool::new(false),
         })
@@ -212,7 +214,7 @@ impl Journal {
         if let Some(failure) = state.failure {
             return Err(self.error(lap_number, failure.into()));
         }
-        files.round.add(Place { log: name, base_offset: types::Offset(0), position: 0 }, 0, |_| true);
+        files.round.cancel(name);
         let written = files.write_round().map_err(|error| self.error(lap_number, error));
         written.inspect_err(|error| self.fail(state, error))?;
         state.former.iter_mut().chain([&mut state.current]).for_each(|logs| _ = logs.remove(name));
@@ -228,12 +230,16 @@ impl Journal {
     /// both files, and removes them. Rounds go on meanwhile. Blocks on the disk. If that fails, the entries stay for the next call or the
     /// next start.
     pub fn release(&self) {
-        let mut has_failed = self.releasing.lock();
+        let _releasing = self.releasing.lock();
         let released = self.try_release();
-        if let (Err(error), false) = (&released, *has_failed) {
+        if let (Err(error), false) = (&released, self.is_stalled.swap(released.is_err(), Ordering::Relaxed)) {
             tracing::warn!(%error, "the journal keeps its entries; when it is full, each log is synced alone");
         }
-        *has_failed = released.is_err();
+    }
+
+    /// Whether the last [`Journal::release`] has failed. Does not wait for the disk.
+    pub(crate) fn is_stalled(&self) -> bool {
+        self.is_stalled.load(Ordering::Relaxed)
     }
 
     fn try_release(&self) -> Result<(), LogError> {

@@ -1,5 +1,7 @@
 //! Writes the entries of a journal into their segments after an unclean stop. The recovery of each log then finds the batches as if they
 //! had been synced. A replay that is interrupted can be repeated.
+//!
+//! If a log refuses its entries, the journal and its guard stay for that log alone: the entries of all others are cancelled.
 
 use std::io::{self, IoSlice};
 use std::path::Path;
@@ -9,11 +11,14 @@ use ::io::{Disk, DiskFile};
 use types::{Offset, SortedMap, Uuid};
 
 use super::files;
-use super::format::{Entry, Lap, entries, round_header};
+use super::format::{Entry, Lap, ROUND_BYTES_MAX, Round, entries, round_header};
 use crate::files::{FileKind, LogDirectory};
 use crate::segment::header::{BatchHeader, Parsed};
 use crate::segment::scan::{HeaderScan, LOOKUP_BYTES, ScannedFile};
 use crate::{LogError, OpenFiles};
+
+const REMEDY: &str = "the journal keeps the newest records of this log for the next start. Make room on a full disk; after a failed \
+    sync, mount the disk again or reboot. If the file stays unusable and another replica leads, remove the partition's directory";
 
 /// What a replay has done.
 #[derive(Debug, Default)]
@@ -24,6 +29,8 @@ pub struct Replayed {
     pub restored_bytes: u64,
     /// Reasons why acknowledged records may be missing in spite of it.
     pub doubts: Vec<String>,
+    /// Logs that must not be opened, by the names of their directories, with the errors. The journal keeps their entries.
+    pub refused: SortedMap<String, String>,
     /// The logs are whole, but other programs are still kept out: `meta.properties` could not be written.
     pub guard_error: Option<LogError>,
 }
@@ -42,21 +49,39 @@ struct Copy {
 /// The entries that are not cancelled, by log and segment.
 type Copies = SortedMap<String, SortedMap<Offset, Vec<Copy>>>;
 
+/// What the files of a journal contain.
+#[derive(Default)]
+struct Content {
+    copies: Copies,
+    last_lap_number: u64,
+    /// The position after the last round with entries.
+    end: Option<(Lap, u64)>,
+    doubts: Vec<String>,
+}
+
 /// Replays and removes the journal with this id. If there are doubts, the directory loses its synced epoch.
 pub(crate) fn replay(disk: &Disk, directory: &Path, journal: Option<Uuid>) -> Result<Replayed, LogError> {
     let mut replayed = Replayed::default();
     if let Some(journal) = journal {
-        let (copies, last_lap_number) = read(disk, directory, journal, &mut replayed.doubts)?;
-        for (name, segments) in copies {
+        let mut content = read(disk, directory, journal)?;
+        replayed.doubts = std::mem::take(&mut content.doubts);
+        for (name, segments) in &content.copies {
             let log = LogDirectory::new(disk.clone(), directory.join(name), OpenFiles::default());
-            for (base_offset, copies) in segments {
-                restore(disk, &log.file(base_offset, FileKind::Log, ""), &copies, &mut replayed)?;
+            let restored = segments.iter().try_for_each(|(base_offset, copies)| {
+                restore(disk, &log.file(*base_offset, FileKind::Log, ""), copies, &mut replayed)
+            });
+            if let Err(error) = restored {
+                replayed.refused.insert(name.clone(), format!("{error}; {REMEDY}"));
             }
         }
         if !replayed.doubts.is_empty() {
             files::change_meta(disk, directory, |meta| meta.synced_epoch = None)?;
         }
-        files::empty(disk, directory, last_lap_number)?;
+        if !replayed.refused.is_empty() {
+            content.keep_only(disk, directory, &replayed.refused)?;
+            return Ok(replayed);
+        }
+        files::empty(disk, directory, content.last_lap_number)?;
     }
     // Without a guard, files are stale: another program may have written the logs since.
     if journal.is_some() || [0, 1].iter().any(|number| disk.exists(&files::path(directory, *number))) {
@@ -65,18 +90,57 @@ pub(crate) fn replay(disk: &Disk, directory: &Path, journal: Option<Uuid>) -> Re
     Ok(replayed)
 }
 
-/// Also returns the number of the last lap.
-fn read(
+/// Cancels the entries that a replay has kept, except those of the logs that are still `refused`. The journal goes with the last of them.
+pub(crate) fn give_up(
     disk: &Disk,
     directory: &Path,
     journal: Uuid,
-    doubts: &mut Vec<String>,
-) -> Result<(Copies, u64), LogError> {
-    let (mut laps, mut round) = (SortedMap::new(), Vec::new());
+    refused: &SortedMap<String, String>,
+) -> Result<(), LogError> {
+    let content = read(disk, directory, journal)?;
+    if !refused.is_empty() {
+        return content.keep_only(disk, directory, refused);
+    }
+    files::empty(disk, directory, content.last_lap_number)?;
+    files::remove(disk, directory)
+}
+
+impl Content {
+    /// Cancels the entries of all other logs, durably.
+    fn keep_only(
+        &self,
+        disk: &Disk,
+        directory: &Path,
+        kept: &SortedMap<String, String>,
+    ) -> Result<(), LogError> {
+        let Some((lap, mut position)) = self.end else { return Ok(()) };
+        let path = files::path(directory, lap.number);
+        let file = disk.open(&path, OpenMode::Direct).map_err(LogError::io(&path))?;
+        let mut names = self.copies.keys().filter(|name| !kept.contains_key(*name)).peekable();
+        let mut round = Round::new(ROUND_BYTES_MAX);
+        while names.peek().is_some() {
+            while let Some(name) =
+                names.next_if(|it| round.length() + Round::entry_bytes(it, 0) <= ROUND_BYTES_MAX)
+            {
+                round.cancel(name);
+            }
+            let size = round.length().next_multiple_of(BLOCK_BYTES);
+            let written = file.append(&mut [IoSlice::new(round.seal(lap, size))], position);
+            written.map_err(LogError::io(&path))?;
+            file.sync().map_err(LogError::io(&path))?;
+            position += size as u64;
+        }
+        // An earlier process may have died between its write and its sync.
+        file.sync().map_err(LogError::io(&path))
+    }
+}
+
+fn read(disk: &Disk, directory: &Path, journal: Uuid) -> Result<Content, LogError> {
+    let (mut content, mut laps, mut round) = (Content::default(), SortedMap::new(), Vec::new());
     for path in [0, 1].map(|number| files::path(directory, number)) {
         let file = match disk.open(&path, OpenMode::Read) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                doubts.push(format!("{} is missing", path.display()));
+                content.doubts.push(format!("{} is missing", path.display()));
                 continue;
             }
             file => file.map_err(LogError::io(&path))?,
@@ -85,21 +149,23 @@ fn read(
             read_round(&file, 0, |lap| lap.journal == journal, &mut round).map_err(LogError::io(&path))?;
         match lap.filter(|_| entries(&round).is_some()) {
             Some(lap) => drop(laps.insert(lap.number, (lap, file))),
-            None => doubts.push(format!("{} is damaged, or belongs to another journal", path.display())),
+            None => {
+                content.doubts.push(format!("{} is damaged, or belongs to another journal", path.display()))
+            }
         }
     }
-    let mut copies = Copies::new();
     for (lap, file) in laps.values() {
         let path = files::path(directory, lap.number);
-        if let Some(position) = read_lap(file, *lap, &mut copies).map_err(LogError::io(&path))? {
-            doubts.push(format!("{} is damaged at byte {position}", path.display()));
+        if let Some(position) = read_lap(file, *lap, &mut content).map_err(LogError::io(&path))? {
+            content.doubts.push(format!("{} is damaged at byte {position}", path.display()));
         }
     }
-    Ok((copies, laps.keys().last().copied().unwrap_or(0)))
+    Ok(Content { last_lap_number: laps.keys().last().copied().unwrap_or(0), ..content })
 }
 
 /// Returns the position of damage before the last round. The last round itself may be incomplete: it was not acknowledged.
-fn read_lap(file: &DiskFile, lap: Lap, copies: &mut Copies) -> io::Result<Option<u64>> {
+fn read_lap(file: &DiskFile, lap: Lap, content: &mut Content) -> io::Result<Option<u64>> {
+    let copies = &mut content.copies;
     let (mut position, end, mut round) = (BLOCK_BYTES as u64, file.len()?, Vec::new());
     let (mut gap, mut damage) = (None, None);
     while position < end {
@@ -120,6 +186,7 @@ fn read_lap(file: &DiskFile, lap: Lap, copies: &mut Copies) -> io::Result<Option
             copies.entry(place.log.to_owned()).or_default().entry(place.base_offset).or_default().push(copy);
         }
         position += round.len().next_multiple_of(BLOCK_BYTES) as u64;
+        content.end = Some((lap, position));
     }
     Ok(damage)
 }

@@ -37,10 +37,9 @@ pub enum DataDirectoryError {
     /// `meta.properties` is invalid.
     #[error(transparent)]
     MetaProperties(#[from] MetaPropertiesError),
-    /// The journal has acknowledged records that cannot be written to their logs. It stays as it is.
+    /// The journal itself cannot be read or written. It stays as it is.
     #[error(
-        "the journal cannot be replayed: {0}; after a failed sync, mount the disk again or reboot. If the file of a partition stays unusable \
-         and another replica leads, remove that partition's directory"
+        "the journal cannot be replayed: {0}; make room on a full disk; after a failed sync, mount the disk again or reboot"
     )]
     Journal(#[from] LogError),
 }

@@ -39,8 +39,9 @@ use ::io::{Disk, Entropy};
 use types::{BrokerEpoch, Mutex, RwLock, SortedMap, SortedSet, TopicPartition, Uuid};
 
 use crate::checkpoint::{MetaProperties, OffsetCheckpointKind};
-use crate::{Journal, Log, LogSettings, OpenFiles};
+use crate::{Log, LogSettings, OpenFiles};
 use delete::UnmarkedLog;
+use journals::Journaling;
 use offline::Refusals;
 
 pub use checkpointed_offsets::CheckpointedOffsets;
@@ -51,6 +52,7 @@ pub use describe::DescribedDirectory;
 pub use directory_name::{DirectoryKind, DirectoryName};
 pub use find::FoundLog;
 pub use findings::LogFinding;
+pub use journals::JournalState;
 pub use moves::{Move, MoveError};
 pub use offline::{Losses, LostDirectory, OfflineDirectory};
 pub use open::OpenLogError;
@@ -64,8 +66,8 @@ pub struct LogDirs {
     entropy: Entropy,
     settings: LogSettings,
     directories: Vec<DataDirectory>,
-    /// By directory: its journal, if it may have one.
-    journals: Vec<Option<Arc<Journal>>>,
+    /// By directory.
+    journals: Vec<Journaling>,
     /// The directory of the metadata log, if it may not contain partitions: locked, and otherwise not used.
     metadata_only: Option<DataDirectory>,
     /// The directory of the metadata log itself, if it must be monitored.
@@ -153,8 +155,12 @@ impl LogDirs {
         let mut offline = SortedMap::new();
         let mut states: Vec<DirectoryState> = Vec::with_capacity(directories.len());
         let count = directories.len();
+        let mut journals = Vec::from_iter((0..count).map(|_| Journaling::Off));
         for (index, directory) in directories.iter_mut().enumerate() {
-            match journals::replay(directory).and_then(|()| directory.begin()) {
+            match journals::replay(directory)
+                .map(|kept| journals[index] = kept)
+                .and_then(|()| directory.begin())
+            {
                 Ok(state) => states.push(state),
                 Err(error) if offline.len() + 1 == count => return Err(error),
                 Err(error) => {
@@ -171,7 +177,7 @@ impl LogDirs {
             entropy,
             settings,
             directories,
-            journals: vec![None; count],
+            journals,
             metadata_only: None,
             metadata_log: None,
             unusable: Vec::new(),

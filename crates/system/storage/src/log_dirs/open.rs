@@ -41,6 +41,9 @@ pub enum OpenLogError {
         "its topic has records in remote storage (remote.storage.enable=true), and this node has none (remote.log.storage.system.enable): nothing in it is changed"
     )]
     RemoteRecords,
+    /// The journal has acknowledged records that could not be written to the log.
+    #[error("{0}")]
+    NotReplayed(String),
     /// The partition's directory cannot be created.
     #[error("{path}: {source}")]
     Io {
@@ -79,6 +82,9 @@ impl LogDirs {
             // The directory existed when it was found. It must not be replaced by an empty log without an error.
             let source = std::io::ErrorKind::NotFound.into();
             return Err(OpenLogError::Io { path: found.path.clone(), source });
+        }
+        if let Some(reason) = self.replay_refusal(found) {
+            return Err(OpenLogError::NotReplayed(reason));
         }
         let checkpointed = |kind| self.lock().unopened[found.directory].of(kind).get(partition).copied();
         let log_start = checkpointed(OffsetCheckpointKind::LogStart);

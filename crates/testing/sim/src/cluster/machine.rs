@@ -19,7 +19,7 @@ use tokio::task::{JoinHandle, spawn_local};
 use tokio::time::{sleep, timeout};
 
 use super::network::{IsOver, Place};
-use super::{Cluster, plan};
+use super::{Cluster, disks, plan};
 use crate::invariants::Violation;
 use crate::simulation::BEGIN_MS;
 
@@ -171,6 +171,10 @@ impl Machine {
         let disk = self.disk.borrow().hand_over();
         if end == End::PowerCut {
             disk.crash(&cluster.entropy);
+        }
+        if let Err(violation) = self.config.log_dirs.iter().try_for_each(|it| disks::check_journal(&disk, it))
+        {
+            cluster.fail(violation);
         }
         *self.disk.borrow_mut() = disk;
         if !has_stopped {

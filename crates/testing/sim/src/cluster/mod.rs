@@ -9,6 +9,7 @@
 //! | `plan` | the plan from a seed: settings, clients, faults |
 //! | `network`, `stream` | connections between machines, and their data |
 //! | `machine` | a disk, and one process after the other on it |
+//! | `disks` | copies of data directories, and what must hold for their journals |
 //! | `story` | a run from the first start to the final checks |
 //! | `faults` | executes the planned faults |
 //! | `scenarios` | known failures of other clusters, by name |
@@ -28,7 +29,7 @@
 //! The invariants, in addition to [`crate::invariants`]: `records_are_there_once`, `acknowledged_records_stay`,
 //! `positions_stay`, `readers_miss_nothing`, `ends_never_fall`, `acknowledged_commits_stay` and those of
 //! [`crate::transactions`] for clients; `replicas_are_equal` below the high watermark; `nodes_come_up_again`,
-//! `nodes_stay_up`, `nodes_stop`, `nothing_panics`; `metadata_stays_consistent`, which are the controller's own invariants
+//! `nodes_stay_up`, `nodes_stop`, `journals_stay_whole`, `nothing_panics`; `metadata_stays_consistent`, which are the controller's own invariants
 //! ([`controller::invariants`]); and within [`waiting::RECOVERY_MAX`] after the last fault
 //! `partitions_become_whole`, `every_partition_takes_records`, `clients_come_to_an_end`.
 //!
@@ -49,6 +50,7 @@ mod calls;
 mod client;
 mod committer;
 mod diskless;
+mod disks;
 mod faults;
 mod growth;
 mod ledger;

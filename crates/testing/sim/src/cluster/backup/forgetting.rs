@@ -130,8 +130,12 @@ fn replace_metadata(cluster: &Cluster, machine: &Machine, other: Option<Simulate
     if let Some(other) = other {
         cluster.trace.line("operator", &format!("node {} gets a copy of the metadata", machine.id));
         let path = Path::new(DIRECTORIES[0]).join(METADATA_LOG_DIRECTORY);
-        nodes::copy_directory(&Disk::Simulated(other), &Disk::Simulated(machine.disk()), &path)
-            .expect("the disks work");
+        crate::cluster::disks::copy_directory(
+            &Disk::Simulated(other),
+            &Disk::Simulated(machine.disk()),
+            &path,
+        )
+        .expect("the disks work");
     }
     cluster.check(recover(cluster, machine).map_err(|error| Violation::new(RECOVERED, error.to_string())));
     // The end of a process releases its locks.

@@ -1,15 +1,15 @@
 //! Starts and ends all nodes of a cluster, and copies their disks.
 
-use std::io::IoSlice;
 use std::path::Path;
 use std::rc::Rc;
 
 use io::Disk;
-use io::disk::{OpenMode, SimulatedDisk};
+use io::disk::SimulatedDisk;
 use record::Batches;
 
 use crate::cluster::client::Client;
 use crate::cluster::diskless::plan::any;
+use crate::cluster::disks::copy_directory;
 use crate::cluster::machine::{End, Machine};
 use crate::cluster::plan::{DIRECTORIES, Plan};
 use crate::cluster::waiting::until;
@@ -83,22 +83,6 @@ fn copy(original: &SimulatedDisk) -> SimulatedDisk {
     let [from, to] = [original, &copy].map(|it| Disk::Simulated(it.clone()));
     copy_directory(&from, &to, Path::new(DIRECTORIES[0])).expect("the disks work");
     copy
-}
-
-pub(super) fn copy_directory(from: &Disk, to: &Disk, directory: &Path) -> std::io::Result<()> {
-    to.create_directory(directory)?;
-    for entry in from.read_directory(directory)? {
-        let path = directory.join(&entry.name);
-        if entry.is_directory {
-            copy_directory(from, to, &path)?;
-        } else {
-            let file = to.open(&path, OpenMode::CreateNew)?;
-            file.append(&mut [IoSlice::new(&from.read(&path)?)], 0)?;
-            file.set_modified_ms(from.modified_ms(&path)?)?;
-            file.sync()?;
-        }
-    }
-    directory.ancestors().try_for_each(|it| to.sync_directory(it))
 }
 
 /// The end of the longest replica of a partition.
