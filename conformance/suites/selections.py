@@ -113,6 +113,7 @@ SUITES = [
     "cluster_disks",
     "cluster_power",
     "cluster_journal",
+    "cluster_journal_faults",
     "cluster_faults",
     "streams",
     "streams_rust",

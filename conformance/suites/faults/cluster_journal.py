@@ -105,7 +105,7 @@ def serves(cluster: Cluster, node: Member, records: list[bytes]) -> None:
 
 
 def stale(cluster: Cluster, node: Member, records: list[bytes]) -> None:
-    with case("files of an old journal are removed unread after Kafka has written the log anew"):
+    with case("files of an old journal stop the start after Kafka has written the log anew, and are not replayed"):
         write(cluster, records)
         node.kill()
         old = {name: (node.data / name).read_bytes() for name in journal_files(node)}
@@ -120,7 +120,11 @@ def stale(cluster: Cluster, node: Member, records: list[bytes]) -> None:
         node.stop()
         for name, content in old.items():
             (node.data / name).write_bytes(content)
-        before = node.batches(TOPIC, 0)
+        before, node.kind = node.batches(TOPIC, 0), "milena"
+        done = processes.finish(node.command(), seconds=SECONDS)
+        true(done.returncode != 0 and b"remove the files milena-journal-*" in done.stderr, f"it is refused: {done}")
+        for name in old:
+            (node.data / name).unlink()
         switch(node, "milena")
         guaranteed(node.batches(TOPIC, 0), before, "the segment")
         serves(cluster, node, records)

@@ -56,8 +56,8 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("The zones of clients by their addresses, such as eu-west-1a=10.0.0.0/20,eu-west-1b=10.0.16.0/20. A zone is a value of broker.rack, and the first matching range counts. A zone in client.id has precedence. Give all brokers the same list."),
     implemented("milena.http.listener", Text, None, Any)
         .meaning("Where the node serves the pages /metrics, /livez and /readyz: host:port, :port for every interface, or off. If not set, the node chooses a port of the loopback interface."),
-    implemented("milena.journal.bytes", Long, Some("67108864"), Valid::Between(65_536, 1 << 30))
-        .meaning("The size of a data directory's journal. Each time that half of it is full, the logs with records in that half are synced, so thousands of busy partitions gain from a larger journal."),
+    implemented("milena.journal.bytes", Long, Some("268435456"), Valid::Between(65_536, 1 << 30))
+        .meaning("The largest size of a data directory's journal. It grows beyond 64 MiB only with hundreds of busy partitions, or while the disk lags behind."),
     implemented("milena.journal.enable", Boolean, None, Any)
         .meaning("Whether the replicas in a data directory share their syncs through a journal. If not set, only directories that were new to a release with journals have one. After an unclean stop with a journal, Apache Kafka and older releases need milena storage replay."),
     implemented("milena.log.format", Text, Some("text"), OneOf(&["text", "json"]))

@@ -14,7 +14,7 @@ use metadata::{MetadataImage, NO_REMOTE_STORAGE, SCHEMA_VALIDATION, VersionRange
 use quorum::QuorumActivity;
 use remote_storage::RemoteSegments;
 use storage::log_dirs::LogDirs;
-use types::{BrokerEpoch, ErrorCode, NodeId};
+use types::{BrokerEpoch, ErrorCode, NodeId, TopicPartition};
 
 use crate::balance_driver::BalanceDriver;
 use crate::broker_options::{broker_settings, endpoint, log_settings, millis, peers, remote_segments};
@@ -168,14 +168,28 @@ async fn why_not_registered(error: LifecycleError, metadata: &mut MetadataSource
 }
 
 /// The last epoch of this broker, if it has all that it acknowledged in it; else −1 (KIP-966). That takes every directory that it had
-/// registered.
+/// registered, and the log of each replica that may become a leader in place of another one.
 fn previous_epoch(image: &MetadataImage, id: NodeId, log_dirs: &LogDirs) -> BrokerEpoch {
     let has_all = |epoch: &BrokerEpoch| {
         let (known, online) = (image.cluster.broker(id), log_dirs.online_ids());
         known.is_some_and(|it| it.epoch == *epoch && it.directories.iter().all(|id| online.contains(id)))
     };
     let known = log_dirs.clean_shutdown_epoch().or_else(|| log_dirs.synced_epoch());
-    known.filter(has_all).unwrap_or(BrokerEpoch(-1))
+    let Some(epoch) = known.filter(has_all) else { return BrokerEpoch(-1) };
+    let Some(partition) = lost_replica(image, id, log_dirs) else { return epoch };
+    tracing::warn!(%partition, "files of a log are missing: the controller will prefer the other replicas of this broker's partitions");
+    BrokerEpoch(-1)
+}
+
+fn lost_replica(image: &MetadataImage, id: NodeId, log_dirs: &LogDirs) -> Option<TopicPartition> {
+    image.topics.iter().find_map(|topic| {
+        let eligible = topic.partitions.iter().filter(|(_, it)| {
+            it.replicas.len() > 1 && (it.isr.contains(&id) || it.eligible_leader_replicas.contains(&id))
+        });
+        let mut names =
+            eligible.map(|(index, _)| TopicPartition { topic: topic.name.clone(), partition: *index });
+        names.find(|name| log_dirs.has_lost_newest_segment(name))
+    })
 }
 
 fn registration(

@@ -27,6 +27,7 @@ pub(super) fn check(found: &[FoundDirectory]) -> Vec<Finding> {
     }
     let is_formatted = |directory: &&FoundDirectory| matches!(directory.state, DirectoryState::Formatted(_));
     findings.extend(readable.iter().filter(is_formatted).map(ownership));
+    findings.extend(readable.iter().filter_map(journal));
     findings.extend(readable.iter().filter_map(space));
     findings.extend(readable.iter().filter_map(leftovers));
     findings
@@ -66,6 +67,18 @@ fn belongs(found: &[FoundDirectory]) -> Vec<Finding> {
             problems.into_iter().map(finding).collect()
         }
     }
+}
+
+/// A node removes the files of a journal only after it has removed their id from `meta.properties`.
+fn journal(directory: &FoundDirectory) -> Option<Finding> {
+    let DirectoryState::Formatted(meta) = &directory.state else { return None };
+    let missing = ::storage::JOURNAL_FILES.iter().filter(|name| !directory.path.join(name).exists());
+    let missing: Vec<String> = missing.map(|name| format!("{name} is missing")).collect();
+    (meta.journal.is_some() && !missing.is_empty()).then(|| {
+        let text = format!("{} has lost its journal, and may lack acknowledged records", directory.path.display());
+        let help = "put the files back if you have moved them; else the next start copies the records from other replicas";
+        Finding::new("journal", State::Problem, text).seen(missing).help(help)
+    })
 }
 
 fn is_new(directory: &FoundDirectory) -> bool {

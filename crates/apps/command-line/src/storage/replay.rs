@@ -50,8 +50,10 @@ fn replay_in(path: &Path, faults: &mut Vec<String>) -> Option<Value> {
     }
     let outcome = match had_journal {
         true => format!(
-            "the journal is replayed and removed; segments checked: {}, bytes restored: {}",
-            replayed.segments, replayed.restored_bytes
+            "{} is replayed and removed; segments checked: {}, bytes restored: {}",
+            if replayed.doubts.is_empty() { "the journal" } else { "the intact part of the journal" },
+            replayed.segments,
+            replayed.restored_bytes
         ),
         false => "it has no journal".to_owned(),
     };

@@ -55,7 +55,7 @@ fn journals(node: &NodeDescription, answer: &Report) -> Vec<Finding> {
             "stalled journals" => (
                 State::Warning,
                 "its journal has to keep records that a log could not take",
-                "the lines about the journal in the node's log name the file; mend its disk, and restart the node",
+                "the lines about the journal in the node's log name the file and the remedy; then restart the node",
             ),
             "directories without a journal" => (
                 State::Skipped,

@@ -37,12 +37,19 @@ pub(super) fn open(path: &Path, mode: OpenMode, is_volatile: bool) -> io::Result
     options.read(true);
     match mode {
         OpenMode::Read => &mut options,
-        OpenMode::ReadWrite => options.write(true),
+        OpenMode::ReadWrite | OpenMode::Direct => options.write(true),
         OpenMode::ReadWriteOrCreate => options.write(true).create(true).truncate(false),
         OpenMode::CreateNew => options.write(true).create_new(true),
-        OpenMode::Direct => options.write(true).custom_flags(system::DIRECT_FLAG),
     };
-    match options.open(path) {
+    let flags = if mode == OpenMode::Direct { system::DIRECT_FLAG } else { 0 };
+    // Else each read after an append changes the inode, even with `relatime`.
+    let file = match options.custom_flags(flags | system::NO_ACCESS_TIME_FLAG).open(path) {
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
+            options.custom_flags(flags).open(path)
+        }
+        file => file,
+    };
+    match file {
         // The file system has no direct writes.
         Err(error) if mode == OpenMode::Direct && error.kind() == io::ErrorKind::InvalidInput => {
             open(path, OpenMode::ReadWrite, is_volatile)
@@ -122,6 +129,16 @@ impl RealFile {
             (Ok(open), Ok(named)) => (open.dev(), open.ino()) == (named.dev(), named.ino()),
             (_, Err(error)) => !is_absent(&error),
             _ => true,
+        }
+    }
+
+    /// So that a command which root runs leaves the node a file that it can read. Other users cannot give files away, and need not.
+    pub(super) fn take_owner_of(&self, path: &Path) {
+        if let Ok(old) = fs::metadata(path)
+            && old.uid() != rustix::process::geteuid().as_raw()
+            && std::os::unix::fs::fchown(self.file(), Some(old.uid()), Some(old.gid())).is_ok()
+        {
+            let _ = self.file().set_permissions(old.permissions());
         }
     }
 

@@ -20,6 +20,9 @@ impl Replacement {
         temporary.push(".tmp");
         let temporary = PathBuf::from(temporary);
         let file = disk.open(&temporary, OpenMode::ReadWriteOrCreate)?;
+        if let DiskFile::Real(file) = &file {
+            file.take_owner_of(path);
+        }
         file.set_len(0)?;
         file.append(&mut [IoSlice::new(content)], 0)?;
         Ok(Self { disk: disk.clone(), path: path.to_owned(), temporary, file })

@@ -25,6 +25,9 @@ pub(crate) const UNNAMED_FILE_FLAG: Option<i32> = None;
 /// All writes use the page cache.
 pub(crate) const DIRECT_FLAG: i32 = 0;
 
+/// The system decides whether reads are noted.
+pub(crate) const NO_ACCESS_TIME_FLAG: i32 = 0;
+
 /// The directory with one entry for each open descriptor of this process.
 const DESCRIPTORS: &str = "/dev/fd";
 

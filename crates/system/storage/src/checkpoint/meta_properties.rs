@@ -78,7 +78,7 @@ impl MetaProperties {
             key,
             value: values.get(key).cloned(),
         };
-        let guard = |version: &str| version.strip_prefix(GUARD[0])?.strip_suffix(GUARD[1])?.parse().ok();
+        let guard = |version: &str| version.strip_prefix(GUARD[0])?.split(',').next()?.parse().ok();
         let journal = match values.get("version").map(String::as_str) {
             Some("1") => None,
             version => Some(version.and_then(guard).ok_or_else(|| malformed("version"))?),

@@ -92,10 +92,10 @@ impl Round {
         self.add(Place { log, base_offset: Offset(0), position: 0 }, 0, |_| true);
     }
 
-    /// Completes the round, pads it with zeros up to `size`, and begins the next one.
-    pub(super) fn seal(&mut self, lap: Lap, size: usize) -> &[u8] {
+    /// Completes the round, pads it with zeros to whole blocks, and begins the next one.
+    pub(super) fn seal(&mut self, lap: Lap) -> &[u8] {
         let length = std::mem::replace(&mut self.length, ROUND_HEADER_BYTES);
-        let bytes = &mut self.memory[self.start..][..size];
+        let bytes = &mut self.memory[self.start..][..length.next_multiple_of(BLOCK_BYTES)];
         bytes[4..8].copy_from_slice(&(length as u32).to_be_bytes());
         bytes[8..24].copy_from_slice(lap.journal.as_bytes());
         bytes[24..32].copy_from_slice(&lap.number.to_be_bytes());
@@ -104,6 +104,12 @@ impl Round {
         bytes[length..].fill(0);
         bytes
     }
+}
+
+/// So many zeros in `memory`, at an address that suits direct writes.
+pub(super) fn zeros(memory: &mut Vec<u8>, bytes: usize) -> &[u8] {
+    *memory = vec![0; bytes + BLOCK_BYTES];
+    &memory[memory.as_ptr().align_offset(BLOCK_BYTES)..][..bytes]
 }
 
 /// The lap and the length of the round that this block claims to begin.

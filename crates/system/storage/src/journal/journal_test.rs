@@ -12,7 +12,9 @@ use types::{BrokerEpoch, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
 use super::format::{Lap, Place, Round, entries};
 use crate::checkpoint::MetaProperties;
 use crate::cleaner::CleanerSettings;
-use crate::log_dirs::{DataDirectory, DirectoryKind, JournalState, LogDirs, OpenLogError};
+use crate::log_dirs::{
+    DataDirectory, DataDirectoryError, DirectoryKind, JournalState, LogDirs, OpenLogError,
+};
 use crate::{AppendContext, Log, LogSettings, ReadRequest, ReadUpTo};
 
 const NOW_MS: i64 = 1_000_000;
@@ -225,7 +227,7 @@ fn a_full_journal_refuses_until_its_logs_are_flushed() {
         node.commit(&[0]) == [true]
     });
     let refused = taken.count() as u8 + 1;
-    assert_eq!(refused, 14, "each file has room for seven rounds");
+    assert_eq!(refused, 12, "each file has room for six rounds");
     let journal = node.dirs.journal(0).expect("it has one");
     assert!(journal.take_release_due() && !journal.take_release_due());
     journal.release();
@@ -454,21 +456,93 @@ fn other_segment(marks: &[u8]) -> Vec<u8> {
 
 #[test]
 fn a_journal_is_not_replayed_over_what_another_program_has_written() {
-    for (marks, is_guard_removed) in [(&[0][..], true), (&[0, 8], false), (&[0, 1, 8], false), (&[8], false)]
-    {
+    for marks in [&[0, 8][..], &[0, 1, 8], &[8]] {
+        let node = Node::new(1);
+        (1..3).for_each(|mark| node.journal(0, mark));
+        let node = node.restart(|disk| change_file(disk, SEGMENT, |bytes| *bytes = other_segment(marks)));
+        assert_eq!((node.marks(0).as_slice(), node.synced_epoch), (marks, None));
+        assert!(!node.has_files());
+    }
+}
+
+#[test]
+fn a_journal_without_its_guard_stays_until_the_operator_decides() {
+    for is_stale in [true, false] {
         let node = Node::new(1);
         (1..3).for_each(|mark| node.journal(0, mark));
         let node = node.restart(|simulated| {
-            change_file(simulated, SEGMENT, |bytes| *bytes = other_segment(marks));
-            if is_guard_removed {
-                let disk = Disk::Simulated(simulated.clone());
-                super::files::change_meta(&disk, Path::new("/a"), |meta| meta.journal = None)
-                    .expect("written");
+            let (disk, path) = (Disk::Simulated(simulated.clone()), Path::new("/a"));
+            let set_guard =
+                |id| super::files::change_meta(&disk, path, |meta| meta.journal = id).expect("written");
+            change_file(simulated, SEGMENT, |bytes| *bytes = other_segment(&[0]));
+            set_guard(None);
+            simulated.release_locks();
+            let refusal = DataDirectory::lock(disk.clone(), path).expect("free").replay_journal();
+            let Err(DataDirectoryError::UnguardedJournal { journal, .. }) = refusal else {
+                panic!("{refusal:?}")
+            };
+            match is_stale {
+                true => FILES.iter().for_each(|file| disk.remove_file(Path::new(file)).expect("removed")),
+                false => set_guard(Some(journal)),
             }
         });
-        assert_eq!(node.marks(0), marks);
-        assert_eq!(node.synced_epoch.is_some(), is_guard_removed, "{marks:?}");
-        assert!(!node.has_files());
+        assert_eq!(
+            (node.marks(0), node.synced_epoch),
+            (if is_stale { vec![0] } else { vec![0, 1, 2] }, None)
+        );
+    }
+}
+
+#[test]
+fn a_journal_that_is_cut_off_anywhere_withdraws_the_promise_of_the_directory() {
+    for length in (0..5 * BLOCK_BYTES).step_by(BLOCK_BYTES / 4) {
+        let node = Node::new(1);
+        (1..4).for_each(|mark| node.journal(0, mark));
+        let node = node.restart(|disk| change_file(disk, FILES[0], |bytes| bytes.truncate(length)));
+        assert_eq!(node.synced_epoch, None, "{length}");
+    }
+}
+
+#[test]
+fn a_missing_segment_is_a_loss_if_the_log_had_records_and_has_no_later_one() {
+    let node = Node::with(&["/a"], TopicConfig { segment_bytes: 1_000, ..TopicConfig::default() }, 4);
+    [0, 1, 3].into_iter().for_each(|index| node.journal(index, 1));
+    node.append(1, 2);
+    node.log(1).flush().expect("flushed");
+    let Node { simulated, dirs, .. } = node;
+    let disk = Disk::Simulated(simulated.clone());
+    drop(dirs);
+    let checkpoint = b"0\n2\nt 2 1\nt 4 0\n";
+    disk.write_atomically(Path::new("/a/replication-offset-checkpoint"), checkpoint).expect("written");
+    for index in 0..3 {
+        disk.remove_file(Path::new(&SEGMENT.replace("t-0", &format!("t-{index}")))).expect("removed");
+    }
+    simulated.release_locks();
+    let directory = DataDirectory::lock(disk.clone(), Path::new("/a")).expect("free");
+    let dirs =
+        LogDirs::begin(disk, Entropy::from_seed(1), LogSettings::default(), vec![directory]).expect("begun");
+    let are_lost = [0, 1, 2, 3, 4].map(|index| dirs.has_lost_newest_segment(&partition(index)));
+    assert_eq!(
+        are_lost,
+        [true, false, true, false, false],
+        "journaled, retained, checkpointed, whole, and empty"
+    );
+}
+
+#[test]
+fn a_lap_is_longer_with_many_logs() {
+    for (logs, mebibytes) in [(16, 31), (160, 40)] {
+        let mut node = Node::new(logs);
+        node.dirs.use_journals(None, 128 << 20);
+        let journal = node.dirs.journal(0).expect("it has one");
+        // Each has 2 MiB.
+        let steps = (0..).take_while(|step| {
+            let indexes = Vec::from_iter((0..16).map(|at| (step * 16 + at) % logs));
+            indexes.iter().for_each(|index| node.append_bytes(*index, &[1; (128 << 10) - 100]));
+            assert_eq!(node.commit(&indexes), [true; 16]);
+            !journal.take_release_due()
+        });
+        assert!((steps.count() * 2).abs_diff(mebibytes) <= 2, "{logs}");
     }
 }
 
@@ -554,7 +628,7 @@ fn a_round_has_these_bytes() {
         bytes.copy_from_slice(b"ab");
         true
     }));
-    let (bytes, padding) = round.seal(lap, BLOCK_BYTES).split_at(59);
+    let (bytes, padding) = round.seal(lap).split_at(59);
     let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
     let expected = "472fb580 0000003b 00000000000000010000000000000002 0000000000000003 \
         0003 00000002 0000000000000004 0000000000000005 742d30 6162";

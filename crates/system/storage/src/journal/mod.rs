@@ -30,12 +30,16 @@ use files::Files;
 use format::{Place, Round};
 use member::{Entered, Tail};
 
+pub use files::FILE_NAMES;
 pub(crate) use member::Member;
 pub use replay::Replayed;
-pub(crate) use replay::{give_up, replay};
+pub(crate) use replay::{give_up, remedy, replay, unguarded};
 
 /// A log with more new bytes is flushed: writing them twice would cost more than a sync of their own.
 const TAIL_BYTES_MAX: u64 = 128 << 10;
+/// A lap ends with a flush of each of its logs. It has these sizes at least, if the file permits, so that they are worth it.
+const LAP_BYTES_MIN: u64 = 31 << 20;
+const LAP_BYTES_OF_LOG: u64 = 256 << 10;
 /// After a failure, so many rounds pass without the journal.
 const RESTING_ROUNDS: u32 = 4096;
 
@@ -129,7 +133,7 @@ impl Journal {
             let (overlap, start) = (place.overlap() as usize, position - place.overlap());
             let bytes = (end.position - start) as usize;
             let entry_bytes = Round::entry_bytes(&name, bytes);
-            if !self.files(state)?.has_room(entry_bytes) {
+            if self.is_lap_over(state)? || !self.files(state)?.has_room(entry_bytes) {
                 self.write_round(state, &mut pending, are_durable)?;
                 if !self.make_room(state, entry_bytes)? {
                     continue;
@@ -180,9 +184,15 @@ impl Journal {
         }
     }
 
-    /// Turns to the other file if the entry needs that, and the file is free. Returns whether the entry fits now.
+    /// While the other file is not free, a lap goes on to the end of its own.
+    fn is_lap_over(&self, state: &mut State) -> Result<bool, LogError> {
+        let wanted = LAP_BYTES_MIN.max(state.current.len() as u64 * LAP_BYTES_OF_LOG);
+        Ok(state.former.is_none() && self.files(state)?.position() >= wanted)
+    }
+
+    /// Turns to the other file if that is due or the entry needs it, and the file is free. Returns whether the entry fits now.
     fn make_room(&self, state: &mut State, entry_bytes: usize) -> Result<bool, LogError> {
-        if !self.files(state)?.has_room(entry_bytes) && state.former.is_none() {
+        if self.is_lap_over(state)? || !self.files(state)?.has_room(entry_bytes) && state.former.is_none() {
             self.files(state)?.turn();
             state.former = Some(std::mem::take(&mut state.current));
             self.is_release_due.store(true, Ordering::Release);
@@ -277,10 +287,10 @@ impl Journal {
     fn remove_files(&self) -> Result<(), LogError> {
         let state = self.state.lock();
         let all: Vec<Logs> = state.former.iter().chain([&state.current]).cloned().collect();
-        let last_lap_number = state.files.as_ref().map(|files| files.lap.number);
+        let last_lap = state.files.as_ref().map(|files| files.lap);
         drop(state);
         all.iter().try_for_each(|logs| self.flush(logs))?;
-        last_lap_number.map_or(Ok(()), |number| files::empty(&self.disk, &self.directory, number))?;
+        last_lap.map_or(Ok(()), |lap| files::empty(&self.disk, &self.directory, lap))?;
         let mut state = self.state.lock();
         *state = State { failure: state.failure, ..State::default() };
         drop(state);

@@ -17,9 +17,6 @@ use crate::segment::header::{BatchHeader, Parsed};
 use crate::segment::scan::{HeaderScan, LOOKUP_BYTES, ScannedFile};
 use crate::{LogError, OpenFiles};
 
-const REMEDY: &str = "the journal keeps the newest records of this log for the next start. Make room on a full disk; after a failed \
-    sync, mount the disk again or reboot. If the file stays unusable and another replica leads, remove the partition's directory";
-
 /// What a replay has done.
 #[derive(Debug, Default)]
 pub struct Replayed {
@@ -31,6 +28,8 @@ pub struct Replayed {
     pub doubts: Vec<String>,
     /// Logs that must not be opened, by the names of their directories, with the errors. The journal keeps their entries.
     pub refused: SortedMap<String, String>,
+    /// Logs with entries for a segment that does not exist, by the names of their directories, with the last such base offset.
+    pub(crate) absent: SortedMap<String, Offset>,
     /// The logs are whole, but other programs are still kept out: `meta.properties` could not be written.
     pub guard_error: Option<LogError>,
 }
@@ -53,7 +52,7 @@ type Copies = SortedMap<String, SortedMap<Offset, Vec<Copy>>>;
 #[derive(Default)]
 struct Content {
     copies: Copies,
-    last_lap_number: u64,
+    last_lap: Option<Lap>,
     /// The position after the last round with entries.
     end: Option<(Lap, u64)>,
     doubts: Vec<String>,
@@ -63,15 +62,28 @@ struct Content {
 pub(crate) fn replay(disk: &Disk, directory: &Path, journal: Option<Uuid>) -> Result<Replayed, LogError> {
     let mut replayed = Replayed::default();
     if let Some(journal) = journal {
-        let mut content = read(disk, directory, journal)?;
+        let mut content = read(disk, directory, Some(journal))?;
         replayed.doubts = std::mem::take(&mut content.doubts);
         for (name, segments) in &content.copies {
             let log = LogDirectory::new(disk.clone(), directory.join(name), OpenFiles::default());
             let restored = segments.iter().try_for_each(|(base_offset, copies)| {
-                restore(disk, &log.file(*base_offset, FileKind::Log, ""), copies, &mut replayed)
+                let path = log.file(*base_offset, FileKind::Log, "");
+                match disk.open(&path, OpenMode::ReadWrite) {
+                    // Usually retention has deleted it, or its log is deleted.
+                    Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                        replayed.absent.insert(name.clone(), *base_offset);
+                        Ok(())
+                    }
+                    segment => restore(&segment.map_err(LogError::io(&path))?, &path, copies, &mut replayed),
+                }
             });
             if let Err(error) = restored {
-                replayed.refused.insert(name.clone(), format!("{error}; {REMEDY}"));
+                let reason = format!(
+                    "{error}; the journal keeps the newest records of this log for the next start: {}. If the file stays unusable and \
+                     another replica leads, remove the partition's directory",
+                    remedy(&error)
+                );
+                replayed.refused.insert(name.clone(), reason);
             }
         }
         if !replayed.doubts.is_empty() {
@@ -81,13 +93,31 @@ pub(crate) fn replay(disk: &Disk, directory: &Path, journal: Option<Uuid>) -> Re
             content.keep_only(disk, directory, &replayed.refused)?;
             return Ok(replayed);
         }
-        files::empty(disk, directory, content.last_lap_number)?;
+        files::empty(disk, directory, content.last_lap.unwrap_or(Lap { journal, number: 0 }))?;
     }
-    // Without a guard, files are stale: another program may have written the logs since.
     if journal.is_some() || [0, 1].iter().any(|number| disk.exists(&files::path(directory, *number))) {
         replayed.guard_error = files::remove(disk, directory).err();
     }
     Ok(replayed)
+}
+
+/// For a directory without a guard: the id of a journal that has entries nevertheless, which only a person brings about. Another program may
+/// have written the logs since, or they may lack acknowledged records. So the directory loses its synced epoch.
+pub(crate) fn unguarded(disk: &Disk, directory: &Path) -> Result<Option<Uuid>, LogError> {
+    let content = read(disk, directory, None)?;
+    let Some(lap) = content.last_lap.filter(|_| !content.copies.is_empty()) else { return Ok(None) };
+    files::change_meta(disk, directory, |meta| meta.synced_epoch = None)?;
+    Ok(Some(lap.journal))
+}
+
+/// What an operator does about an error of a replay.
+pub(crate) fn remedy(error: &LogError) -> &'static str {
+    match error {
+        LogError::Io { source, .. } if source.kind() == io::ErrorKind::PermissionDenied => {
+            "let the node's user read and write the file, for example with chown"
+        }
+        _ => "make room on a full disk; after a failed sync, mount the disk again or reboot",
+    }
 }
 
 /// Cancels the entries that a replay has kept, except those of the logs that are still `refused`. The journal goes with the last of them.
@@ -97,11 +127,11 @@ pub(crate) fn give_up(
     journal: Uuid,
     refused: &SortedMap<String, String>,
 ) -> Result<(), LogError> {
-    let content = read(disk, directory, journal)?;
+    let content = read(disk, directory, Some(journal))?;
     if !refused.is_empty() {
         return content.keep_only(disk, directory, refused);
     }
-    files::empty(disk, directory, content.last_lap_number)?;
+    files::empty(disk, directory, content.last_lap.unwrap_or(Lap { journal, number: 0 }))?;
     files::remove(disk, directory)
 }
 
@@ -124,18 +154,19 @@ impl Content {
             {
                 round.cancel(name);
             }
-            let size = round.length().next_multiple_of(BLOCK_BYTES);
-            let written = file.append(&mut [IoSlice::new(round.seal(lap, size))], position);
-            written.map_err(LogError::io(&path))?;
-            file.sync().map_err(LogError::io(&path))?;
-            position += size as u64;
+            let end = files::end_after(position, round.length());
+            if file.len().map_err(LogError::io(&path))? < end {
+                files::grow(&file, position..end).map_err(LogError::io(&path))?;
+            }
+            position = files::write(&file, position, lap, &mut round).map_err(LogError::io(&path))?;
         }
         // An earlier process may have died between its write and its sync.
         file.sync().map_err(LogError::io(&path))
     }
 }
 
-fn read(disk: &Disk, directory: &Path, journal: Uuid) -> Result<Content, LogError> {
+/// Without an id, the files of any journal are read.
+fn read(disk: &Disk, directory: &Path, journal: Option<Uuid>) -> Result<Content, LogError> {
     let (mut content, mut laps, mut round) = (Content::default(), SortedMap::new(), Vec::new());
     for path in [0, 1].map(|number| files::path(directory, number)) {
         let file = match disk.open(&path, OpenMode::Read) {
@@ -145,8 +176,8 @@ fn read(disk: &Disk, directory: &Path, journal: Uuid) -> Result<Content, LogErro
             }
             file => file.map_err(LogError::io(&path))?,
         };
-        let lap =
-            read_round(&file, 0, |lap| lap.journal == journal, &mut round).map_err(LogError::io(&path))?;
+        let is_wanted = |lap: Lap| journal.is_none_or(|journal| lap.journal == journal);
+        let lap = read_round(&file, 0, is_wanted, &mut round).map_err(LogError::io(&path))?;
         match lap.filter(|_| entries(&round).is_some()) {
             Some(lap) => drop(laps.insert(lap.number, (lap, file))),
             None => {
@@ -157,19 +188,22 @@ fn read(disk: &Disk, directory: &Path, journal: Uuid) -> Result<Content, LogErro
     for (lap, file) in laps.values() {
         let path = files::path(directory, lap.number);
         if let Some(position) = read_lap(file, *lap, &mut content).map_err(LogError::io(&path))? {
-            content.doubts.push(format!("{} is damaged at byte {position}", path.display()));
+            content.doubts.push(format!("{} is damaged or cut off at byte {position}", path.display()));
         }
     }
-    Ok(Content { last_lap_number: laps.keys().last().copied().unwrap_or(0), ..content })
+    Ok(Content { last_lap: laps.values().last().map(|(lap, _)| *lap), ..content })
 }
 
-/// Returns the position of damage before the last round. The last round itself may be incomplete: it was not acknowledged.
+/// Returns the position of damage before the last round, or of a cut. The last round itself may be incomplete: it was not acknowledged.
 fn read_lap(file: &DiskFile, lap: Lap, content: &mut Content) -> io::Result<Option<u64>> {
     let copies = &mut content.copies;
     let (mut position, end, mut round) = (BLOCK_BYTES as u64, file.len()?, Vec::new());
-    let (mut gap, mut damage) = (None, None);
+    let (mut gap, mut damage, mut end_min) = (None, None, files::end_after(0, BLOCK_BYTES));
     while position < end {
         let found = read_round(file, position, |found| found == lap, &mut round)?;
+        if found.is_some() {
+            end_min = end_min.max(files::end_after(position, round.len()));
+        }
         let Some(entries) = found.and_then(|_| entries(&round)) else {
             gap = gap.or(Some(position));
             position += BLOCK_BYTES as u64;
@@ -188,10 +222,10 @@ fn read_lap(file: &DiskFile, lap: Lap, content: &mut Content) -> io::Result<Opti
         position += round.len().next_multiple_of(BLOCK_BYTES) as u64;
         content.end = Some((lap, position));
     }
-    Ok(damage)
+    Ok(damage.or((end < end_min).then_some(end)))
 }
 
-/// Reads the round at a position, if its header names a wanted lap and the file is long enough.
+/// Reads the round at a position, if its header names a wanted lap. Bytes beyond the end of the file are zeros.
 fn read_round(
     file: &DiskFile,
     position: u64,
@@ -204,16 +238,18 @@ fn read_round(
         return Ok(None);
     };
     round.resize(length, 0);
-    Ok((file.read_at(round, position)? == length).then_some(lap))
+    let read = file.read_at(round, position)?;
+    round[read..].fill(0);
+    Ok(Some(lap))
 }
 
 /// Bytes that the segment has already are written, too: after a failed sync, the system has them only in its cache.
-fn restore(disk: &Disk, path: &Path, copies: &[Copy], replayed: &mut Replayed) -> Result<(), LogError> {
-    let segment = match disk.open(path, OpenMode::ReadWrite) {
-        // Retention has deleted it, or its log is deleted.
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        segment => segment.map_err(LogError::io(path))?,
-    };
+fn restore(
+    segment: &DiskFile,
+    path: &Path,
+    copies: &[Copy],
+    replayed: &mut Replayed,
+) -> Result<(), LogError> {
     let (mut wanted, mut found) = (Vec::new(), Vec::new());
     for copy in copies {
         wanted.resize(copy.bytes, 0);
@@ -225,7 +261,7 @@ fn restore(disk: &Disk, path: &Path, copies: &[Copy], replayed: &mut Replayed) -
         let batches = wanted.get(copy.overlap..).unwrap_or_default();
         if found != wanted {
             let is_foreign = found.get(..copy.overlap) != wanted.get(..copy.overlap)
-                || has_other_batch(&segment, path, position, batches)?;
+                || has_other_batch(segment, path, position, batches)?;
             if is_foreign {
                 let path = path.display();
                 replayed

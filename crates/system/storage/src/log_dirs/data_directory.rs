@@ -38,10 +38,20 @@ pub enum DataDirectoryError {
     #[error(transparent)]
     MetaProperties(#[from] MetaPropertiesError),
     /// The journal itself cannot be read or written. It stays as it is.
-    #[error(
-        "the journal cannot be replayed: {0}; make room on a full disk; after a failed sync, mount the disk again or reboot"
-    )]
+    #[error("the journal cannot be replayed: {}; {}", .0, journal::remedy(.0))]
     Journal(#[from] LogError),
+    /// `meta.properties` was changed by hand, or old files were put back. Nothing is replayed or removed.
+    #[error(
+        "{path} has a journal with records, which its meta.properties does not name. If Apache Kafka or an older release has run on the \
+         directory since, remove the files milena-journal-*. Otherwise the logs may lack those records: replace version=1 by \
+         version=journal {journal}"
+    )]
+    UnguardedJournal {
+        /// The data directory.
+        path: PathBuf,
+        /// The id in the files.
+        journal: Uuid,
+    },
 }
 
 /// A locked data directory. The lock is held until this is dropped.
@@ -176,6 +186,12 @@ impl DataDirectory {
     /// If the file system fails; then it can be repeated.
     pub fn replay_journal(&mut self) -> Result<Replayed, DataDirectoryError> {
         let journal = self.meta.as_ref().and_then(|meta| meta.journal);
+        if journal.is_none()
+            && let Some(journal) = journal::unguarded(&self.disk, &self.path)?
+        {
+            self.meta = MetaProperties::read(&self.disk, &self.path)?;
+            return Err(DataDirectoryError::UnguardedJournal { path: self.path.clone(), journal });
+        }
         let replayed = journal::replay(&self.disk, &self.path, journal)?;
         if journal.is_some() {
             self.meta = MetaProperties::read(&self.disk, &self.path)?;

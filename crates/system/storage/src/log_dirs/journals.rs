@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use types::{Mutex, SortedMap, TopicPartition};
+use types::{Mutex, Offset, SortedMap, TopicPartition};
 
 use super::{DataDirectory, DataDirectoryError, DirectoryName, FoundLog, LogDirs};
 use crate::{Journal, LogError, journal};
@@ -33,9 +33,13 @@ pub enum JournalState {
     Stalled,
 }
 
-/// Replays the journal of a directory at a start, and tells the operator.
-pub(super) fn replay(directory: &mut DataDirectory) -> Result<Journaling, DataDirectoryError> {
+/// Replays the journal of a directory at a start, and tells the operator. Adds the segments that it has not found to `absent`.
+pub(super) fn replay(
+    directory: &mut DataDirectory,
+    absent: &mut SortedMap<String, Offset>,
+) -> Result<Journaling, DataDirectoryError> {
     let (replayed, path) = (directory.replay_journal()?, directory.path().display());
+    absent.extend(replayed.absent);
     if replayed.segments > 0 {
         tracing::info!(%path, segments = replayed.segments, restored_bytes = replayed.restored_bytes, "journal replayed");
     }

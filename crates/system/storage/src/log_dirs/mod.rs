@@ -36,7 +36,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, MutexGuard};
 
 use ::io::{Disk, Entropy};
-use types::{BrokerEpoch, Mutex, RwLock, SortedMap, SortedSet, TopicPartition, Uuid};
+use types::{BrokerEpoch, Mutex, Offset, RwLock, SortedMap, SortedSet, TopicPartition, Uuid};
 
 use crate::checkpoint::{MetaProperties, OffsetCheckpointKind};
 use crate::{Log, LogSettings, OpenFiles};
@@ -68,6 +68,8 @@ pub struct LogDirs {
     directories: Vec<DataDirectory>,
     /// By directory.
     journals: Vec<Journaling>,
+    /// See [`crate::Replayed::absent`].
+    absent_segments: SortedMap<String, Offset>,
     /// The directory of the metadata log, if it may not contain partitions: locked, and otherwise not used.
     metadata_only: Option<DataDirectory>,
     /// The directory of the metadata log itself, if it must be monitored.
@@ -154,10 +156,10 @@ impl LogDirs {
     ) -> Result<Self, DataDirectoryError> {
         let mut offline = SortedMap::new();
         let mut states: Vec<DirectoryState> = Vec::with_capacity(directories.len());
-        let count = directories.len();
+        let (count, mut absent_segments) = (directories.len(), SortedMap::new());
         let mut journals = Vec::from_iter((0..count).map(|_| Journaling::Off));
         for (index, directory) in directories.iter_mut().enumerate() {
-            match journals::replay(directory)
+            match journals::replay(directory, &mut absent_segments)
                 .map(|kept| journals[index] = kept)
                 .and_then(|()| directory.begin())
             {
@@ -178,6 +180,7 @@ impl LogDirs {
             settings,
             directories,
             journals,
+            absent_segments,
             metadata_only: None,
             metadata_log: None,
             unusable: Vec::new(),

@@ -32,6 +32,9 @@ pub(crate) const UNNAMED_FILE_FLAG: Option<i32> = Some(libc::O_TMPFILE);
 /// The flag with which a file is written past the page cache.
 pub(crate) const DIRECT_FLAG: i32 = libc::O_DIRECT;
 
+/// The flag with which reads leave a file's time of access alone. Only the file's owner may use it.
+pub(crate) const NO_ACCESS_TIME_FLAG: i32 = libc::O_NOATIME;
+
 /// The directory with one entry for each open descriptor of this process.
 const DESCRIPTORS: &str = "/proc/self/fd";
 
