@@ -175,7 +175,13 @@ impl Broker {
         let coordinators =
             Arc::new(Coordinators::new(group_shards.coordinator(), &transaction_shards, &share_shards));
 
-        let listeners = Arc::new(PartitionListeners::new(produces, fetches, coordinators, blocking));
+        let listeners = Arc::new(PartitionListeners::new(
+            produces,
+            fetches,
+            coordinators,
+            settings.has_rack_aware_selector,
+            blocking,
+        ));
         let followers = (settings.replica_lag_max, settings.replica_durability);
         let partitions =
             Partitions::new(log_dirs.clone(), metadata.clone(), listeners.clone(), followers, &ports);

@@ -8,7 +8,7 @@ use tokio::time::{Instant, timeout_at};
 use types::{NodeId, TopicIdPartition};
 use waits::WaitingClient;
 
-use crate::fetch_sessions::{FetchSessions, PartitionRequest};
+use crate::fetch_sessions::{FetchSessions, PartitionRequest, Watching};
 use crate::partition::{
     FetchingReplica, Isolation, Partition, PartitionRead, PartitionReadError, ReadFrom, ReadRequest, Source,
     TierError,
@@ -22,6 +22,9 @@ use crate::{BrokerSettings, Purgatory};
 
 pub use crate::partition::FetchResult;
 
+/// Less than the default of `replica.fetch.wait.max.ms`, so that each fetch of an idle follower reads all its partitions, as in Kafka.
+const SWEEP_INTERVAL_MAX: Duration = Duration::from_millis(400);
+
 /// Reads partitions for consumers and replicas.
 #[derive(Debug)]
 pub struct FetchService {
@@ -34,6 +37,7 @@ pub struct FetchService {
     max_bytes: i32,
     /// Consumers are sent to the replicas in their racks (KIP-392).
     has_selector: bool,
+    sweep_interval: Duration,
     ports: Ports,
 }
 
@@ -91,7 +95,23 @@ impl FetchService {
         let sessions = FetchSessions::new(settings.fetch_session_slots, ports.entropy.clone());
         let delayed = listeners.delayed_fetches().clone();
         let (max_bytes, has_selector) = (settings.fetch_max_bytes, settings.has_rack_aware_selector);
-        Self { sessions, delayed, listeners, quotas, tiered_storage, max_bytes, has_selector, ports }
+        let sweep_interval = SWEEP_INTERVAL_MAX.min(settings.replica_lag_max / 8);
+        Self {
+            sessions,
+            delayed,
+            listeners,
+            quotas,
+            tiered_storage,
+            max_bytes,
+            has_selector,
+            sweep_interval,
+            ports,
+        }
+    }
+
+    /// For the session of a follower whose fetch may wait so long.
+    pub fn watching(&self, max_wait: Duration) -> Watching {
+        Watching { delayed: self.delayed.clone(), max_wait, sweep_interval: self.sweep_interval }
     }
 
     /// The fetch sessions (KIP-227).

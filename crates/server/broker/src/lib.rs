@@ -49,6 +49,7 @@ mod fenced_lately;
 pub mod fetch;
 pub mod fetch_sessions;
 pub mod handover_driver;
+mod journal_queue;
 mod leaders;
 pub mod lifecycle;
 pub mod load_meter;

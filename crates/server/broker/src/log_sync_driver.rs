@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use io::TaskSet;
 use tokio::sync::{Notify, watch};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use types::{Mutex, SortedMap, SortedSet};
 
+use crate::journal_queue::JournalQueue;
 use crate::partition::Partition;
 use crate::replica_fetcher::ReplicaFetcherManager;
 
@@ -20,10 +21,12 @@ const SIDE_BY_SIDE: usize = 16;
 /// How long a directory rests if there was no file descriptor for a sync.
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
 
+type Queue = JournalQueue<Arc<Partition>>;
+
 /// Work for a data directory, by its index, of which one round runs at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Lane {
-    /// One sync of the journal for all logs that wait.
+    /// The syncs of the journal, each for all logs in its queue.
     Journal(usize),
     /// A sync for each log. Logs that are no longer open have no directory.
     Logs(Option<usize>),
@@ -66,6 +69,8 @@ pub async fn run(fetchers: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver
     let log_dirs = partitions.log_dirs();
     // Partitions that wait, and the lanes with a round under way.
     let (mut waiting, mut busy) = (SortedMap::<_, Vec<Arc<Partition>>>::new(), SortedSet::new());
+    let queues: Arc<[Queue]> =
+        log_dirs.directories().iter().map(|_| Queue::new(partitions.blocking())).collect();
     let mut rounds = TaskSet::<(Lane, Vec<Arc<Partition>>)>::new();
     loop {
         tokio::select! {
@@ -79,22 +84,24 @@ pub async fn run(fetchers: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver
                 }
             }
             due = partitions.context().syncs().take() => for partition in due {
-                let lane = match log_dirs.directory_of(partition.name()) {
-                    Some(directory) if log_dirs.journal(directory).is_some() => Lane::Journal(directory),
-                    directory => Lane::Logs(directory),
-                };
-                waiting.entry(lane).or_default().push(partition);
+                match log_dirs.directory_of(partition.name()) {
+                    Some(directory) if log_dirs.journal(directory).is_some() => queues[directory].push(partition),
+                    directory => waiting.entry(Lane::Logs(directory)).or_default().push(partition),
+                }
             }
         }
-        for directory in 0..log_dirs.directories().len() {
+        for (directory, queue) in queues.iter().enumerate() {
+            if queue.announce() && !busy.contains(&Lane::Journal(directory)) {
+                waiting.insert(Lane::Journal(directory), Vec::new());
+            }
             let lane = Lane::Release(directory);
             if !busy.contains(&lane) && log_dirs.journal(directory).is_some_and(|it| it.take_release_due()) {
                 waiting.insert(lane, Vec::new());
             }
         }
         for (lane, due) in waiting.extract_if(.., |lane, _| busy.insert(*lane)) {
-            let fetchers = fetchers.clone();
-            rounds.spawn(async move { (lane, round(fetchers, lane, due).await) });
+            let (fetchers, queues) = (fetchers.clone(), queues.clone());
+            rounds.spawn(async move { (lane, round(fetchers, queues, lane, due).await) });
         }
     }
     while let Some(ended) = rounds.join_next().await {
@@ -105,16 +112,35 @@ pub async fn run(fetchers: Arc<ReplicaFetcherManager>, mut stop: watch::Receiver
 /// Returns the partitions that the journal has refused.
 async fn round(
     fetchers: Arc<ReplicaFetcherManager>,
+    queues: Arc<[Queue]>,
     lane: Lane,
     due: Vec<Arc<Partition>>,
 ) -> Vec<Arc<Partition>> {
     let blocking = fetchers.partitions().blocking();
     match lane {
-        Lane::Journal(directory) => return blocking.run(move || commit(&fetchers, directory, due)).await,
+        Lane::Journal(directory) => {
+            return blocking.run(move || commit_queued(&fetchers, directory, &queues[directory])).await;
+        }
         Lane::Logs(_) => sync_side_by_side(fetchers, due).await,
         Lane::Release(directory) => blocking.run(move || release(&fetchers, directory)).await,
     }
     Vec::new()
+}
+
+/// Commits until the queue stays empty, or the journal refuses partitions, which are returned.
+fn commit_queued(fetchers: &ReplicaFetcherManager, directory: usize, queue: &Queue) -> Vec<Arc<Partition>> {
+    let mut last_round = Duration::ZERO;
+    loop {
+        let (due, began_at) = (queue.take(last_round), Instant::now());
+        if due.is_empty() {
+            return due;
+        }
+        let refused = commit(fetchers, directory, due);
+        if !refused.is_empty() {
+            return refused;
+        }
+        last_round = began_at.elapsed();
+    }
 }
 
 fn commit(

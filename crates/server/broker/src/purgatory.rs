@@ -157,11 +157,22 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
 
     /// Lets the waits under `key` look again. Call it after the change they wait for can be seen.
     pub fn touch(&self, key: &K) {
+        self.mark(key, true);
+    }
+
+    /// As [`Self::touch`], for a change that is worth no wake-up to a [`Watch`]: that finds the key at its next [`Watch::take`].
+    pub fn touch_quietly(&self, key: &K) {
+        self.mark(key, false);
+    }
+
+    fn mark(&self, key: &K, wakes_watches: bool) {
         for slot in self.waiting(key) {
             if let Some(touched) = &slot.touched {
                 touched.lock().insert(key.clone());
             }
-            slot.raise(TOUCHED);
+            if wakes_watches || slot.touched.is_none() {
+                slot.raise(TOUCHED);
+            }
         }
     }
 

@@ -158,3 +158,15 @@ async fn a_watch_collects_its_touched_keys_until_its_deadline() {
     assert_eq!((watch.touched().await, watch.is_over()), (Err(TimedOut), true));
     assert_eq!((start.elapsed(), purgatory.watches()), (Duration::from_millis(100), 0));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_quiet_touch_ends_a_wait_but_does_not_wake_a_watch() {
+    let (purgatory, level) = purgatory();
+    let (start, watch) = (Instant::now(), purgatory.watch([1], in_ms(100)));
+    let wait = tokio::spawn(purgatory.wait([1], in_ms(100), at_least(&level, 1)));
+    tokio::task::yield_now().await;
+    level.store(1, Ordering::SeqCst);
+    purgatory.touch_quietly(&1);
+    assert_eq!((wait.await.expect("it does not panic"), start.elapsed()), (Ok(1), Duration::ZERO));
+    assert_eq!((watch.touched().await, watch.take()), (Err(TimedOut), vec![1]));
+}

@@ -26,6 +26,9 @@ const PROVEN_STEP: usize = 1024 * 1024;
 /// The size of a buffer on the stack for reads between frames, so that an idle connection has no buffer.
 const STACK_READ: usize = 16 * 1024;
 
+/// The rest of such a frame is read together with the frames after it.
+const SMALL_FRAME_MAX: usize = 4 * 1024;
+
 /// Why bytes cannot be the beginning of a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
@@ -121,6 +124,11 @@ impl FrameBuffer {
         Ok(Some(frame.freeze().slice(LENGTH_BYTES..)))
     }
 
+    /// The first frame without its length, if all of it has arrived.
+    pub(crate) fn whole(&self) -> Option<&[u8]> {
+        self.received().get(LENGTH_BYTES..)?.get(..self.announced()?)
+    }
+
     /// Whether the buffer is empty.
     pub fn is_empty(&self) -> bool {
         self.received().is_empty()
@@ -165,14 +173,14 @@ impl FrameBuffer {
         context: &mut Context<'_>,
     ) -> Poll<std::io::Result<usize>> {
         let missing = self.missing();
-        if missing == 0 {
+        let total = self.len() + missing;
+        if missing == 0 || total <= SMALL_FRAME_MAX {
             let mut array = [const { MaybeUninit::<u8>::uninit() }; STACK_READ];
             let mut buffer = ReadBuf::uninit(&mut array);
             ready!(Pin::new(stream).poll_read(context, &mut buffer))?;
             self.extend(buffer.filled());
             return Poll::Ready(Ok(buffer.filled().len()));
         }
-        let total = self.len() + missing;
         if total > self.proven_max {
             return self.poll_read_large(total, stream, context);
         }

@@ -249,13 +249,17 @@ async fn a_follower_reads_only_what_may_have_news_until_the_next_sweep() {
         |index: &i32| PartitionKey { topic: TopicKey::Id(topic_id), partition: PartitionIndex(*index) };
     let touch =
         |index| delayed.touch(&types::TopicIdPartition { topic_id, partition: PartitionIndex(index) });
-    let (mut session_id, mut epoch) = (0, 0);
+    let (mut session_id, mut epoch, sweep_interval) = (0, 0, Duration::from_millis(100));
     // Returns the partitions of the context; those of `meanwhile` change during the fetch.
     let mut fetch = |listed: &[i32], meanwhile: &[i32], result_of: fn(i32) -> ResultSummary| {
         let request = SessionRequest {
             uses_topic_ids: true,
             partitions: listed.iter().map(by_id).map(partition_of).collect(),
-            watching: Some(Watching { delayed: delayed.clone(), max_wait: Duration::from_millis(500) }),
+            watching: Some(Watching {
+                delayed: delayed.clone(),
+                max_wait: Duration::from_millis(500),
+                sweep_interval,
+            }),
             ..request(session_id, epoch, &[], &[])
         };
         let mut context = sessions.begin(request, nameless, 0);
@@ -282,7 +286,7 @@ async fn a_follower_reads_only_what_may_have_news_until_the_next_sweep() {
     assert_eq!(fetch(&[3], &[0, 4, 7], rests), [3, 4, 0], "listed, changed before, and changed meanwhile");
     assert_eq!(fetch(&[5], &[], rests), [1, 2, 3, 4, 0, 5], "a new partition has to be watched");
     assert_eq!((fetch(&[], &[5], rests), delayed.len()), (vec![5], 1));
-    tokio::time::advance(session::SWEEP_INTERVAL).await;
+    tokio::time::advance(sweep_interval).await;
     assert_eq!(fetch(&[], &[], rests).len(), 6);
 }
 

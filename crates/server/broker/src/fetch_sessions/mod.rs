@@ -283,6 +283,8 @@ pub struct Watching {
     pub delayed: DelayedFetches,
     /// How long the fetch may wait.
     pub max_wait: Duration,
+    /// After so long, a fetch reads all partitions again: that tells the leader that the follower is alive for each of them.
+    pub sweep_interval: Duration,
 }
 
 impl FetchContext {

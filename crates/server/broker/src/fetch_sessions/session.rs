@@ -10,9 +10,6 @@ use types::{ErrorCode, Offset, SortedMap, SortedSet, TopicIdPartition, TopicName
 use super::{FetchPartition, INITIAL_EPOCH, PartitionKey, ResultSummary, TopicKey, Watching};
 use crate::fetch::Changes;
 
-/// After so long, a follower's fetch reads all its partitions again: that tells the leader that it is alive for each of them.
-pub(super) const SWEEP_INTERVAL: Duration = Duration::from_millis(100);
-
 /// One session. A partition with records in a response moves to the end of the queue, so that with a small `max.bytes` every
 /// partition is read in turn.
 #[derive(Debug)]
@@ -102,13 +99,14 @@ impl Session {
 
     /// The turns of the partitions that a fetch has to read, in order; and, if it may leave others out, where it sees them change.
     pub(super) fn choose(&mut self, watching: Option<Watching>) -> (Vec<u64>, Option<Arc<Changes>>) {
-        let Some(Watching { delayed, max_wait }) = watching.filter(|_| self.uses_topic_ids) else {
+        let Some(Watching { delayed, max_wait, sweep_interval }) = watching.filter(|_| self.uses_topic_ids)
+        else {
             self.sweep = None;
             return (self.queue.keys().copied().collect(), None);
         };
         let now = Instant::now();
         self.sweep.take_if(|it| {
-            now >= it.began_at + SWEEP_INTERVAL || max_wait > it.max_wait || it.changes.is_over()
+            now >= it.began_at + sweep_interval || max_wait > it.max_wait || it.changes.is_over()
         });
         self.take_changed();
         let sweep = self.sweep.get_or_insert_with(|| {
@@ -118,7 +116,7 @@ impl Session {
                 }
                 PartitionKey { topic: TopicKey::Name(_), .. } => None,
             });
-            let changes = Arc::new(delayed.watch(ids, now + SWEEP_INTERVAL + max_wait));
+            let changes = Arc::new(delayed.watch(ids, now + sweep_interval + max_wait));
             Sweep { began_at: now, max_wait, changes, due: self.queue.keys().copied().collect() }
         });
         (sweep.due.iter().copied().collect(), Some(sweep.changes.clone()))

@@ -19,6 +19,8 @@ pub(crate) struct PartitionListeners {
     delayed_fetches: DelayedFetches,
     coordinators: Arc<Coordinators>,
     isr_proposals: IsrProposals,
+    /// Followers of all topics may have consumers: `replica.selector.class` is set.
+    has_selector: bool,
     blocking: Blocking,
 }
 
@@ -27,17 +29,19 @@ impl PartitionListeners {
         delayed_produces: DelayedProduces,
         delayed_fetches: DelayedFetches,
         coordinators: Arc<Coordinators>,
+        has_selector: bool,
         blocking: Blocking,
     ) -> Self {
         let isr_proposals = IsrProposals::default();
-        Self { delayed_produces, delayed_fetches, coordinators, isr_proposals, blocking }
+        Self { delayed_produces, delayed_fetches, coordinators, isr_proposals, has_selector, blocking }
     }
 
     /// A leader has appended.
     pub(crate) fn after_append(&self, partition: &Partition, appended: &Appended) {
         if appended.moved_high_watermark {
             self.high_watermark_moved(partition);
-        } else if appended.has_followers {
+        }
+        if appended.has_followers {
             self.delayed_fetches.touch(&partition.id());
         }
     }
@@ -68,9 +72,13 @@ impl PartitionListeners {
         }
     }
 
-    /// The high watermark has moved.
+    /// The high watermark has moved. A follower without consumers learns that with its next records.
     pub(crate) fn high_watermark_moved(&self, partition: &Partition) {
-        self.check_delayed(&partition.id());
+        self.delayed_produces.touch(&partition.id());
+        match self.has_selector || partition.is_diskless() {
+            true => self.delayed_fetches.touch(&partition.id()),
+            false => self.delayed_fetches.touch_quietly(&partition.id()),
+        }
         self.coordinators.high_watermark_moved(partition);
     }
 

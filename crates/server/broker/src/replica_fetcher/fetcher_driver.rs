@@ -1,13 +1,14 @@
 //! One fetcher: requests records from a leader, and writes them.
 
 use std::future::Future;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
 
 use ::replication::follower::Next;
 use io::TaskSet;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, Sleep, sleep};
 
 use super::ReplicaFetcherManager;
 use super::copies::{Copies, Work};
@@ -28,6 +29,8 @@ pub(super) async fn run(
     let mut leader = Leader::new(manager.clone(), id.leader, config);
     let (tiered_storage, mut searches) = (manager.tiered_storage.clone(), TaskSet::new());
     let mut copies = Copies::new(manager, backoff);
+    // Putting a timer off costs less than a new one, which may have to wake another thread.
+    let mut timer = pin!(sleep(Duration::ZERO));
     loop {
         let mut news = inbox.take();
         let tier_starts = std::mem::take(&mut news.tier_starts);
@@ -51,7 +54,12 @@ pub(super) async fn run(
                 if copies.is_empty() {
                     leader.disconnect();
                 }
-                match unless(&mut stop, wait(&inbox, until.map(|until| copies.instant(until)))).await {
+                match unless(
+                    &mut stop,
+                    wait(&inbox, timer.as_mut(), until.map(|until| copies.instant(until))),
+                )
+                .await
+                {
                     Some(()) => continue,
                     None => return,
                 }
@@ -82,10 +90,13 @@ pub(super) async fn run(
 }
 
 /// Returns when partitions come, go or have been synced, or at that time.
-async fn wait(inbox: &Inbox, until: Option<Instant>) {
+async fn wait(inbox: &Inbox, mut timer: Pin<&mut Sleep>, until: Option<Instant>) {
     let time = async {
         match until {
-            Some(until) => sleep_until(until).await,
+            Some(until) => {
+                timer.as_mut().reset(until);
+                timer.await;
+            }
             None => std::future::pending().await,
         }
     };

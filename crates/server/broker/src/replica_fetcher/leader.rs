@@ -122,6 +122,9 @@ impl Leader {
     async fn address(&self) -> Result<String, CallError> {
         let (peers, metadata) = (&self.manager.peers, &self.manager.metadata);
         let address = || peers.address(&metadata.image(), self.id);
+        if let Some(address) = address() {
+            return Ok(address);
+        }
         let _ = timeout(ADDRESS_TIMEOUT, metadata.until(|| address().is_some())).await;
         address().ok_or_else(|| CallError::Unreachable {
             address: format!("broker {}", self.id),

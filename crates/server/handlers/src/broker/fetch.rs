@@ -32,7 +32,7 @@ use std::time::Duration;
 
 use broker::diskless::{Diskless, ReaderMeter};
 use broker::fetch::{FetchEntry, FetchService};
-use broker::fetch_sessions::{FetchContext, Watching};
+use broker::fetch_sessions::FetchContext;
 use broker::partition::ReadFrom;
 use broker::{ClientQuotas, Partitions};
 use net::{Answer, Request};
@@ -74,8 +74,7 @@ pub(crate) fn handle(
         bounds.from = ReadFrom::AnyReplica;
     }
     let may_follow = replica.map(|_| authorizer.allows(request, Operation::ClusterAction, Resource::Cluster));
-    let watching = (may_follow == Some(true))
-        .then(|| Watching { delayed: fetch.delayed().clone(), max_wait: bounds.max_wait });
+    let watching = (may_follow == Some(true)).then(|| fetch.watching(bounds.max_wait));
     let context = session::begin(partitions.metadata(), fetch, body, version, replica.is_some(), watching);
     let quota = ConsumerQuota::of(quotas, request).filter(|_| replica.is_none());
     if let Some(bytes_max) = quota.as_ref().and_then(ConsumerQuota::bytes_max) {

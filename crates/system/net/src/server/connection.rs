@@ -163,7 +163,9 @@ impl<T: Transport> Connection<T> {
             if let Poll::Ready(ended) = self.poll_ending(context) {
                 return Poll::Ready(Err(ended));
             }
-            self.poll_answers(context)?;
+            if !self.may_append_first() {
+                self.poll_answers(context)?;
+            }
             ready!(self.poll_pause(context));
             if self.answers.is_empty()
                 && let Some(frame) = self.held.take()
@@ -200,6 +202,14 @@ impl<T: Transport> Connection<T> {
             self.transport.expect(0)?;
             return Poll::Pending;
         }
+    }
+
+    /// Whether the next request is a Produce that starts at once. Then one write has its answer and the earlier ones: a write costs more
+    /// than the append of a small batch. The answers do not wait if the handler does.
+    fn may_append_first(&self) -> bool {
+        self.frames.whole().is_some_and(|frame| frame.starts_with(&protocol::api::PRODUCE.to_be_bytes()))
+            && self.may_start()
+            && self.context.paused_until().is_none()
     }
 
     /// Ready unless the client exceeds a quota.

@@ -1,6 +1,7 @@
 //! Writing batches to the end of a segment, and decides when it is full.
 
 use std::io::IoSlice;
+use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use smallvec::SmallVec;
@@ -96,8 +97,10 @@ impl Segment {
         // Both at once: a sync up to the old size closes the file.
         let mut progress = self.progress();
         progress.unsynced = Some(file);
-        self.set_size(start + chunks.iter().map(|chunk| chunk.len() as u64).sum::<u64>());
+        self.size
+            .store(start + chunks.iter().map(|chunk| chunk.len() as u64).sum::<u64>(), Ordering::Release);
         drop(progress);
+        self.newest.lock().add(headers, start);
         self.note_pointers(headers.first()).map_err(|_| LogError::Failed { path: self.path() })
     }
 

@@ -3,6 +3,7 @@
 mod append;
 mod checksum;
 pub(crate) mod header;
+mod newest;
 pub(crate) mod pointers;
 mod read;
 mod recover;
@@ -21,6 +22,7 @@ use crate::files::{DELETED, FileKind, LogDirectory};
 use crate::index::{OffsetIndex, TimeIndex, TimestampOffset, TransactionIndex};
 use crate::segment_file::SegmentFile;
 use crate::{IoMode, LogError};
+use newest::NewestBatches;
 
 pub(crate) use append::{Incoming, RollRules};
 pub(crate) use checksum::are_intact;
@@ -46,6 +48,8 @@ pub(crate) struct Segment {
     pub(crate) time_index: TimeIndex,
     pub(crate) transaction_index: TransactionIndex,
     pointers: ArcSwapOption<pointers::Pointers>,
+    /// Never held while the disk works.
+    newest: Mutex<NewestBatches>,
     progress: Mutex<Progress>,
 }
 
@@ -170,6 +174,7 @@ impl Segment {
             time_index: TimeIndex::new(directory.clone(), base_offset),
             transaction_index: TransactionIndex::new(directory.clone(), base_offset, has_transaction_index),
             pointers: ArcSwapOption::empty(),
+            newest: Mutex::default(),
             progress: Mutex::new(Progress {
                 unsynced: None,
                 max_timestamp: None,
@@ -192,7 +197,9 @@ impl Segment {
         self.truncations.load(Ordering::Relaxed)
     }
 
+    /// For all changes but an append.
     fn set_size(&self, size: u64) {
+        *self.newest.lock() = NewestBatches::default();
         self.size.store(size, Ordering::Release);
     }
 
@@ -254,6 +261,7 @@ impl Segment {
 
     /// Completes the indexes of a segment that accepts no more batches.
     pub(crate) fn become_inactive(&self) -> Result<(), LogError> {
+        *self.newest.lock() = NewestBatches::default();
         self.time_index.maybe_append(self.max_timestamp()?)?;
         // In this order for the same reason as in `write_entries`.
         self.time_index.release()?;

@@ -24,6 +24,9 @@ impl From<Located> for BatchPosition {
 impl Segment {
     /// The first batch that ends at or after `offset`; `None` if the segment ends before.
     pub(crate) fn find(&self, offset: Offset, io_mode: IoMode) -> Result<Option<BatchPosition>, LogError> {
+        if let Some(batch) = self.newest.lock().find(offset) {
+            return Ok(Some(batch));
+        }
         let entry = self.offset_index.lookup(offset, io_mode)?;
         let mut scan = self.scan(entry.position, LOOKUP_BYTES).with(io_mode);
         if entry.position > 0 {

@@ -199,3 +199,20 @@ async fn no_more_requests_start_than_may_be_pipelined() {
     gates.open("a");
     journal.has("end c").await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_answer_to_a_produce_waits_neither_for_a_slow_one_nor_for_half_of_one() {
+    let (journal, gates) = (Journal::default(), Gates::default());
+    let (mut peer, _) = over_pipe(&Server::new(ServerSettings::default()), scripted(&journal, &gates));
+    let produce = |(id, text): (i32, &str)| request_of(protocol::api::PRODUCE, id, text.as_bytes());
+    let requests = [(0, "now a"), (1, "slow b"), (2, "now c"), (3, "now d")].map(produce).concat();
+    let (first, last) = requests.split_at(requests.len() - 1);
+    peer.write_all(first).await.unwrap();
+    assert_eq!(soon("the first answer", response(&mut peer)).await.0, 0);
+    gates.open("b");
+    for id in [1, 2] {
+        assert_eq!(soon("an answer", response(&mut peer)).await.0, id);
+    }
+    peer.write_all(last).await.unwrap();
+    assert_eq!(soon("the last answer", response(&mut peer)).await.0, 3);
+}
