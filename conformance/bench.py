@@ -16,8 +16,9 @@ tls         the same as `cpu` through TLS; and for a new connection with a whole
             in rounds of 2,000
 produce, produce-lz4, produce-tls, consume, consume-lz4, consume-tls
             one figure of these three alone
-librdkafka  CPU-seconds for a gigabyte that rdkafka_performance produces through TLS: records of 1 KB, acks=1, defaults otherwise;
-            and those of a bare loop that only receives, decrypts and appends
+librdkafka  CPU-seconds for a gigabyte that rdkafka_performance produces (records of 1 KB, acks=1, defaults otherwise), also with
+            one record in each request, and through TLS in both directions; and those of a bare loop that only receives,
+            decrypts and appends
 cold        CPU-seconds and rate for N megabytes that kcat consumes after they were evicted from the page cache, with one
             partition and with eight
 crowded     the 99th percentile of a producer's latency, alone and while 200 connections send single records to another partition
@@ -134,6 +135,7 @@ from harness.costs import (
     failovers,
     group_load,
     http_costs,
+    librdkafka_costs,
     many_partitions,
     move_costs,
     queue_costs,
@@ -223,8 +225,8 @@ def tls(kind, megabytes):
 
 
 def librdkafka(kind: type[brokers.Node], megabytes: int) -> Iterator[throughput.Figure]:
-    """What encryption costs with the large requests of librdkafka."""
-    yield from throughput.of_librdkafka(kind, megabytes)
+    """What the requests of librdkafka cost."""
+    yield from librdkafka_costs.measured(kind, megabytes)
     if kind is brokers.Milena:
         yield from tls_floor.measured(megabytes)
 

@@ -6,7 +6,7 @@ import random
 from collections.abc import Iterator
 
 from harness import processes
-from harness.clients import libraries, wire
+from harness.clients import wire
 from harness.costs import client_load, rounds
 from harness.nodes import kafka, listeners
 from harness.nodes.brokers import Node
@@ -49,35 +49,6 @@ def measured(broker: type[Node], kind: str, verbs: tuple[str, ...], megabytes: i
             yield title, rounds.cheapest(f"{node.name}: {title}", consume), "s"
         if verbs == VERBS:
             yield f"memory after producing and consuming{KINDS[kind]}", processes.resident_megabytes(node.pid), "MB"
-
-
-def of_librdkafka(broker: type[Node], megabytes: int) -> Iterator[Figure]:
-    """CPU-seconds for a gigabyte that librdkafka produces through TLS."""
-    records = megabytes * 1_000_000 // RECORD_BYTES
-    with made(broker, "tls") as node:
-        load = Load(node, "tls")
-        command = [rdkafka_performance(node.scratch), "-P", "-b", load.server, *load.options, "-a", "1", "-s", str(RECORD_BYTES)]
-
-        def produce(number: int) -> float:
-            wire.create_topic(node.port, f"round-{number}", 1, {})
-            send = lambda: processes.run([*command, "-c", str(records), "-t", f"round-{number}"], seconds=600)
-            seconds = processes.cpu_spent(node.pid, send)
-            if node.end_offsets(f"round-{number}", 1) != [records]:
-                raise SystemExit(f"{node.name} has not received all records")
-            return seconds * 1000 / megabytes
-
-        title = "CPU time per GB produced with TLS by librdkafka"
-        yield title, rounds.cheapest(f"{node.name}: {title}", produce), "s"
-
-
-def rdkafka_performance(scratch: pathlib.Path) -> str:
-    """Compiles librdkafka's own benchmark. Its source comes with rust-rdkafka, and it is linked to the library that kcat uses."""
-    [client] = [it for it in libraries.CLIENTS if it.name == "rust-rdkafka"]
-    client.build()
-    source = next(client.built.glob("target/debug/build/rdkafka-sys-*/out/examples/rdkafka_performance.c"))
-    program = scratch / source.stem
-    processes.run(["cc", "-O2", "-I", source.parents[1] / "src", "-o", program, source, "-l:librdkafka.so.1"])
-    return str(program)
 
 
 def made(broker: type[Node], kind: str) -> Node:

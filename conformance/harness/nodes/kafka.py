@@ -187,8 +187,8 @@ def shared_tools():
 class Tools:
     """Kafka's commands, run one after the other in one Java process (java/Tools.java)."""
 
-    def __init__(self, version: str = VERSION):
-        self.version = version
+    def __init__(self, version: str = VERSION, jvm: list[str] = TOOL_JVM):
+        self.version, self.jvm = version, jvm
         self.classes = TOOLS if version == NEWEST else TOOLS | EARLIER_TOOLS
         self.process: Any = None
         self.turn = threading.Lock()
@@ -206,7 +206,7 @@ class Tools:
             if self.process is None:
                 pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL}
                 self.process = processes.start(
-                    java("Tools", classes=compiled("Tools", self.version), version=self.version), **pipes
+                    java("Tools", jvm=self.jvm, classes=compiled("Tools", self.version), version=self.version), **pipes
                 )
             self.process.stdin.write(line.encode() + b"\n")
             self.process.stdin.flush()

@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import os
 import statistics
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -18,10 +19,10 @@ from harness.nodes.clusters import Cluster
 from harness.services.apicurio import compiler_seconds
 
 PARTITIONS = (6, 100, 1000)
-PACE_MEGABYTES, PACED_SECONDS = 5, 20
+PACE_MEGABYTES, PACED_SECONDS = 5, 10
 CURVE_PARTITIONS, CURVE_MEGABYTES = 100, (5, 10, 15, 20)
 WARMING_PARTITIONS, WARMING_MEGABYTES, WARMING_TURNS_MAX = 100, 400, 4
-SETTINGS = {"log.segment.delete.delay.ms": 0}
+SETTINGS = {"log.segment.delete.delay.ms": 0, "group.initial.rebalance.delay.ms": 0}
 NUMBERS = itertools.count()
 
 
@@ -29,6 +30,8 @@ class Column(NamedTuple):
     name: str
     cluster: Cluster
     topic_settings: dict[str, object]
+    # It is so slow that one round tells enough.
+    is_measured_once: bool = False
 
 
 def measured(
@@ -40,6 +43,9 @@ def measured(
         rounds.unsteady.append("nothing was counted: that needs perf, and root")
     with contextlib.ExitStack() as running:
         clusters = [started(kind, running) for kind in kinds]
+        with topic_of(clusters[0][0], WARMING_PARTITIONS) as topic:
+            # Without Kafka, nothing has warmed the producer yet.
+            loads.java(topic, loads.records_in(WARMING_MEGABYTES))
         for partitions in sizes:
             of_size = lambda column, number, size=partitions: turn(column, size, megabytes, has_counts and number == 0)
             yield from medians([it for columns in clusters for it in columns], partitions, round_count, of_size)
@@ -53,7 +59,7 @@ def medians(
     """Every other round has the reverse order."""
     found: dict[tuple[str, str, str], list[float]] = {}
     for number in range(round_count):
-        for column in columns[:: -1 if number % 2 else 1]:
+        for column in [it for it in columns if number == 0 or not it.is_measured_once][:: -1 if number % 2 else 1]:
             for title, figure, unit in figures_of(column, number):
                 print(f"{column.name}: {partitions} partitions: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True)
                 found.setdefault((column.name, title, unit), []).append(figure)
@@ -70,7 +76,7 @@ def started(kind: str, running: contextlib.ExitStack) -> list[Column]:
         node.jvm = [*node.jvm, "-XX:-UseDynamicNumberOfCompilerThreads"]
     plain = Column("kafka", running.enter_context(cluster), {})
     warm(plain)
-    return [plain, Column("kafka, flush.messages=1", cluster, {"flush.messages": 1})]
+    return [plain, Column("kafka, flush.messages=1", cluster, {"flush.messages": 1}, is_measured_once=True)]
 
 
 def warm(column: Column) -> None:
@@ -103,7 +109,9 @@ def turn(column: Column, partitions: int, megabytes: float, is_counted: bool) ->
         evenly = lambda: loads.java(topic, paced, PACE_MEGABYTES)
         with_group = lambda: loads.end_to_end_p99_ms(topic, paced, PACE_MEGABYTES)
         yield from costed(column, f"{pace} with a group", "p99 end to end", "ms", paced, with_group)
+        before = loads.producer_seconds()
         yield from costed(column, "highest rate", "rate", "MB/s", records, lambda: highest().megabytes_per_second)
+        yield "highest rate: the producer's CPU time per GB", (loads.producer_seconds() - before) * 1000 / megabytes, "s"
         yield from costed(column, pace, "p99", "ms", paced, lambda: evenly().p99_ms)
         yield from costed(column, "highest rate of kcat", "rate", "MB/s", records, lambda: loads.librdkafka(topic, records))
         yield "memory of a node", max(processes.resident_megabytes(node.pid) for node in topic.cluster.nodes), "MB"
@@ -121,6 +129,8 @@ def curve(column: Column) -> Iterator[Figure]:
 def costed(column: Column, load: str, title: str, unit: str, records: int, work: Callable[[], float]) -> Iterator[Figure]:
     """The result of `work`, and the CPU time of all brokers for a gigabyte, without that of a JVM's compilers."""
     clocks = lambda: (cluster_costs.spent(column.cluster), sum(compiler_seconds(node.pid) for node in column.cluster.nodes))
+    # Else the syncs of this load would wait for the pages of earlier ones.
+    os.sync()
     before = clocks()
     result = work()
     spent, compiling = (end - start for start, end in zip(before, clocks()))

@@ -14,8 +14,10 @@ from harness.nodes import kafka
 from harness.nodes.clusters import Cluster
 
 RECORD_BYTES = 1024
-# The JVM of a producer compiles during the first half of its records, which do not count for latencies.
-WARM_UP_SHARE = 2
+# The first fifth of the records does not count for latencies: they wait for connections, and for a group to form.
+WARM_UP_SHARE = 5
+# All loads run in one JVM. A new one would spend more CPU time on compiling than the brokers on its records.
+PRODUCER = kafka.Tools(jvm=["-Xms512M", "-Xmx512M"])
 
 
 class Topic(NamedTuple):
@@ -49,11 +51,15 @@ def java(topic: Topic, records: int, megabytes_per_second: float | None = None) 
     warm_up = 0 if megabytes_per_second is None else records // WARM_UP_SHARE
     load = ("--num-records", records, "--warmup-records", warm_up, "--record-size", RECORD_BYTES)
     arguments = ("--bootstrap-server", topic.cluster.bootstrap, "--topic", topic.name, *load, "--throughput", rate)
-    command = kafka.java(kafka.TOOLS["kafka-producer-perf-test"], *arguments, jvm=["-Xmx512M"])
     with topic.gaining(records):
-        last = processes.run(command, seconds=1800).decode().strip().splitlines()[-1]
+        last = PRODUCER.ask("kafka-producer-perf-test", *arguments, seconds=1800)["output"].strip().splitlines()[-1]
     found = checks.search(r"records sent, ([\d.]+) records/sec.* (\d+) ms 99th", last)
     return Result(float(found[1]) * RECORD_BYTES / 1e6, float(found[2]))
+
+
+def producer_seconds() -> float:
+    """CPU-seconds of Java's producer so far."""
+    return processes.cpu_seconds(PRODUCER.process.pid) if PRODUCER.process else 0.0
 
 
 def librdkafka(topic: Topic, records: int) -> float:
