@@ -135,7 +135,6 @@ from harness.costs import (
     failovers,
     group_load,
     http_costs,
-    librdkafka_costs,
     many_partitions,
     move_costs,
     queue_costs,
@@ -149,7 +148,7 @@ from harness.costs import (
 )
 from harness.costs.connect import bus_costs, lake_costs, matching_costs, postgres_costs, stage, worker_costs
 from harness.costs.counts import metrics_costs
-from harness.costs.floors import sync_floor, tls_floor
+from harness.costs.floors import librdkafka_costs, sync_floor, tls_floor
 from harness.costs.replicated import comparison
 from harness.costs.stores import diskless_costs, tier_costs
 from harness.nodes import brokers, kafka

@@ -188,10 +188,15 @@ async fn a_fetch_that_waits_for_the_disk_holds_nobody_up() {
     let batch = builder.build().expect("built").expect("not empty");
     let disk = SimulatedDisk::default();
     let node = node_with(&disk, batch.clone()).await;
+    // A log knows where its newest batches are without the disk.
+    let (partition, batches) = (node.broker().partitions().all().pop().expect("the only one"), 20);
+    for _ in 1..batches {
+        partition.append(batch.clone(), 1, None, NOW_MS).expect("appended");
+    }
     let Answer::Now(response) = ask(&node, api::FETCH, 12, &fetch(0)).await else {
         panic!("what is in memory is answered at once")
     };
-    assert_eq!(records(&response), batch.len());
+    assert_eq!(records(&response), batches * batch.len());
 
     for wait_ms in [0, 60_000] {
         let held = disk.hold_reads();
@@ -207,7 +212,7 @@ async fn a_fetch_that_waits_for_the_disk_holds_nobody_up() {
             assert!(matches!(other, Answer::Now(_)));
         }
         watchdog.let_go();
-        assert_eq!(records(&cold.await), batch.len());
+        assert_eq!(records(&cold.await), batches * batch.len());
         assert!(!watchdog.was_needed(), "somebody waited for the disk");
     }
 }

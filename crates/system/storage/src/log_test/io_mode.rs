@@ -44,7 +44,7 @@ fn what_is_in_memory_is_found_and_what_is_not_is_not_waited_for() {
 fn the_newest_batches_are_found_without_the_disk_and_forgotten_by_a_truncation() {
     let disk = SimulatedDisk::default();
     let log = Place::on(Disk::Simulated(disk.clone())).open();
-    (0..50).for_each(|_| drop(append(&log, 3)));
+    (0..50).for_each(|_| _ = append(&log, 3));
     let (position, _) = found(&log, 144).expect("in memory");
     log.truncate_to(Offset(144), NOW_MS).expect("cut");
     append(&log, 5);
