@@ -40,6 +40,17 @@ fn atomic_replacement_leaves_one_name() {
 }
 
 #[test]
+fn a_file_that_was_reached_by_a_link_is_not_only_there() {
+    let root = tempfile::tempdir().expect("a temporary directory can be made");
+    let [plain, soft, hard] = ["plain", "soft", "hard"].map(|name| root.path().join(name));
+    let file = real::open(&plain, OpenMode::CreateNew, true).expect("a new file opens");
+    std::os::unix::fs::symlink(&plain, &soft).expect("linked");
+    assert!(file.is_only_at(&plain) && !file.is_only_at(&soft));
+    std::fs::hard_link(&plain, &hard).expect("linked");
+    assert!(!file.is_only_at(&hard));
+}
+
+#[test]
 fn a_volume_has_room_and_a_missing_name_has_none() {
     on_both(|disk, root| {
         let space = disk.space(root).expect("it exists");

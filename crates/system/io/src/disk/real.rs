@@ -133,13 +133,22 @@ impl RealFile {
     }
 
     /// So that a command which root runs leaves the node a file that it can read. Other users cannot give files away, and need not.
-    pub(super) fn take_owner_of(&self, path: &Path) {
+    /// The owner of the directory must not gain a file elsewhere by a link, so `own_path` has to be this file's only name.
+    pub(super) fn take_owner_of(&self, path: &Path, own_path: &Path) {
         if let Ok(old) = fs::metadata(path)
             && old.uid() != rustix::process::geteuid().as_raw()
+            && self.is_only_at(own_path)
             && std::os::unix::fs::fchown(self.file(), Some(old.uid()), Some(old.gid())).is_ok()
         {
             let _ = self.file().set_permissions(old.permissions());
         }
+    }
+
+    pub(super) fn is_only_at(&self, path: &Path) -> bool {
+        let (Ok(open), Ok(named)) = (self.file().metadata(), fs::symlink_metadata(path)) else {
+            return false;
+        };
+        (open.dev(), open.ino(), 1) == (named.dev(), named.ino(), named.nlink())
     }
 
     pub(super) fn set_modified_ms(&self, at_ms: i64) -> io::Result<()> {

@@ -21,7 +21,7 @@ impl Replacement {
         let temporary = PathBuf::from(temporary);
         let file = disk.open(&temporary, OpenMode::ReadWriteOrCreate)?;
         if let DiskFile::Real(file) = &file {
-            file.take_owner_of(path);
+            file.take_owner_of(path, &temporary);
         }
         file.set_len(0)?;
         file.append(&mut [IoSlice::new(content)], 0)?;
