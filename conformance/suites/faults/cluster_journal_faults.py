@@ -6,6 +6,7 @@ Three nodes, each with a network and a disk of its own. It needs root, and Debia
 import json
 import os
 import pathlib
+import re
 import shutil
 import urllib.request
 from collections.abc import Callable
@@ -31,6 +32,10 @@ DAMAGES: dict[str, Callable[[pathlib.Path], object]] = {
     "without-its-directory": shutil.rmtree,
     "without-its-segments": lambda log: [file.unlink() for file in log.glob("0*")],
     "with-half-a-journal": lambda log: os.truncate(log.parent / "milena-journal-0", 8192),
+    "without-its-directory-and-replayed": lambda log: (
+        shutil.rmtree(log),
+        search(rb"gone.*-replayed-0", processes.finish([brokers.Milena.binary(), "storage", "replay", log.parent]).stdout),
+    ),
 }
 
 
@@ -47,6 +52,7 @@ def run(world):
     with case("brokers with a controller of their own start"), Cluster(("milena",) * 3, ("milena",)) as plain:
         for topic, damage in DAMAGES.items():
             returns_first(plain, topic, damage)
+        shortened(plain)
 
 
 def write(cluster: Cluster, records: Records) -> None:
@@ -101,6 +107,13 @@ def commands(cluster: Apart, node: Member, records: Records) -> None:
         moved = file.rename(node.data / "moved")
         equal([state for state, _ in doctor("journal", "--offline", "--data-dir", node.data)], ["problem"], "findings")
         moved.rename(file)
+    with case("doctor reports a journal whose id was taken out of meta.properties"):
+        meta = node.data / "meta.properties"
+        guarded = meta.read_text()
+        meta.write_text(re.sub(r"(?m)^version=.*", "version=1", guarded))
+        [(state, text)] = doctor("journal", "--offline", "--data-dir", node.data)
+        true(state == "problem" and "version=journal" in text, text)
+        meta.write_text(guarded)
     os.chown(node.data / "meta.properties", NOBODY, NOBODY)
     with case("a recovery replays the journal and says so; a dry run does not"):
         true(b"journal is not read" in processes.finish([*recover, "--dry-run"]).stderr, "the dry run says so")
@@ -161,6 +174,21 @@ def returns_first(cluster: Cluster, topic: str, damage: Callable[[pathlib.Path],
             node.kill()
         os.truncate(segment, synced)
         damage(segment.parent)
+        leader.start()
+        cluster.start_some(others)
+        has_all(cluster, leader, records)
+
+
+def shortened(cluster: Cluster) -> None:
+    leader, *others = cluster.brokers
+    with case("a leader whose segment was shortened after a clean stop does not erase the other replicas"):
+        cluster.create_topic("shortened", [[node.node_id for node in cluster.brokers]], min_insync_replicas=2)
+        records: Records = {"shortened": []}
+        write(cluster, records)
+        for node in (*others, leader):
+            node.stop()
+        [segment] = leader.log_of("shortened", 0).glob("*.log")
+        os.truncate(segment, segment.stat().st_size // 2)
         leader.start()
         cluster.start_some(others)
         has_all(cluster, leader, records)

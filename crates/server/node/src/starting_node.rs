@@ -177,7 +177,7 @@ fn previous_epoch(image: &MetadataImage, id: NodeId, log_dirs: &LogDirs) -> Brok
     let known = log_dirs.clean_shutdown_epoch().or_else(|| log_dirs.synced_epoch());
     let Some(epoch) = known.filter(has_all) else { return BrokerEpoch(-1) };
     let Some(partition) = lost_replica(image, id, log_dirs) else { return epoch };
-    tracing::warn!(%partition, "files of a log are missing: the controller will prefer the other replicas of this broker's partitions");
+    tracing::warn!(%partition, "the end of a log is missing: the controller will prefer the other replicas of this broker's partitions");
     BrokerEpoch(-1)
 }
 
@@ -188,7 +188,7 @@ fn lost_replica(image: &MetadataImage, id: NodeId, log_dirs: &LogDirs) -> Option
         });
         let mut names =
             eligible.map(|(index, _)| TopicPartition { topic: topic.name.clone(), partition: *index });
-        names.find(|name| log_dirs.has_lost_newest_segment(name))
+        names.find(|name| log_dirs.has_lost_its_end(name))
     })
 }
 

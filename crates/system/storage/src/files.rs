@@ -91,6 +91,16 @@ impl LogDirectory {
         self.path.read().clone()
     }
 
+    /// The base offset of the newest segment on the disk; `None` if there is none, or the directory cannot be listed.
+    pub(crate) fn newest_base_offset(&self) -> Option<Offset> {
+        let entries = self.disk.read_directory(&self.path()).ok()?;
+        let files = entries.iter().filter_map(|entry| FileName::parse(&entry.name));
+        files
+            .filter(|file| file.kind == FileKind::Log && file.mark.is_empty())
+            .map(|file| file.base_offset)
+            .max()
+    }
+
     /// Renames the directory.
     pub(crate) fn rename(&self, to: PathBuf) -> std::io::Result<()> {
         let mut path = self.path.write();

@@ -52,7 +52,7 @@ pub use future_log::CopyProgress;
 pub use index::AbortedTransaction;
 pub use intact::{IntactBatches, IntactRead};
 pub use io_mode::IoMode;
-pub use journal::{FILE_NAMES as JOURNAL_FILES, Journal, Replayed};
+pub use journal::{FILE_NAMES as JOURNAL_FILES, Journal, Replayed, unguarded as unguarded_journal};
 pub use log::{FlushedBytes, Log, LogSettings};
 pub use open::{OpenOptions, RecoveryProgress};
 pub use open_files::OpenFiles;

@@ -72,6 +72,14 @@ fn belongs(found: &[FoundDirectory]) -> Vec<Finding> {
 /// A node removes the files of a journal only after it has removed their id from `meta.properties`.
 fn journal(directory: &FoundDirectory) -> Option<Finding> {
     let DirectoryState::Formatted(meta) = &directory.state else { return None };
+    if meta.journal.is_none() && directory.used_by.is_none() {
+        let path = directory.path.clone();
+        let journal = ::storage::unguarded_journal(&io::Disk::Real, &path).ok()??;
+        let text = ::storage::log_dirs::DataDirectoryError::UnguardedJournal { path, journal }.to_string();
+        return Some(
+            Finding::new("journal", State::Problem, "a node does not start on this directory").seen([text]),
+        );
+    }
     let missing = ::storage::JOURNAL_FILES.iter().filter(|name| !directory.path.join(name).exists());
     let missing: Vec<String> = missing.map(|name| format!("{name} is missing")).collect();
     (meta.journal.is_some() && !missing.is_empty()).then(|| {

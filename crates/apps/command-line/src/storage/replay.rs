@@ -33,7 +33,12 @@ pub(super) fn replay_all(paths: &[PathBuf]) -> (Vec<Value>, Result<(), Failure>)
 fn replay_in(path: &Path, faults: &mut Vec<String>) -> Option<Value> {
     let replayed = DataDirectory::lock(Disk::Real, path).and_then(|mut directory| {
         let had_journal = directory.meta().is_some_and(|meta| meta.journal.is_some());
-        Ok((had_journal, directory.replay_journal()?))
+        let replayed = directory.replay_journal()?;
+        // Without the journal, the next start cannot tell any more that a log lacks records.
+        if !replayed.absent.is_empty() {
+            directory.withdraw_synced_epoch()?;
+        }
+        Ok((had_journal, replayed))
     });
     let (had_journal, replayed) = replayed.map_err(|error| faults.push(error.to_string())).ok()?;
     let doubt = |doubt| {
@@ -48,7 +53,7 @@ fn replay_in(path: &Path, faults: &mut Vec<String>) -> Option<Value> {
         faults.push(format!("{error}: the logs are whole, but other programs still refuse the directory"));
         return None;
     }
-    let outcome = match had_journal {
+    let mut outcome = match had_journal {
         true => format!(
             "{} is replayed and removed; segments checked: {}, bytes restored: {}",
             if replayed.doubts.is_empty() { "the journal" } else { "the intact part of the journal" },
@@ -57,6 +62,11 @@ fn replay_in(path: &Path, faults: &mut Vec<String>) -> Option<Value> {
         ),
         false => "it has no journal".to_owned(),
     };
+    if !replayed.absent.is_empty() {
+        let names = Vec::from_iter(replayed.absent.keys().map(String::as_str)).join(", ");
+        outcome +=
+            &format!("; gone, and copied from other replicas unless their topics are deleted: {names}");
+    }
     Some(Value::object([
         ("name", path.display().to_string().into()),
         ("outcome", outcome.into()),

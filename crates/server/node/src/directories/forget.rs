@@ -186,9 +186,7 @@ fn forget_epochs(environment: &Environment, prepared: &mut Directories) -> Resul
             let written = marker.write(BrokerEpoch(-1));
             written.map_err(|source| DataDirectoryError::Io { path: path.clone(), source })?;
         }
-        if let Some(meta) = directory.meta().filter(|meta| meta.synced_epoch.is_some()).cloned() {
-            directory.set_meta(MetaProperties { synced_epoch: None, ..meta })?;
-        }
+        directory.withdraw_synced_epoch()?;
     }
     Ok(())
 }

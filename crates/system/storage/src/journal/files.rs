@@ -135,7 +135,16 @@ pub(super) fn empty(disk: &Disk, directory: &Path, last: Lap) -> Result<(), LogE
     for lap in [1, 2].map(|ahead| Lap { number: last.number + ahead, ..last }) {
         let path = path(directory, lap.number);
         let emptied = disk.open(&path, OpenMode::Direct).and_then(|file| {
-            begin_lap(&file, lap)?;
+            match begin_lap(&file, lap) {
+                // A file system that copies on write needs room even for that. A crash in between leaves a doubt, not a wrong entry.
+                Err(error) if error.kind() == io::ErrorKind::StorageFull => {
+                    file.set_len(0)?;
+                    file.sync()?;
+                    grow(&file, 0..EMPTY_BYTES)?;
+                    begin_lap(&file, lap)?;
+                }
+                begun => begun?,
+            }
             file.set_len(EMPTY_BYTES)?;
             file.sync()
         });

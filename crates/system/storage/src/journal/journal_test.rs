@@ -521,12 +521,43 @@ fn a_missing_segment_is_a_loss_if_the_log_had_records_and_has_no_later_one() {
     let directory = DataDirectory::lock(disk.clone(), Path::new("/a")).expect("free");
     let dirs =
         LogDirs::begin(disk, Entropy::from_seed(1), LogSettings::default(), vec![directory]).expect("begun");
-    let are_lost = [0, 1, 2, 3, 4].map(|index| dirs.has_lost_newest_segment(&partition(index)));
+    let are_lost = [0, 1, 2, 3, 4].map(|index| dirs.has_lost_its_end(&partition(index)));
     assert_eq!(
         are_lost,
         [true, false, true, false, false],
         "journaled, retained, checkpointed, whole, and empty"
     );
+}
+
+#[test]
+fn a_segment_that_ends_before_a_checkpoint_is_a_loss_in_any_directory() {
+    const PATHS: [&str; 2] = ["/a", "/b"];
+    let node = Node::with(&PATHS, TopicConfig::default(), 4);
+    for index in 0..4 {
+        (1..4).for_each(|mark| node.append(index, mark));
+        node.log(index).flush().expect("flushed");
+    }
+    let Node { simulated, dirs, .. } = node;
+    let disk = Disk::Simulated(simulated.clone());
+    drop(dirs);
+    for index in 0..4 {
+        let log =
+            PATHS.map(|path| format!("{path}/t-{index}")).into_iter().find(|it| disk.exists(Path::new(it)));
+        let file = |suffix| format!("{}/{:020}.{suffix}", log.as_ref().expect("it is somewhere"), 0);
+        match index {
+            0 | 1 => change_file(&disk, &file("log"), |bytes| bytes.truncate(bytes.len() - 1)),
+            2 => change_file(&disk, &file("index"), |bytes| *bytes = vec![0, 0, 0, 1, 0, 0, 0, 7]),
+            _ => {}
+        }
+    }
+    let checkpoint = b"0\n4\nt 0 4\nt 1 4\nt 2 4\nt 3 4\n";
+    disk.write_atomically(Path::new("/b/recovery-point-offset-checkpoint"), checkpoint).expect("written");
+    simulated.release_locks();
+    let directories = PATHS.map(|path| DataDirectory::lock(disk.clone(), Path::new(path)).expect("free"));
+    let dirs = LogDirs::begin(disk, Entropy::from_seed(1), LogSettings::default(), directories.into());
+    let dirs = dirs.expect("begun");
+    let are_lost = [0, 1, 2, 3].map(|index| dirs.has_lost_its_end(&partition(index)));
+    assert_eq!(are_lost, [true, true, false, false], "cut, cut, with a wrong index, and whole");
 }
 
 #[test]

@@ -32,8 +32,8 @@ use member::{Entered, Tail};
 
 pub use files::FILE_NAMES;
 pub(crate) use member::Member;
-pub use replay::Replayed;
-pub(crate) use replay::{give_up, remedy, replay, unguarded};
+pub use replay::{Replayed, unguarded};
+pub(crate) use replay::{give_up, remedy, replay};
 
 /// A log with more new bytes is flushed: writing them twice would cost more than a sync of their own.
 const TAIL_BYTES_MAX: u64 = 128 << 10;

@@ -28,8 +28,9 @@ pub struct Replayed {
     pub doubts: Vec<String>,
     /// Logs that must not be opened, by the names of their directories, with the errors. The journal keeps their entries.
     pub refused: SortedMap<String, String>,
-    /// Logs with entries for a segment that does not exist, by the names of their directories, with the last such base offset.
-    pub(crate) absent: SortedMap<String, Offset>,
+    /// Logs with entries for a segment that is gone with all later ones, by the names of their directories, with its base offset. Unless
+    /// their topics are deleted, they have lost records.
+    pub absent: SortedMap<String, Offset>,
     /// The logs are whole, but other programs are still kept out: `meta.properties` could not be written.
     pub guard_error: Option<LogError>,
 }
@@ -71,7 +72,9 @@ pub(crate) fn replay(disk: &Disk, directory: &Path, journal: Option<Uuid>) -> Re
                 match disk.open(&path, OpenMode::ReadWrite) {
                     // Usually retention has deleted it, or its log is deleted.
                     Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                        replayed.absent.insert(name.clone(), *base_offset);
+                        if log.newest_base_offset() < Some(*base_offset) {
+                            replayed.absent.insert(name.clone(), *base_offset);
+                        }
                         Ok(())
                     }
                     segment => restore(&segment.map_err(LogError::io(&path))?, &path, copies, &mut replayed),
@@ -102,12 +105,13 @@ pub(crate) fn replay(disk: &Disk, directory: &Path, journal: Option<Uuid>) -> Re
 }
 
 /// For a directory without a guard: the id of a journal that has entries nevertheless, which only a person brings about. Another program may
-/// have written the logs since, or they may lack acknowledged records. So the directory loses its synced epoch.
-pub(crate) fn unguarded(disk: &Disk, directory: &Path) -> Result<Option<Uuid>, LogError> {
+/// have written the logs since, or they may lack acknowledged records. No file is changed.
+///
+/// # Errors
+/// If a file of the journal cannot be read.
+pub fn unguarded(disk: &Disk, directory: &Path) -> Result<Option<Uuid>, LogError> {
     let content = read(disk, directory, None)?;
-    let Some(lap) = content.last_lap.filter(|_| !content.copies.is_empty()) else { return Ok(None) };
-    files::change_meta(disk, directory, |meta| meta.synced_epoch = None)?;
-    Ok(Some(lap.journal))
+    Ok(content.last_lap.filter(|_| !content.copies.is_empty()).map(|lap| lap.journal))
 }
 
 /// What an operator does about an error of a replay.

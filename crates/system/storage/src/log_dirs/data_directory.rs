@@ -180,6 +180,15 @@ impl DataDirectory {
         Ok(())
     }
 
+    /// Makes the next start tell the controller that the directory may lack acknowledged records.
+    ///
+    /// # Errors
+    /// If the file system fails.
+    pub fn withdraw_synced_epoch(&mut self) -> Result<(), DataDirectoryError> {
+        let promising = self.meta.clone().filter(|meta| meta.synced_epoch.is_some());
+        promising.map_or(Ok(()), |meta| self.set_meta(MetaProperties { synced_epoch: None, ..meta }))
+    }
+
     /// Writes what the journal has into the logs, and removes it. No log of the directory may be open.
     ///
     /// # Errors
@@ -189,7 +198,7 @@ impl DataDirectory {
         if journal.is_none()
             && let Some(journal) = journal::unguarded(&self.disk, &self.path)?
         {
-            self.meta = MetaProperties::read(&self.disk, &self.path)?;
+            self.withdraw_synced_epoch()?;
             return Err(DataDirectoryError::UnguardedJournal { path: self.path.clone(), journal });
         }
         let replayed = journal::replay(&self.disk, &self.path, journal)?;

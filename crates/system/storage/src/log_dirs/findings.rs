@@ -1,10 +1,16 @@
 //! Losses of logs: those that show before a log is opened, and those that were found then, kept for later requests.
 
+use std::path::Path;
+
+use ::io::disk::OpenMode;
 use types::{Offset, TopicPartition};
 
 use super::{DirectoryName, LogDirs};
 use crate::checkpoint::OffsetCheckpointKind;
-use crate::files::{DELETED, FileKind, FileName};
+use crate::files::{FileKind, LogDirectory};
+use crate::index::OffsetIndex;
+use crate::segment::scan::{HeaderScan, LOOKUP_BYTES, ScannedFile};
+use crate::{LogError, OpenFiles};
 
 /// A loss of a partition that no later start can detect.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,21 +22,20 @@ pub struct LogFinding {
 }
 
 impl LogDirs {
-    /// Whether a checkpoint or the journal knows records of a partition whose segment is gone, with all later ones. Retention never does
-    /// that. Ask before [`LogDirs::find`], which forgets such checkpoints. Lists the log's directory.
-    pub fn has_lost_newest_segment(&self, partition: &TopicPartition) -> bool {
+    /// Whether a log ends before an offset that a checkpoint or the journal knows. Retention never causes that. Ask before
+    /// [`LogDirs::find`], which forgets such checkpoints. Lists the log's directory, and reads the end of its newest segment.
+    pub fn has_lost_its_end(&self, partition: &TopicPartition) -> bool {
         let name = DirectoryName::current(partition.clone()).to_string();
         let kinds = [OffsetCheckpointKind::RecoveryPoint, OffsetCheckpointKind::Replication];
-        let had_records = (self.lock().unopened.iter())
-            .any(|offsets| kinds.iter().any(|kind| offsets.of(*kind).get(partition) > Some(&Offset(0))));
-        let Some(base_offset) = self.absent_segments.get(&name).copied().or(had_records.then_some(Offset(0)))
-        else {
+        let checkpointed = (self.lock().unopened.iter())
+            .flat_map(|offsets| kinds.map(|kind| offsets.of(kind).get(partition).copied()))
+            .max();
+        let journaled = self.absent_segments.get(&name).map(|base_offset| base_offset.plus(1));
+        let Some(end) = checkpointed.flatten().max(journaled).filter(|end| *end > Offset(0)) else {
             return false;
         };
-        let listed =
-            self.directories.iter().filter_map(|it| self.disk.read_directory(&it.path().join(&name)).ok());
-        !(listed.flatten().filter_map(|entry| FileName::parse(&entry.name)))
-            .any(|file| file.kind == FileKind::Log && file.mark != DELETED && file.base_offset >= base_offset)
+        let log = |path: &Path| LogDirectory::new(self.disk.clone(), path.join(&name), OpenFiles::default());
+        !self.directories.iter().any(|directory| reaches(&log(directory.path()), end))
     }
 
     /// Logs and stores a loss of a partition.
@@ -43,4 +48,26 @@ impl LogDirs {
     pub fn findings(&self) -> Vec<LogFinding> {
         self.lock().findings.clone()
     }
+}
+
+/// Whether the newest segment begins at `end` or later, or has the offset before it. No file is changed.
+fn reaches(log: &LogDirectory, end: Offset) -> bool {
+    let Some(base_offset) = log.newest_base_offset() else { return false };
+    let path = log.file(base_offset, FileKind::Log, "");
+    let is_found_from = |position| -> Result<bool, LogError> {
+        let file = log.disk.open(&path, OpenMode::Read).map_err(LogError::io(&path))?;
+        let size = file.len().map_err(LogError::io(&path))?;
+        let mut scan = HeaderScan::new(ScannedFile::Other(&file, &path), position, size, LOOKUP_BYTES);
+        while let Some(batch) = scan.next()? {
+            if batch.header.next_offset() >= end {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    };
+    // After a crash, the index may be wrong.
+    let indexed = || OffsetIndex::new(log.clone(), base_offset).lookup_below(end);
+    base_offset >= end
+        || indexed().and_then(|entry| is_found_from(entry.position)).unwrap_or(false)
+        || is_found_from(0).unwrap_or(false)
 }
