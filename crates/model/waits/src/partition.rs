@@ -295,7 +295,9 @@ impl From<&PartitionWait> for Explanation {
                     nodes.iter().map(|node| format!("node {node} {how}")).collect::<Vec<_>>()
                 };
                 let freed_by = match missing.as_slice() {
-                    [] => "the replicas, which copy the missing records".to_owned(),
+                    [] => "the replicas, which copy the missing records; if one stays behind, `milena doctor` and its node's log \
+                           say whether it could open its log"
+                        .to_owned(),
                     missing => format!(
                         "the start of node {}; if its disks are permanently lost, replace it: `milena start --join \
                          HOST:PORT --replace {}`",

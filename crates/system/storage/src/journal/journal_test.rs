@@ -545,8 +545,8 @@ fn a_segment_that_ends_before_a_checkpoint_is_a_loss_in_any_directory() {
             PATHS.map(|path| format!("{path}/t-{index}")).into_iter().find(|it| disk.exists(Path::new(it)));
         let file = |suffix| format!("{}/{:020}.{suffix}", log.as_ref().expect("it is somewhere"), 0);
         match index {
-            0 | 1 => change_file(&disk, &file("log"), |bytes| bytes.truncate(bytes.len() - 1)),
-            2 => change_file(&disk, &file("index"), |bytes| *bytes = vec![0, 0, 0, 1, 0, 0, 0, 7]),
+            0 | 1 => change_file(&simulated, &file("log"), |bytes| bytes.truncate(bytes.len() - 1)),
+            2 => change_file(&simulated, &file("index"), |bytes| *bytes = vec![0, 0, 0, 1, 0, 0, 0, 7]),
             _ => {}
         }
     }

@@ -118,7 +118,7 @@ impl Log {
         directory: LogDirectory,
         files: &Files,
         mut epochs: LeaderEpochs,
-        options: OpenOptions,
+        mut options: OpenOptions,
         on_progress: &mut dyn FnMut(RecoveryProgress),
     ) -> Result<Self, LogError> {
         let written_epochs = epochs.clone();
@@ -140,6 +140,7 @@ impl Log {
         files.failed_syncs.iter().try_for_each(|it| it.write_again(&directory, &segments, &options))?;
         let is_compacted = options.config.cleanup_policy.compact;
         let missing_segments = missing::missing_segments(files, &segments, is_compacted)?;
+        let clean_end = segments::clean_end(&segments, &mut options)?;
         let mut is_recovered = None;
         let mut unflushed_bytes = 0;
         if !options.had_clean_shutdown {
@@ -152,11 +153,7 @@ impl Log {
             unflushed_bytes = checked.bytes_checked;
         }
         let checkpointed_start = options.log_start.unwrap_or_default();
-        let mut end = match (is_recovered, segments.last()) {
-            (Some(end), _) => end,
-            (None, Some(last)) => last.read_next_offset()?,
-            (None, None) => checkpointed_start,
-        };
+        let mut end = is_recovered.or(clean_end).unwrap_or(checkpointed_start);
         if end < checkpointed_start {
             tracing::warn!(path = %directory.path().display(), log_end = %end, log_start = %checkpointed_start,
                 "the log ends before it starts; its segments are missing or were replaced");

@@ -84,6 +84,22 @@ pub(super) fn open(
     Ok(segments)
 }
 
+/// The end of a log that was closed cleanly. If somebody has cut its last segment since, `options` ask for a recovery instead: new
+/// batches would follow the part of an old one, where no reader finds them.
+pub(super) fn clean_end(
+    segments: &[Arc<Segment>],
+    options: &mut OpenOptions,
+) -> Result<Option<Offset>, LogError> {
+    let Some(last) = segments.last().filter(|_| options.had_clean_shutdown) else { return Ok(None) };
+    if let (end, true) = last.read_end()? {
+        return Ok(Some(end));
+    }
+    tracing::warn!(path = %last.path().display(), "a segment was cut after a clean stop, and is recovered");
+    options.had_clean_shutdown = false;
+    let rebuilt = last.rebuild_indexes(u64::from(options.config.index_interval_bytes.unsigned_abs()));
+    rebuilt.inspect_err(|_| last.remove_indexes()).map(|_| None)
+}
+
 /// Removes empty segments that begin below the end of the one before. Their roll failed, and the log continued in the
 /// previous segment, whose records they would hide.
 fn remove_stillborn(directory: &LogDirectory, segments: &mut Vec<Arc<Segment>>) -> Result<(), LogError> {

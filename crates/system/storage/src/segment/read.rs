@@ -60,13 +60,18 @@ impl Segment {
 
     /// The offset after the last batch, found from the last index entry on.
     pub(crate) fn read_next_offset(&self) -> Result<Offset, LogError> {
+        Ok(self.read_end()?.0)
+    }
+
+    /// The same, and whether the file ends with that batch, and the index before it.
+    pub(crate) fn read_end(&self) -> Result<(Offset, bool), LogError> {
         let last = self.offset_index.last()?.position;
         let mut scan = self.scan(if last < self.size() { last } else { 0 }, LOOKUP_BYTES);
-        let mut next = self.base_offset;
+        let (mut next, mut end) = (self.base_offset, 0);
         while let Some(located) = scan.next()? {
-            next = located.header.next_offset();
+            (next, end) = (located.header.next_offset(), located.position + located.header.size);
         }
-        Ok(next)
+        Ok((next, end == self.size() && last < end.max(1)))
     }
 
     /// Removes the batch with `offset` and all later ones. Returns the number of removed bytes.

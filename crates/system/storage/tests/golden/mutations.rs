@@ -168,3 +168,18 @@ proptest! {
 fn last_offset(batch: &bytes::Bytes) -> Offset {
     record::AnyHeader::parse(batch).expect("undamaged").last_offset()
 }
+
+#[test]
+fn a_segment_that_was_cut_after_a_clean_stop_ends_with_a_whole_batch() {
+    let scenario = &scenarios()[0];
+    let disk = damaged(scenario, &[], |_| false);
+    open(&disk, scenario, false).expect("opens").close().expect("closed");
+    let entries = disk.read_directory(DIRECTORY.as_ref()).expect("listed");
+    let last = entries.iter().map(|it| &it.name).filter(|name| name.ends_with(".log")).max().expect("one");
+    let path = PathBuf::from(DIRECTORY).join(last);
+    let whole = disk.read(&path).expect("read");
+    disk.write_atomically(&path, &whole[..whole.len() - 1]).expect("cut");
+    let log = open(&disk, scenario, true).expect("opens");
+    assert!(log.log_end_offset() < scenario.ends.2);
+    assert!(record::Batches::new(disk.read(&path).expect("read").into()).all(|batch| batch.is_ok()));
+}
