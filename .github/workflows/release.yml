@@ -41,6 +41,7 @@ jobs:
             dist/*.deb
             dist/*.tar
             dist/*.tar.gz
+            dist/*.cdx.json
             dist/SHA256SUMS
           if-no-files-found: error
 
@@ -62,6 +63,18 @@ jobs:
           path: unpacked
       - run: tar --extract --strip-components=1 --directory=unpacked --file unpacked/milena-*.tar.gz
       - run: sudo --preserve-env env "PATH=$PATH" python3 conformance/run.py --selection
+
+  # No release has a program for macOS yet, so a failure here is shown, and holds up nothing.
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install 1.100.0 --profile minimal && rustup default 1.100.0
+      - run: cargo build --release --locked --package milena --package milena-connect
+      - run: cargo test --workspace --locked --no-fail-fast
 
   publish:
     needs: test
@@ -92,4 +105,4 @@ jobs:
           pages=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --title "Milena ${GITHUB_REF_NAME#v}" \
             --notes "[Changes]($pages/CHANGELOG.md) · [Installation]($pages/docs/install.md)" \
-            SHA256SUMS ./*/*.tar.gz ./*/*.deb
+            SHA256SUMS ./*/*.tar.gz ./*/*.deb ./*/*.cdx.json

@@ -104,7 +104,7 @@ fn offers_apache(expression: &str) -> bool {
 }
 
 /// Other people's packages in the program, without those that only its build needs.
-fn linked(program: Program) -> anyhow::Result<Vec<Value>> {
+pub(crate) fn linked(program: Program) -> anyhow::Result<Vec<Value>> {
     const PLATFORM: &str = "x86_64-unknown-linux-gnu";
     // The graph of `cargo metadata` has the features of both programs at once.
     let tree = [

@@ -91,7 +91,11 @@ impl Error {
 
 impl From<Fault> for Error {
     fn from(fault: Fault) -> Self {
-        Self::Unavailable(if fault.is_temporary() { fault.cause } else { fault.to_string() })
+        Self::Unavailable(if fault.is_temporary() {
+            fault.cause
+        } else {
+            fault.to_string().replace('\n', "; ")
+        })
     }
 }
 

@@ -19,6 +19,11 @@ pub fn router_name(bus: &str) -> String {
     format!("{ROUTER_PREFIX}{bus}")
 }
 
+/// Whether a connector with this name is the router of a bus.
+pub fn is_router_name(connector: &str) -> bool {
+    connector.starts_with(ROUTER_PREFIX)
+}
+
 /// The group with the positions of a router, and its transactional id.
 pub(crate) fn group(bus: &str) -> String {
     format!("connect-{}", router_name(bus))

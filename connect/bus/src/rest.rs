@@ -19,6 +19,8 @@ pub type Answer = Outcome<(u16, Value)>;
 /// What serves a path.
 #[derive(Clone, Copy)]
 pub struct Route {
+    /// The path, with its variables.
+    pub pattern: &'static str,
     /// Whether the handler checks a signature, so that the request needs no login.
     pub is_signed: bool,
     /// Whether the handler only appends events.
@@ -41,7 +43,7 @@ const SIGNED: &str = "/buses/{bus}/sources/{name}/events";
 
 macro_rules! routes {
     ($call:ident; $($method:ident $path:expr => $answer:expr;)*) => {
-        [$((Method::$method, $path, Route { is_signed: $path == SIGNED, publishes: $path.ends_with("/events"), handler: |$call| Box::pin(async move { $answer }) })),*]
+        [$((Method::$method, $path, Route { pattern: $path, is_signed: $path == SIGNED, publishes: $path.ends_with("/events"), handler: |$call| Box::pin(async move { $answer }) })),*]
     };
 }
 

@@ -14,6 +14,7 @@ use web::client::Reach;
 use crate::connections::Connections;
 use crate::event::Account;
 use crate::rates::Rates;
+use crate::registry_finder::RegistryFinder;
 
 /// The pause before each further attempt of an event, in milliseconds. The topic for retries has a partition for each.
 pub(crate) type Delays = [i64; RETRY_STEPS];
@@ -33,6 +34,8 @@ pub struct BusSettings {
     pub(crate) is_aws_strict: bool,
     pub(crate) has_typed_attributes: bool,
     pub(crate) registry: Option<RegistryClient>,
+    /// For a worker whose settings name no registry.
+    pub(crate) finder: Option<Arc<RegistryFinder>>,
     tls_settings: TlsSettings,
     /// Reading the system's certificates would slow down the start of every worker.
     tls: OnceLock<Result<ClientTls, String>>,
@@ -68,6 +71,7 @@ impl BusSettings {
                 region: settings.filled("milena.bus.aws.region")?,
             },
             registry: registry(&Vec::from_iter(pairs(&own).filter(|(key, _)| key.starts_with("schema."))))?,
+            finder: None,
             tls_settings: TlsSettings::read(|key| own.get(key).cloned())
                 .map_err(|it| of_tls(it.to_string()))?,
             tls: OnceLock::new(),
@@ -76,6 +80,12 @@ impl BusSettings {
             read.tls().map_err(of_tls)?;
         }
         Ok(read)
+    }
+
+    /// The same settings, with the registry of the cluster unless they name one.
+    #[must_use]
+    pub fn finding_registry(self, finder: Arc<RegistryFinder>) -> Self {
+        Self { finder: Some(finder), ..self }
     }
 
     /// The first call reads files.

@@ -25,8 +25,8 @@ impl Directories {
             .and_then(|first| canonical(&first.join(path)))
             .filter(|path| !self.withheld.iter().any(|withheld| path.starts_with(withheld)));
         found.filter(|path| self.roots.iter().any(|directory| is_inside(path, directory))).ok_or(
-            "must be in an existing directory within the worker's milena.files.directories, and not on its command line or in its \
-             plugin.path; no name may begin with a dot",
+            "must be in an existing directory within the worker's milena.files.directories (for a team: its directories), and not on \
+             the command line, in plugin.path, or among the files of its node; no name may begin with a dot",
         )
     }
 }

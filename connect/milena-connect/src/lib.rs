@@ -2,7 +2,9 @@
 
 #[cfg(test)]
 mod reference_test;
+mod variables;
 
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -15,6 +17,7 @@ use connector::Catalog;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
+use terminal::parent::Parent;
 use terminal::stop_signals::StopSignals;
 
 const ICEBERG: &str = "org.apache.iceberg.connect.IcebergSinkConnector";
@@ -34,6 +37,15 @@ struct Arguments {
     /// The settings of the worker, such as Kafka's connect-distributed.properties.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
+    /// Set a key, and override the file of --config; may be repeated.
+    #[arg(long = "override", value_name = "KEY=VALUE", value_parser = Properties::parse_assignment)]
+    overrides: Vec<(String, String)>,
+    /// For the child of a node: take defaults from standard input, print the URL when listening and when ready, and end with the parent.
+    #[arg(long, hide = true)]
+    of_node: bool,
+    /// A file or directory of that node, which connectors may not use.
+    #[arg(long, hide = true)]
+    withhold: Vec<PathBuf>,
     /// Connectors to create or to update, as JSON or as properties.
     #[arg(value_name = "CONNECTOR-FILE")]
     connectors: Vec<PathBuf>,
@@ -69,9 +81,16 @@ pub fn main() -> ExitCode {
 fn run(arguments: &Arguments) -> Result<(), Failure> {
     let log = logging::start(&arguments.log, "info")?;
     raise_limit_on_files();
-    let own_files = Vec::from_iter(arguments.config.iter().chain(&arguments.connectors));
-    let settings = WorkerSettings::read(&config(arguments)?, &own_files)
+    let own_files =
+        Vec::from_iter(arguments.config.iter().chain(&arguments.connectors).chain(&arguments.withhold));
+    let parent =
+        arguments.of_node.then(Parent::of_this_process).transpose().map_err(connection::no_threads)?;
+    let mut settings = WorkerSettings::read(&config(arguments)?, &own_files)
         .map_err(|problems| Failure::usage("setting", problems))?;
+    let mut own_trail = settings.start_trail()?;
+    if arguments.of_node {
+        settings.on_progress = print_url;
+    }
     let connectors = arguments
         .connectors
         .iter()
@@ -86,12 +105,22 @@ fn run(arguments: &Arguments) -> Result<(), Failure> {
         let (mut catalog, keys) = (catalog(), [COMMON_KEYS, SOURCE_KEYS, SINK_KEYS, Chain::KEYS].concat());
         plug_ins::discover(&settings.plugin_path, &keys, &mut catalog).await;
         let mut signals = StopSignals::listen().map_err(connection::no_threads)?;
-        connect_worker::run(settings, catalog, connectors, log, Box::pin(async move { signals.stop().await }))
-            .await
+        parent.into_iter().for_each(|parent| signals.stop_with(parent));
+        let stop = Box::pin(async move { signals.stop().await });
+        tokio::select! {
+            biased;
+            ended = connect_worker::run(settings, catalog, connectors, log, stop) => ended,
+            failure = own_trail.failed() => Err(failure),
+        }
     });
     // A connector can hang in a call that blocks.
     runtime.shutdown_background();
     ended
+}
+
+fn print_url(url: &str) {
+    // A node that is gone ends the worker anyway.
+    _ = writeln!(std::io::stdout(), "{url}");
 }
 
 /// As a JVM does, because the usual soft limit is only 1,024. If the system refuses, the worker runs with the limit that it has.
@@ -101,20 +130,25 @@ fn raise_limit_on_files() {
 }
 
 fn config(arguments: &Arguments) -> Result<Config, Failure> {
-    let file = arguments
-        .config
-        .as_deref()
-        .map(|path| parse_file(path, Properties::parse))
-        .transpose()?
-        .unwrap_or_default();
+    let mut file = Properties::default();
+    if arguments.of_node {
+        file = parse_file(Path::new("/dev/stdin"), Properties::parse)?;
+    }
+    if let Some(path) = &arguments.config {
+        file.overlay(parse_file(path, Properties::parse_unicode)?);
+    }
     let mut config = Config::from_iter(file.iter().map(|(key, value)| (key.to_owned(), value.to_owned())));
+    if config::services_read_variables() {
+        variables::apply(&Vec::from_iter(config::variables()), &mut config);
+    }
+    config.extend(arguments.overrides.iter().cloned());
     if !arguments.bootstrap_server.is_empty() {
         config.insert("bootstrap.servers".into(), arguments.bootstrap_server.join(","));
     }
     if let Some(address) = &arguments.listener {
         // Another address must not switch TLS off.
         let keeps_tls = !address.contains("://")
-            && file.get("listeners").is_some_and(|urls| urls.to_ascii_lowercase().contains("https://"));
+            && config.get("listeners").is_some_and(|urls| urls.to_ascii_lowercase().contains("https://"));
         config.insert("listeners".into(), format!("{}{address}", if keeps_tls { "https://" } else { "" }));
     }
     Ok(config)

@@ -85,6 +85,18 @@ impl RegistryConverter {
         })
     }
 
+    /// The same converter with another login.
+    ///
+    /// # Errors
+    /// If its certificates can no longer be read.
+    pub fn with_login(self, login: Option<registry_client::Login>) -> Result<Self, Problems> {
+        let mut settings = self.client.settings();
+        settings.login = login;
+        let client = RegistryClient::with_settings(settings)
+            .map_err(|error| Problems::of("schema.registry.url", error))?;
+        Ok(Self { client, ..self })
+    }
+
     /// The bytes with the id of their schema; `None` for null.
     ///
     /// # Errors

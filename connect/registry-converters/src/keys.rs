@@ -8,7 +8,7 @@ use crate::shape::Language;
 macro_rules! keys {
     ($($own:expr),* $(,)?) => {
         &[
-            Key::list("schema.registry.url", "The URLs of the registry's nodes.").required(),
+            Key::list("schema.registry.url", "The URLs of the registry's nodes. Without a value, the registry that the cluster knows."),
             Key::string("schema.registry.ssl.", "Kafka's settings `ssl.*`, for the registry."),
             Key::string("basic.auth.credentials.source", "Where the login is.").one_of(&["URL", "USER_INFO"]),
             Key::password("basic.auth.user.info", "`USER:PASSWORD`."),

@@ -1,5 +1,8 @@
 //! The converters and transforms of a task: between the records of a connector and the bytes in Kafka.
 
+use std::sync::Arc;
+
+use bus::AnnouncedRegistry;
 use bytes::Bytes;
 use connect_model::converters::{self, Converter, Role};
 use connect_model::settings::{Config, Plugin, Problems, below};
@@ -7,6 +10,7 @@ use connect_model::transforms::Chain;
 use connect_model::{Data, DataError, Header, Record, Text, Value};
 use connector::clients::check_tls_keys;
 use connector::{Fault, Notices, Origin};
+use registry_client::{Login, Settings};
 use registry_converters::{ConversionError, Part, RegistryConverter};
 
 pub(crate) struct Conversion {
@@ -18,6 +22,17 @@ pub(crate) struct Conversion {
     pub(crate) notices: Notices,
     /// The records that have gone on with a warning.
     warnings: u64,
+}
+
+/// The registry of a converter that names none.
+#[derive(Clone)]
+pub(crate) enum RegistryChoice {
+    /// The settings are only checked, before the cluster is asked.
+    Later,
+    /// With the login of the connector.
+    Announced(Arc<AnnouncedRegistry>, Option<Login>),
+    /// With the reason.
+    Missing(String),
 }
 
 /// A record for a producer.
@@ -37,6 +52,23 @@ pub(crate) struct BadRecord {
     pub(crate) error: DataError,
 }
 
+impl BadRecord {
+    /// The settings that would read such a record of a sink, if the converter does not fit its topic.
+    pub(crate) fn remedy(&self) -> Option<String> {
+        let key = match self.stage {
+            "KEY_CONVERTER" => "key.converter",
+            "VALUE_CONVERTER" => "value.converter",
+            _ => return None,
+        };
+        let others = format!(
+            "{key}=StringConverter for text, ByteArrayConverter for any bytes, or AvroConverter with a registry"
+        );
+        Some(format!(
+            "set the format of the topic: {key}=JsonConverter and {key}.schemas.enable=false for plain JSON, {others}"
+        ))
+    }
+}
+
 pub(crate) enum Unconverted {
     Bad(BadRecord),
     /// The registry is at fault, so the record must not be skipped.
@@ -45,16 +77,39 @@ pub(crate) enum Unconverted {
 
 impl Conversion {
     /// A converter that `connector` does not name is that of `worker`.
-    pub(crate) fn new(connector: &Config, worker: &Config) -> Result<Self, Problems> {
+    pub(crate) fn new(
+        connector: &Config,
+        worker: &Config,
+        registry: &RegistryChoice,
+    ) -> Result<Self, Problems> {
         let mut problems = Problems::default();
         let formats = [Role::Key, Role::Value, Role::Header]
-            .map(|role| problems.gather(Format::new(role, connector, worker)));
+            .map(|role| problems.gather(Format::new(role, connector, worker, registry)));
         match (formats, problems.gather(Chain::new(connector))) {
             ([Some(key), Some(value), Some(header)], Some(chain)) => {
                 Ok(Self { key, value, header, chain, notices: Notices::default(), warnings: 0 })
             }
             _ => Err(problems),
         }
+    }
+
+    /// The worker's converters for a connector. A team does not get the worker's login at a registry.
+    pub(crate) fn inherited(worker: &Config, is_of_team: bool) -> Config {
+        let is_login = |key: &str| key.contains(".auth.") || key.contains(".ssl.key");
+        worker.clone().into_iter().filter(|(key, _)| !is_of_team || !is_login(key)).collect()
+    }
+
+    /// Whether a converter needs a registry, and names none.
+    pub(crate) fn seeks_registry(connector: &Config, worker: &Config) -> bool {
+        [Role::Key, Role::Value].map(Role::key).into_iter().any(|key| {
+            let config = if connector.get(key).is_some_and(|class| !class.trim().is_empty()) {
+                connector
+            } else {
+                worker
+            };
+            Plugin::find(registry_converters::CONVERTERS, config, key).is_ok()
+                && !config.contains_key(&format!("{key}.{}", Settings::URL))
+        })
     }
 
     /// Returns whether the record goes on.
@@ -131,6 +186,29 @@ impl Conversion {
     }
 }
 
+fn with_registry(
+    plugin: &Plugin<RegistryConverter>,
+    mut own: Config,
+    registry: &RegistryChoice,
+) -> Result<RegistryConverter, Problems> {
+    let missing = |reason: &str| Err(Problems::of(Settings::URL, format!("needs a value: {reason}")));
+    match registry {
+        _ if own.contains_key(Settings::URL) => plugin.build(&own),
+        _ if own.keys().any(|key| Settings::knows(key)) => {
+            missing("the converter's own login goes only to an address that it names")
+        }
+        RegistryChoice::Missing(reason) => missing(reason),
+        RegistryChoice::Later => {
+            own.insert(Settings::URL.into(), "http://registry.invalid".into());
+            plugin.build(&own)
+        }
+        RegistryChoice::Announced(announced, login) => {
+            own.extend(announced.keys().clone());
+            plugin.build(&own)?.with_login(login.clone())
+        }
+    }
+}
+
 /// The converter for one part of records.
 struct Format {
     role: Role,
@@ -145,7 +223,12 @@ enum AnyConverter {
 }
 
 impl Format {
-    fn new(role: Role, connector: &Config, worker: &Config) -> Result<Self, Problems> {
+    fn new(
+        role: Role,
+        connector: &Config,
+        worker: &Config,
+        registry: &RegistryChoice,
+    ) -> Result<Self, Problems> {
         let (key, prefix) = (role.key(), format!("{}.", role.key()));
         let has_own = connector.get(key).is_some_and(|class| !class.trim().is_empty());
         if !has_own && let Some(stray) = below(connector, &prefix).keys().next() {
@@ -157,8 +240,8 @@ impl Format {
             && let Ok(plugin) = Plugin::find(registry_converters::CONVERTERS, config, key)
         {
             check_tls_keys(config, &format!("{prefix}schema.registry."))?;
-            let converter =
-                plugin.build(&below(config, &prefix)).map_err(|problems| problems.prefixed(&prefix))?;
+            let converter = with_registry(plugin, below(config, &prefix), registry)
+                .map_err(|problems| problems.prefixed(&prefix))?;
             let part = if role == Role::Key { Part::Key } else { Part::Value };
             return Ok(Self {
                 role,

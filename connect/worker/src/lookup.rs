@@ -12,7 +12,7 @@ use connect_model::settings::Config;
 use connector::{Fault, Lookup, Origin, Step, Visit};
 use tokio::time::sleep;
 
-use crate::conversion::{Conversion, Unconverted};
+use crate::conversion::{Conversion, RegistryChoice, Unconverted};
 
 /// Little is read ahead, because the next offset can be far away.
 const FETCH_BYTES: i32 = 64 << 10;
@@ -21,8 +21,8 @@ const ANSWER_TIME: Duration = Duration::from_secs(30);
 
 pub(crate) struct Reader {
     pub(crate) client: ClientConfig,
-    /// The settings of the connector, and the worker's converters.
-    pub(crate) conversion: (Config, Config),
+    /// The settings of the connector, the worker's converters, and their registry.
+    pub(crate) conversion: (Config, Config, RegistryChoice),
 }
 
 impl Lookup for Reader {
@@ -33,8 +33,9 @@ impl Lookup for Reader {
         visit: Visit<'a>,
     ) -> Step<'a, Offset> {
         Box::pin(async move {
-            let (own, inherited) = self.conversion.clone();
-            let mut conversion = io::Blocking::Threads.run(move || Conversion::new(&own, &inherited)).await?;
+            let (own, inherited, registry) = self.conversion.clone();
+            let mut conversion =
+                io::Blocking::Threads.run(move || Conversion::new(&own, &inherited, &registry)).await?;
             let consumer = self.consumer();
             let end = consumer.end_offsets(slice::from_ref(partition)).await?[partition];
             while let Some(&first) = offsets.first().filter(|first| **first < end) {

@@ -3,6 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use bus::Sighting;
+use client::NetworkClient;
+use client::admin::Admin;
+use connection::services::{self, Announcer};
 use connector::{Catalog, Fault};
 use io::{BoxFuture, TaskSet};
 use terminal::failure::Failure;
@@ -11,6 +15,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::changes::{NewConnector, Precondition};
+use crate::conversion::RegistryChoice;
 use crate::definition::Definition;
 use crate::loggers::Levels;
 use crate::rest::{Api, Phase};
@@ -34,12 +39,22 @@ pub async fn run(
     stop: BoxFuture<'static, ()>,
 ) -> Result<(), Failure> {
     for NewConnector { name, config, .. } in &connectors {
-        Definition::read(&settings, &catalog, config)
+        Definition::read(&settings, &catalog, config, RegistryChoice::Later)
             .map_err(|problems| Failure::usage("setting", problems).about(name))?;
     }
     let (settings, levels, mut stop) = (Arc::new(settings), Arc::new(Levels::new(log)), stop);
     let (phase, stopping) =
         (watch::Sender::new(Phase::Starting("the topics are being read".into())), watch::Sender::new(()));
+    let announcer = Announcer {
+        admin: Admin::new(NetworkClient::new(settings.clients.own_config.clone())),
+        service: services::announcement(
+            services::CONNECT,
+            &settings.member.group_id,
+            &settings.listeners.advertised,
+            settings.listeners.logins.is_some(),
+        )?,
+        tls: settings.listeners.all.iter().find_map(|listener| listener.http.tls.clone()),
+    };
     // These end by themselves only with an error.
     let mut services = TaskSet::new();
     for listener in &settings.listeners.all {
@@ -47,12 +62,24 @@ pub async fn run(
         let mut stopped = stopping.subscribe();
         let serving = web_api::serve(
             listener.bind()?,
-            listener.http.clone(),
+            web_api::Settings { instance: Some(announcer.service.instance.clone()), ..listener.http.clone() },
             Arc::new(api),
             Box::pin(async move { _ = stopped.changed().await }),
         );
         services.spawn(async { serving.await.map_err(|error| Fault::lasting(error, "check the listeners")) });
     }
+    (settings.on_progress)(&settings.listeners.advertised);
+    let (announced, mut stopped) = (watch::Sender::new(false), stopping.subscribe());
+    let is_announced = announced.subscribe();
+    services.spawn(async move {
+        let on_told = || _ = announced.send_replace(true);
+        tokio::select! {
+            biased;
+            _ = stopped.changed() => announcer.leave().await,
+            never = announcer.run(&on_told) => match never {},
+        }
+        Ok(())
+    });
     let failure = |fault: Fault| Failure::runtime("worker-failed", fault);
     let (worker, mut readers) = tokio::select! {
         biased;
@@ -66,7 +93,7 @@ pub async fn run(
         () = &mut stop => Ok(()),
         Some(ended) = readers.join_next() => Err(ended.unwrap_or_else(panicked)),
         Some(ended) = services.join_next() => ended.map_err(panicked).flatten(),
-        Err(fault) = begin(&worker, &connectors, &phase, &levels) => Err(fault),
+        Err(fault) = begin(&worker, &connectors, &phase, &levels, is_announced) => Err(fault),
     };
     tracing::info!("the worker stops");
     stopping.send_replace(());
@@ -101,6 +128,7 @@ async fn begin(
     connectors: &[NewConnector],
     phase: &watch::Sender<Phase>,
     levels: &Levels,
+    mut is_announced: watch::Receiver<bool>,
 ) -> Result<(), Fault> {
     let mut health = worker.health.subscribe();
     loop {
@@ -113,6 +141,10 @@ async fn begin(
         health.changed().await.expect("the worker has the sender");
     }
     for connector in connectors {
+        while let Some(Sighting::Awaited(cause)) = worker.registry_of(&connector.config).await {
+            phase.send_replace(Phase::Starting(cause));
+            sleep(RETRY_TIME_MAX).await;
+        }
         let is_written = || {
             worker
                 .configs
@@ -135,6 +167,8 @@ async fn begin(
         group = worker.settings.member.group_id,
         "the worker is ready"
     );
+    drop(is_announced.wait_for(|is_announced| *is_announced).await);
+    (worker.settings.on_progress)(&worker.settings.listeners.advertised);
     levels.follow(worker.configs.watch()).await;
     Ok(())
 }

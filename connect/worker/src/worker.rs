@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bus::Buses;
+use bus::{Buses, Sighting};
 use client::admin::Admin;
 use client::producer::{Producer, ProducerConfig};
 use client::{Clock, NetworkClient};
@@ -18,7 +18,7 @@ use io::Blocking;
 use tokio::sync::{Semaphore, watch};
 use types::Mutex;
 
-use crate::conversion::Conversion;
+use crate::conversion::{Conversion, RegistryChoice};
 use crate::definition::{Definition, SourceSettings};
 use crate::group::Standing;
 use crate::handle::Handle;
@@ -87,9 +87,20 @@ impl Worker {
     }
 
     pub(crate) async fn define(&self, config: &Config) -> Result<(Definition, Conversion), Problems> {
+        let registry = match self.registry_of(config).await {
+            Some(Sighting::Found(announced)) => RegistryChoice::Announced(announced, None),
+            Some(Sighting::Awaited(reason) | Sighting::Missing(reason)) => RegistryChoice::Missing(reason),
+            None => RegistryChoice::Later,
+        };
         let _turn = self.definitions.acquire().await;
         let (settings, catalog, config) = (self.settings.clone(), self.catalog.clone(), config.clone());
-        Blocking::Threads.run(move || Definition::read(&settings, &catalog, &config)).await
+        Blocking::Threads.run(move || Definition::read(&settings, &catalog, &config, registry)).await
+    }
+
+    /// The cluster's registry; `None` unless a converter of the connector needs it.
+    pub(crate) async fn registry_of(&self, config: &Config) -> Option<Sighting> {
+        Conversion::seeks_registry(config, &self.settings.converters).then_some(())?;
+        Some(self.settings.registry.find().await)
     }
 
     pub(crate) async fn offset_store<'a>(

@@ -24,6 +24,7 @@
 
 mod architecture;
 mod archive;
+mod bill;
 mod build;
 mod busybox;
 mod calendar;
@@ -175,6 +176,7 @@ pub fn run(options: &Options) -> anyhow::Result<PathBuf> {
             format!("{}_{}_{}.deb", deb::COMMANDS, release.version, release.architecture),
             deb::commands_package(&release),
         ),
+        (format!("{}.cdx.json", portable::name(&release)), bill::of(&release)?),
     ];
     let sums = ("SHA256SUMS".to_owned(), archive::sums(&downloads).into_bytes());
     for (name, content) in downloads.into_iter().chain([sums]) {

@@ -19,10 +19,12 @@ const USER: u32 = 1000;
 
 /// The settings for containers are in a file, because everything that a user sets overrides it. `KAFKA_…` variables here would
 /// override a mounted file.
-const ENVIRONMENT: [&str; 2] = [
+const ENVIRONMENT: [&str; 3] = [
     "MILENA_CONFIG=/etc/milena/server.properties",
     // Where users of the official image mount their file.
     "MILENA_CONFIG_MOUNT=/mnt/shared/config/server.properties",
+    // The services read the variables of Confluent's and Debezium's images.
+    "MILENA_SERVICE_VARIABLES=true",
 ];
 
 /// The files of the layout, by path; with `shell`, those of the image with a shell.
@@ -32,6 +34,7 @@ const ENVIRONMENT: [&str; 2] = [
 pub fn image(release: &Release, shell: Option<&KafkaImage>) -> anyhow::Result<BTreeMap<String, Vec<u8>>> {
     let (licence, settings) = (release.packaging("../LICENSE")?, release.packaging("container.properties")?);
     let of_libraries = release.packaging("licenses.txt")?;
+    let authorities = authorities();
     let users = format!("milena:x:{USER}:{USER}::/var/lib/kafka/data:/sbin/nologin\n");
     let groups = format!("milena:x:{USER}:\n");
     let common = [
@@ -40,6 +43,9 @@ pub fn image(release: &Release, shell: Option<&KafkaImage>) -> anyhow::Result<BT
         Entry::directory("etc/milena/"),
         Entry::file("etc/milena/server.properties", 0o644, &settings),
         Entry::file("etc/passwd", 0o644, users.as_bytes()),
+        Entry::directory("etc/ssl/"),
+        Entry::directory("etc/ssl/certs/"),
+        Entry::file("etc/ssl/certs/ca-certificates.crt", 0o644, authorities.as_bytes()),
         Entry::directory("mnt/"),
         Entry::directory("mnt/shared/"),
         Entry::directory("mnt/shared/config/"),
@@ -57,6 +63,7 @@ pub fn image(release: &Release, shell: Option<&KafkaImage>) -> anyhow::Result<BT
         Entry::file("usr/share/doc/milena/licenses.txt", 0o644, &of_libraries),
         Entry::directory("var/"),
         Entry::directory("var/lib/"),
+        Entry { owner: USER, ..Entry::directory("var/lib/connect/") },
         Entry { owner: USER, ..Entry::directory("var/lib/kafka/") },
         Entry { owner: USER, ..Entry::directory("var/lib/kafka/data/") },
     ];
@@ -91,7 +98,7 @@ pub fn image(release: &Release, shell: Option<&KafkaImage>) -> anyhow::Result<BT
         "config": {
             "User": format!("{USER}:{USER}"),
             "ExposedPorts": { "9092/tcp": {}, "9404/tcp": {} },
-            "Env": [path, ENVIRONMENT[0], ENVIRONMENT[1]],
+            "Env": [path, ENVIRONMENT[0], ENVIRONMENT[1], ENVIRONMENT[2]],
             "Entrypoint": entry_point,
             "Cmd": command,
             "Volumes": { "/var/lib/kafka/data": {} },
@@ -142,6 +149,17 @@ pub fn archive(image: &BTreeMap<String, Vec<u8>>, epoch: u64) -> Vec<u8> {
 
 fn descriptor(media_type: &str, content: &[u8]) -> Value {
     json!({ "mediaType": media_type, "digest": format!("sha256:{}", sha256(content)), "size": content.len() })
+}
+
+/// Mozilla's certificate authorities, as PEM. They come from a crate, so that two builds of one commit have the same.
+fn authorities() -> String {
+    let pem = |certificate: &[u8]| {
+        let text = types::base64::encode(certificate);
+        let lines = Vec::from_iter(text.as_bytes().chunks(64).map(String::from_utf8_lossy));
+        format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", lines.join("\n"))
+    };
+    let title = "Mozilla's certificate authorities, from the Common CA Database. Licence: https://cdla.dev/permissive-2-0/\n";
+    webpki_root_certs::TLS_SERVER_ROOT_CERTS.iter().fold(title.to_owned(), |all, it| all + &pem(it))
 }
 
 fn encoded(value: &Value) -> Vec<u8> {

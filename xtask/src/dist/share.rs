@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 59] = [
+const PAGES: [&str; 62] = [
     "alerts.md",
     "audit.md",
     "backup.md",
@@ -68,10 +68,13 @@ const PAGES: [&str; 59] = [
     "security-reference.md",
     "security.md",
     "send-back.md",
+    "services.md",
     "settings.md",
     "share-groups.md",
+    "sql.md",
     "streams-groups.md",
     "tiered-storage.md",
+    "tutorial.md",
     "why.md",
 ];
 

@@ -31,12 +31,17 @@ const COMMANDS: &[&str] = &[
 fn the_codes_of_commands_are_those_of_the_page() {
     let (in_source, on_page) = (codes_in_source(), codes_on_page());
     assert!(in_source.len() > 20, "the codes are found: {in_source:?}");
-    let unexplained: Vec<_> = in_source.difference(&on_page).collect();
+    let unexplained: Vec<_> = in_source.difference(&on_page).filter(|code| !has_section(code)).collect();
     let gone: Vec<_> = on_page.difference(&in_source).collect();
     assert!(
         unexplained.is_empty() && gone.is_empty(),
         "{PAGE}: without a line {unexplained:?}, of nobody {gone:?}"
     );
+}
+
+/// Services have codes of a start, too.
+fn has_section(code: &str) -> bool {
+    tree::text(PAGE).unwrap_or_default().contains(&format!("\n## {code}\n"))
 }
 
 /// The second column of the page's table: a code in backticks.

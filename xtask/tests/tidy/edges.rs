@@ -113,6 +113,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         "handlers",
         5,
         &[
+            "metrics",
             "types",
             "waits",
             "record",
@@ -262,6 +263,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
         "web-console",
         7,
         &[
+            "net",
             "types",
             "record",
             "config",

@@ -6,6 +6,7 @@ use connector::Fault;
 use registry_client::{Encoded, JsonStyle, Part};
 
 use super::{CONTENT_TYPE, Event, JSON};
+use crate::registry_finder::Sighting;
 use crate::settings::BusSettings;
 
 /// An event with JSON in place of a value that has a schema.
@@ -32,7 +33,15 @@ impl BusSettings {
             bytes,
         });
         let Some(encoded) = encoded.filter(|encoded| encoded.id().is_some()) else { return Ok(Ok(None)) };
-        let Some(registry) = &self.registry else {
+        let announced = match self.finder.as_ref().filter(|_| self.registry.is_none()) {
+            Some(finder) => match finder.find().await {
+                Sighting::Found(announced) => Some(announced),
+                Sighting::Awaited(reason) => return Err(Fault::temporary(reason)),
+                Sighting::Missing(_) => None,
+            },
+            None => None,
+        };
+        let Some(registry) = self.registry.as_ref().or(announced.as_ref().map(|it| &it.client)) else {
             let help = "set milena.bus.schema.registry.url";
             WARNING.call_once(|| {
                 tracing::warn!(

@@ -152,8 +152,10 @@ impl Session {
     async fn establish(&self, new: &NewBus, admin: &Admin) -> Outcome {
         let NewBus { name, description, partitions, retention_ms, notes } = new.clone();
         self.create_topics(admin, &self.missing(vec![new_topics::of_bus(new)]).await?).await?;
-        let (since, workers) =
-            (topics::extent(&self.buses.admin, &name).await?.end, self.buses.workers.clone());
+        let extent = topics::extent(&self.buses.admin, &name).await;
+        let extent = extent
+            .map_err(|it| Error::Unavailable(format!("with the worker's own login: {}", Error::from(it))))?;
+        let (since, workers) = (extent.end, self.buses.workers.clone());
         let retention =
             topics::setting(&self.buses.admin, std::slice::from_ref(&name), "retention.ms").await?;
         if partitions.is_some_and(|count| count != -1 && count as usize != since.offsets.len())
@@ -173,12 +175,16 @@ impl Session {
         };
         // A router waits for its bus, whereas a bus without a router would look ready.
         self.routers.create(&router_name(&name)).await?;
-        self.store
-            .change(&|rules| match rules.bus(&name) {
-                Some(_) => Err(Error::Exists(format!("the bus {name}"))),
-                None => Ok(vec![Key::Bus(name.clone()).with(&entry)]),
-            })
-            .await
+        let add = |is_there: bool| match is_there {
+            true => Err(Error::Exists(format!("the bus {name}"))),
+            false => Ok(vec![Key::Bus(name.clone()).with(&entry)]),
+        };
+        let saved = self.store.change(&|rules| add(rules.bus(&name).is_some())).await;
+        if saved.is_err() && self.store.refresh().await.is_ok() && self.store.bus(&name).is_none() {
+            // The first error is the one that explains.
+            _ = self.routers.delete(&router_name(&name)).await;
+        }
+        saved
     }
 }
 

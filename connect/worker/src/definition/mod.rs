@@ -7,14 +7,15 @@ mod source;
 use std::sync::Arc;
 use std::time::Duration;
 
+use client::settings::ClientKind;
 use connect_model::settings::{Config, Form, Key, Plugin, Problems, Settings, names_class};
 use connect_model::transforms::Chain;
 use connector::clients::sole_keytab;
 use connector::{Catalog, Class, Connector, Context, Directories, Kind, Notices};
 
-use crate::conversion::Conversion;
+use crate::conversion::{Conversion, RegistryChoice};
 use crate::lookup::Reader;
-use crate::settings::{Clients, Secrets, WorkerSettings};
+use crate::settings::{Clients, Secrets, Team, WorkerSettings};
 pub(crate) use sink::{SinkSettings, Subscription};
 pub(crate) use source::{Boundary, SourceSettings};
 
@@ -53,8 +54,14 @@ impl Definition {
         worker: &WorkerSettings,
         catalog: &Catalog,
         written: &Config,
+        registry: RegistryChoice,
     ) -> Result<(Self, Conversion), Problems> {
         let class = class_of(catalog, written)?;
+        let team = written
+            .get("name")
+            .filter(|_| !std::ptr::eq(class, &bus::ROUTER))
+            .and_then(|name| worker.teams.of(name));
+        team.iter().try_for_each(|team| team.check(class.plugin.class, written))?;
         let mut further = written.keys().filter(|key| !["name", CLASS].contains(&key.as_str()));
         if let Some(key) = further.next().filter(|_| std::ptr::eq(class, &bus::ROUTER)) {
             return Err(Problems::of(key, "a router has no settings; those of the worker count"));
@@ -63,14 +70,17 @@ impl Definition {
         if size_bytes > CONFIG_BYTES_MAX {
             return Err(Problems::of("*", "the settings have more than 512 KiB"));
         }
-        let (config, secrets) = worker.providers.resolve(written)?;
+        let of_team = team.map(|team| worker.providers.of_team(&team.directories));
+        let (config, secrets) = of_team.as_ref().unwrap_or(&worker.providers).resolve(written)?;
         if config.get("name") != written.get("name") {
             return Err(Problems::of("name", "cannot come from a provider"));
         }
-        let read = Self::of_resolved(worker, catalog, class, config, &secrets).map_err(|mut problems| {
-            problems.0.iter_mut().for_each(|problem| problem.message = secrets.hide_in(&problem.message));
-            problems
-        })?;
+        let read = Self::of_resolved(worker, catalog, (class, team), config, &secrets, registry).map_err(
+            |mut problems| {
+                problems.0.iter_mut().for_each(|problem| problem.message = secrets.hide_in(&problem.message));
+                problems
+            },
+        )?;
         if size_bytes * read.0.context.tasks_max as usize > COPIES_BYTES_MAX {
             return Err(Problems::of("tasks.max", "the settings of all tasks would have more than 16 MiB"));
         }
@@ -84,18 +94,27 @@ impl Definition {
     fn of_resolved(
         worker: &WorkerSettings,
         catalog: &Catalog,
-        class: &'static Class,
+        (class, team): (&'static Class, Option<&Team>),
         mut config: Config,
         secrets: &Secrets,
+        mut registry: RegistryChoice,
     ) -> Result<(Self, Conversion), Problems> {
         for &(key, value) in class.defaults {
             config.entry(key.into()).or_insert_with(|| value.into());
         }
-        confine_files(&mut config, &worker.directories)?;
+        let directories = team.map_or(&worker.directories, |team| &team.directories);
+        let of_team = team.map(|team| worker.clients.with_login(&team.login));
+        let client_settings = of_team.as_ref().unwrap_or(&worker.clients);
+        confine_files(&mut config, directories)?;
+        if let RegistryChoice::Announced(announced, login) = &mut registry {
+            let kind = if class.kind == Kind::Sink { ClientKind::Consumer } else { ClientKind::Producer };
+            *login = announced.login(&client_settings.for_registry(kind, &config)?);
+        }
+        let converters = Conversion::inherited(&worker.converters, team.is_some());
         let mut problems = Problems::default();
         let keys = Vec::from_iter(groups(catalog, class).into_iter().flat_map(|(_, keys)| keys).copied());
         let settings = problems.gather(Settings::read(&keys, &config));
-        let conversion = problems.gather(Conversion::new(&config, &worker.converters));
+        let conversion = problems.gather(Conversion::new(&config, &converters, &registry));
         let Some((settings, conversion)) = settings.zip(conversion) else { return Err(problems) };
 
         let connector = (class.plugin.create)(&settings)?;
@@ -114,7 +133,7 @@ impl Definition {
                 "must have at most 255 bytes, no control characters, and no space at its ends",
             ));
         }
-        let clients = worker.clients.of_connector(&name, &config, transaction_time, Some(&*connector))?;
+        let clients = client_settings.of_connector(&name, &config, transaction_time, Some(&*connector))?;
         if class.kind == Kind::Sink
             && clients.consumer.1.group_id.as_ref().is_none_or(|group| *group == worker.member.group_id)
         {
@@ -124,7 +143,7 @@ impl Definition {
             name: name.into(),
             tasks_max: settings.get("tasks.max")?,
             has_transactions: worker.is_exactly_once,
-            directories: worker.directories.clone(),
+            directories: directories.clone(),
             cluster: clients.admin.clone(),
             destination: clients.producer.0.clone(),
             worker_topics: worker.topic_names(),
@@ -132,7 +151,7 @@ impl Definition {
             notices: Notices::default(),
             lookup: Arc::new(Reader {
                 client: clients.consumer.0.clone(),
-                conversion: (config, worker.converters.clone()),
+                conversion: (config, converters, registry),
             }),
         };
         connector.check(&context)?;

@@ -16,6 +16,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bus::Sighting;
 use connect_model::assignment::Job;
 use connect_model::settings::Config;
 use connect_model::topics::{State, TargetState};
@@ -121,6 +122,11 @@ async fn attempt(
     lessons: &mut Lessons,
 ) -> Result<(), Fault> {
     let config = &order.config;
+    if order.work != Work::Dismiss
+        && let Some(Sighting::Awaited(reason) | Sighting::Missing(reason)) = worker.registry_of(config).await
+    {
+        return Err(Fault::temporary(reason));
+    }
     let (number, share, commits) = match &order.work {
         Work::Plan { .. } => {
             return handle

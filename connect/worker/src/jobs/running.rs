@@ -71,7 +71,12 @@ impl<'a> Running<'a> {
         }
         if !errors.tolerates {
             let remedy = "correct the converters, the transforms or the target, or skip such records with errors.tolerance=all";
-            return Err(Fault::lasting(cause, remedy));
+            let is_sink = self.definition.class.kind == connector::Kind::Sink;
+            let of_format = bad
+                .remedy()
+                .filter(|_| is_sink)
+                .map(|it| format!("{it}. If only single records are bad, errors.tolerance=all skips them"));
+            return Err(Fault::lasting(cause, of_format.as_deref().unwrap_or(remedy)));
         }
         self.handle.notices.dropped(fate, 1, hidden);
         Ok(())

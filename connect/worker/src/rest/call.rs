@@ -9,6 +9,7 @@ use serde_json::Value;
 use tokio::time::timeout;
 use web_api::{Parameters, Response, StatusCode};
 
+use super::rights::Reach;
 use crate::definition::{CLASS, class_named};
 use crate::error::Error;
 use crate::loggers::Levels;
@@ -29,12 +30,18 @@ pub(super) struct Call {
     pub(super) path: Parameters,
     pub(super) query: Parameters,
     pub(super) body: Bytes,
+    pub(super) reach: Reach,
 }
 
 impl Call {
     /// The connector, class or logger in the path.
     pub(super) fn name(&self) -> &str {
         self.path.text("name")
+    }
+
+    /// Fails unless the user may manage a connector with this name.
+    pub(super) fn check_reach(&self, connector: &str) -> Result<(), Error> {
+        self.reach.check(&self.worker.settings.teams, connector)
     }
 
     pub(super) fn json(&self) -> Result<Value, Error> {

@@ -14,7 +14,8 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b
 
 pub(super) async fn list(call: &Call) -> Answer {
     call.refresh().await;
-    let connectors = call.worker.configs.table().connectors().clone();
+    let mut connectors = call.worker.configs.table().connectors().clone();
+    connectors.retain(|name, _| call.check_reach(name).is_ok());
     if call.query.get("expand").is_none() {
         return ok(Value::from_iter(connectors.keys().map(|name| name.as_str())));
     }
@@ -80,6 +81,7 @@ fn with_body(call: &Call, base: Config) -> Result<NewConnector, Error> {
 }
 
 async fn put(call: &Call, new: NewConnector, precondition: Precondition) -> Answer {
+    call.check_reach(&new.name)?;
     let is_new = new.put(&call.worker, precondition).await?;
     let tasks = if is_new { Vec::new() } else { call.known(&new.name).unwrap_or_default().tasks };
     let body = info(call, &new.name, &Connector { config: new.config.into(), tasks, ..Connector::default() });

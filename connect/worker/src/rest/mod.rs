@@ -1,4 +1,4 @@
-//! Kafka Connect's REST API. GET needs the right Describe on the cluster, and every other method Alter.
+//! Kafka Connect's REST API. `rights` says who may send a request, and `record` notes who has.
 
 mod aws;
 mod buses;
@@ -8,16 +8,17 @@ mod loggers;
 mod metrics_page;
 mod offsets;
 mod plugins;
+mod record;
+mod rights;
 mod states;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use client::admin::acls::AclOperation;
 use connect_model::topics::TargetState;
 use connection::worker_refusals;
 use io::BoxFuture;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
 use web_api::{Method, Refusal, Request, Response, Routes, Service};
@@ -28,6 +29,8 @@ use crate::settings::{Scope, WorkerSettings};
 use crate::worker::{Health, Worker};
 use call::{Answer, Call, JSON, reply};
 pub use metrics_page::METRICS;
+use record::Record;
+use rights::Reach;
 
 /// How long a request waits for the start of the worker.
 const START_TIME: Duration = Duration::from_secs(10);
@@ -39,11 +42,11 @@ type Handler = for<'a> fn(&'a Call) -> BoxFuture<'a, Answer>;
 
 macro_rules! routes {
     ($($method:ident $path:literal $handler:path $(, $argument:expr)?;)*) => {
-        [$((Method::$method, $path, (|call| Box::pin($handler(call $(, $argument)?))) as Handler)),*]
+        [$((Method::$method, $path, ($path, (|call| Box::pin($handler(call $(, $argument)?))) as Handler))),*]
     };
 }
 
-fn routes(scope: Scope) -> Routes<Handler> {
+fn routes(scope: Scope) -> Routes<(&'static str, Handler)> {
     let all = routes! {
         GET "/" plugins::version;
         GET "/metrics" metrics_page::page;
@@ -89,7 +92,7 @@ pub(crate) enum Phase {
 /// The service of one listener.
 pub(crate) struct Api {
     settings: Arc<WorkerSettings>,
-    routes: Routes<Handler>,
+    routes: Routes<(&'static str, Handler)>,
     bus_routes: Routes<bus::rest::Route>,
     scope: Scope,
     phase: watch::Receiver<Phase>,
@@ -115,27 +118,46 @@ impl Api {
         }
     }
 
-    async fn serve(&self, request: &mut Request) -> Answer {
+    async fn serve(&self, request: &mut Request, record: &mut Record) -> Answer {
         let only_reads = [Method::GET, Method::HEAD].contains(&request.method);
         if only_reads && request.path().trim_end_matches('/') == "/health" {
             return Ok(self.health());
         }
         if self.scope != Scope::OnlyAdmin && request.path().starts_with("/buses") {
-            return self.serve_bus(request).await;
+            return self.serve_bus(request, record).await;
         }
         if self.scope != Scope::OnlyAdmin && eventbridge::is_addressed(request) {
-            return Ok(self.serve_eventbridge(request).await.unwrap_or_else(eventbridge::Failure::response));
+            return Ok(self
+                .serve_eventbridge(request, record)
+                .await
+                .unwrap_or_else(eventbridge::Failure::response));
         }
-        let (&handler, path) = self.routes.find(&request.method, request.path())?;
-        if let Some(logins) = &self.settings.listeners.logins {
-            let login = logins.log_in(request.credentials()?, request.client).await.map_err(Refusal::from)?;
-            let needed = if only_reads { AclOperation::Describe } else { AclOperation::Alter };
-            if login.admin().authorized_cluster_operations().await?.unwrap_or(0) >> needed.code() & 1 == 0 {
-                return Err(Error::Status(
-                    403,
-                    format!("this request needs the right {needed:?} on the cluster"),
-                ));
-            }
+        let (&(pattern, handler), path) = self.routes.find(&request.method, request.path())?;
+        let login = match &self.settings.listeners.logins {
+            Some(logins) => Some(record.log_in(logins, request.credentials()?).await?),
+            None => None,
+        };
+        let (method, is_validation) = (request.method.clone(), pattern.ends_with("/validate"));
+        let kind = if pattern.starts_with("/connectors") { "connector" } else { "class or logger" };
+        let mut describe = |name: &str| {
+            record.describe((method.as_str(), pattern), (kind, name), !only_reads && !is_validation)
+        };
+        describe(path.text("name"));
+        let teams = &self.settings.teams;
+        let reach = match &login {
+            Some(login) => Reach::of(login.admin(), teams, pattern, only_reads).await?,
+            None => Reach::All,
+        };
+        let body = request.whole_body().await?;
+        // The routes that read settings check the name that they have found there.
+        if pattern.starts_with("/connectors/") {
+            reach.check(teams, path.text("name"))?;
+        } else if pattern == "/connectors" && !only_reads {
+            describe(
+                serde_json::from_slice::<Value>(&body).unwrap_or_default()["name"]
+                    .as_str()
+                    .unwrap_or_default(),
+            );
         }
         let worker = self.worker().await?;
         if !only_reads && let Health::Outside(cause) = &*worker.health.borrow() {
@@ -143,14 +165,8 @@ impl Api {
         }
         let scheme = if request.has_tls { "https" } else { "http" };
         let origin = request.header("host").map(|host| format!("{scheme}://{host}")).unwrap_or_default();
-        let call = Call {
-            worker,
-            levels: self.levels.clone(),
-            origin,
-            path,
-            query: request.query()?,
-            body: request.whole_body().await?,
-        };
+        let call =
+            Call { worker, levels: self.levels.clone(), origin, path, query: request.query()?, body, reach };
         self.carry_out(true, async move { handler(&call).await }).await?
     }
 
@@ -202,19 +218,20 @@ impl Api {
 impl Service for Api {
     fn answer(self: Arc<Self>, mut request: Request) -> BoxFuture<'static, Response> {
         Box::pin(async move {
-            let error = match self.serve(&mut request).await {
-                Ok(response) => return response,
-                Err(error) => error,
-            };
-            let message = error.message();
-            let refusal = |code| reply(code, json!({ "error_code": code, "message": message }));
-            match error {
-                Error::Status(code, _) => refusal(code),
-                Error::Elsewhere(url) => {
-                    refusal(307).with_header("location", &format!("{url}{}", request.path()))
+            let mut record = Record::new(&self.settings.trail, request.client);
+            let response = self.serve(&mut request, &mut record).await.unwrap_or_else(|error| {
+                let message = error.message();
+                let refusal = |code| reply(code, json!({ "error_code": code, "message": message }));
+                match error {
+                    Error::Status(code, _) => refusal(code),
+                    Error::Elsewhere(url) => {
+                        refusal(307).with_header("location", &format!("{url}{}", request.path()))
+                    }
+                    Error::Http(refusal) => self.refuse(refusal),
                 }
-                Error::Http(refusal) => self.refuse(refusal),
-            }
+            });
+            record.end(response.status.as_u16());
+            response
         })
     }
 

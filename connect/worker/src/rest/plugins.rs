@@ -14,8 +14,8 @@ use crate::error::Error;
 /// Tools choose their requests by the version of Kafka.
 const KAFKA_VERSION: &str = "4.4.0";
 
-/// The type, the class, and the keys.
-type Entry = (&'static str, &'static str, &'static [Key]);
+/// The type, the class, its summary, and the keys.
+type Entry = (&'static str, &'static str, &'static str, &'static [Key]);
 
 pub(super) async fn version(call: &Call) -> Answer {
     ok(
@@ -24,34 +24,46 @@ pub(super) async fn version(call: &Call) -> Answer {
 }
 
 pub(super) async fn list(call: &Call) -> Answer {
-    let mut entries = Vec::from_iter(
-        call.worker
-            .catalog
-            .classes
-            .iter()
-            .map(|class| (class.kind.name(), class.plugin.class, class.plugin.keys)),
-    );
-    entries.sort_by_key(|(kind, class, _)| (*kind, *class));
+    let mut entries =
+        Vec::from_iter(
+            call.worker.catalog.classes.iter().map(|class| {
+                (class.kind.name(), class.plugin.class, class.plugin.summary, class.plugin.keys)
+            }),
+        );
+    entries.sort_by_key(|(kind, class, ..)| (*kind, *class));
     if call.query.get("connectorsOnly").is_some() && !call.query.flag("connectorsOnly")? {
         entries.extend(others());
     }
-    ok(Value::from_iter(
-        entries
-            .into_iter()
-            .map(|(kind, class, _)| json!({ "class": class, "type": kind, "version": VERSION })),
-    ))
+    ok(Value::from_iter(entries.into_iter().map(|(kind, class, summary, _)| {
+        let mut entry = json!({ "class": class, "type": kind, "version": VERSION });
+        // Clients of Java's workers may refuse a member that they have not asked for.
+        if call.query.get("summaries").is_some() {
+            entry["summary"] =
+                without_links(summary.split_inclusive(". ").next().unwrap_or_default().trim_end()).into();
+        }
+        entry
+    })))
+}
+
+/// Summaries are written for the manual, in Markdown.
+fn without_links(summary: &str) -> String {
+    let parts = summary
+        .split("](")
+        .enumerate()
+        .map(|(at, part)| part.split_once(')').filter(|_| at > 0).map_or(part, |it| it.1));
+    parts.collect::<String>().replace(['[', '`'], "")
 }
 
 pub(super) async fn keys(call: &Call) -> Answer {
     if let Some(class) = class_named(&call.worker.catalog, call.name()) {
         return ok(form(&call.worker.catalog, class, &Config::new()).definitions());
     }
-    let found = others().find(|(_, class, _)| names_class(call.name(), class));
+    let found = others().find(|(_, class, ..)| names_class(call.name(), class));
     let mut form = Form::default();
     form.add(
         "Common",
         "",
-        found.ok_or_else(|| Error::invalid(format!("this worker has no class {}", call.name())))?.2,
+        found.ok_or_else(|| Error::invalid(format!("this worker has no class {}", call.name())))?.3,
     );
     ok(form.definitions())
 }
@@ -64,13 +76,14 @@ pub(super) async fn validate(call: &Call) -> Answer {
     if !names_class(call.name(), class.plugin.class) {
         return Err(Error::invalid("connector.class differs from the class in the path"));
     }
+    call.check_reach(config.get("name").map_or("", String::as_str))?;
     let problems = call.worker.define(&config).await.err().unwrap_or_default();
     ok(form(catalog, class, &config).validated(&config[CLASS], &config, &problems))
 }
 
 fn others() -> impl Iterator<Item = Entry> {
     fn entries<T>(kind: &'static str, plugins: &'static [Plugin<T>]) -> impl Iterator<Item = Entry> {
-        plugins.iter().map(move |plugin| (kind, plugin.class, plugin.keys))
+        plugins.iter().map(move |plugin| (kind, plugin.class, plugin.summary, plugin.keys))
     }
     (entries("converter", Role::Value.plugins()).chain(entries("converter", registry_converters::CONVERTERS)))
         .chain(entries("header_converter", Role::Header.plugins()))

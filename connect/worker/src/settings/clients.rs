@@ -22,6 +22,7 @@ const COPY_REQUEST_BYTES: &str = "33554432";
 const MANAGED: [(&str, &str); 2] = [("transactional.id", ""), ("enable.auto.commit", "false")];
 
 /// What the worker's file says about clients.
+#[derive(Clone)]
 pub(crate) struct ClientSettings {
     /// Of the client for the group and the three topics.
     pub(crate) own: Config,
@@ -30,6 +31,8 @@ pub(crate) struct ClientSettings {
     member: MemberConfig,
     /// The keys that connectors may override; `None`: all.
     overridable: Option<Vec<String>>,
+    /// The login of a team, in place of every other one.
+    of_team: Option<Config>,
 }
 
 /// The clients of a connector.
@@ -53,9 +56,26 @@ impl ClientSettings {
             Some("Allowlist") => Some(worker.get("connector.client.config.override.allowlist")?),
             _ => Some(Vec::new()),
         };
-        let read = Self { own, own_config, worker: worker.clone(), member: member.clone(), overridable };
+        let read = Self {
+            own,
+            own_config,
+            worker: worker.clone(),
+            member: member.clone(),
+            overridable,
+            of_team: None,
+        };
         read.of_connector("", &Config::new(), Duration::ZERO, None)?;
         Ok(read)
+    }
+
+    /// The settings for the connectors of a team.
+    pub(crate) fn with_login(&self, login: &Config) -> Self {
+        Self { of_team: Some(login.clone()), ..self.clone() }
+    }
+
+    /// The settings with which a connector logs in at the cluster's registry: those of its consumer or its producer.
+    pub(crate) fn for_registry(&self, kind: ClientKind, config: &Config) -> Result<Config, Problems> {
+        Ok(self.layered(kind, "", config, &[])?.1)
     }
 
     /// `transaction_time` is how long the connector keeps a transaction open on purpose.
@@ -136,6 +156,15 @@ impl ClientSettings {
         });
         keys.insert("client.id".into(), format!("connector-{word}-{name}"));
         keys.extend(defaults.iter().map(|&(key, value)| (key.into(), value.into())).chain(upper));
+        if let Some(login) = &self.of_team {
+            // The worker's own listener has SASL, so no certificate and no other listener decides who the client is.
+            keys.retain(|key, _| !key.starts_with("sasl.") && !key.starts_with("ssl."));
+            let is_of_listener =
+                |key: &String| key == SERVERS || key == "security.protocol" || key.starts_with("ssl.");
+            keys.extend(
+                self.own.clone().into_iter().filter(|(key, _)| is_of_listener(key)).chain(login.clone()),
+            );
+        }
         if chooses_login {
             check_kerberos(&keys, &overrides, &prefix)?;
         }

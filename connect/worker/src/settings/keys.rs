@@ -23,9 +23,20 @@ pub const WORKER_KEYS: &[Key] = &[
     Key::string("rest.advertised.host.name", "The host in `worker_id`. Workers never connect to each other."),
     Key::int("rest.advertised.port", "The port in `worker_id`.").range(1, 65_535),
     Key::string("rest.advertised.listener", "The listener for `worker_id`.").one_of(&["http", "https"]),
-    Key::string("milena.logins", "When users must log in.")
-        .one_of(&["beyond-loopback", "always"])
-        .default("beyond-loopback"),
+    Key::string(
+        "milena.logins",
+        "When users must log in. With `never`, everybody who can connect may do everything.",
+    )
+    .one_of(&["beyond-loopback", "always", "never"])
+    .default("beyond-loopback"),
+    Key::string(
+        "milena.team.",
+        "[Teams](connect.md#teams) that manage their own connectors: `NAME.classes`, `NAME.directories`, `NAME.sasl.mechanism` and `NAME.sasl.jaas.config`.",
+    ),
+    Key::string(
+        "milena.audit.",
+        "The [audit trail](audit.md) of changes: `kinds`, `topic`, `file` and `interval.ms`, as in a node.",
+    ),
     Key::list(
         "milena.files.directories",
         "Where the settings of connectors may name files. Without a value the working directory, unless that is `/`.",
@@ -98,7 +109,7 @@ pub const WORKER_KEYS: &[Key] = &[
     ),
     Key::string(
         "milena.bus.allowed.addresses",
-        "The addresses and ranges, such as `10.1.0.0/16`, that webhooks of [buses](event-bus.md) may have besides public ones. Without a value loopback, unless users log in.",
+        "The addresses and ranges, such as `10.1.0.0/16`, that webhooks of [buses](event-bus.md) may have besides public ones. Without a value loopback, if the worker has no logins and listens only there.",
     ),
     Key::list(
         "milena.bus.retry.delays.ms",
@@ -117,7 +128,7 @@ pub const WORKER_KEYS: &[Key] = &[
     ),
     Key::string(
         "milena.bus.schema.registry.",
-        "`url` and the other keys of a registry's client. Rules then see values with a schema as JSON.",
+        "`url` and the other keys of a registry's client. Without them, rules use the registry that the cluster knows.",
     ),
     Key::string("milena.bus.aws.account", "The account in the ARNs and the envelopes of EventBridge.")
         .default("000000000000"),

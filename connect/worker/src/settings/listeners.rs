@@ -5,6 +5,7 @@ use std::io::{Error, ErrorKind};
 use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 
 use connect_model::settings::{Config, Problems, Settings};
+use connection::client_settings::has_sasl;
 use connection::logins::{LoginLimits, Logins};
 use connector::clients::check_tls_keys;
 use terminal::failure::Failure;
@@ -15,6 +16,8 @@ pub(crate) struct Listeners {
     pub(crate) logins: Option<Logins>,
     /// `SCHEME://HOST:PORT`, under which users know this worker.
     pub(crate) advertised: String,
+    /// Whether other machines can connect.
+    pub(crate) is_exposed: bool,
 }
 
 pub(crate) struct Listener {
@@ -37,6 +40,8 @@ struct Url {
     host: String,
     port: u16,
     addresses: BTreeSet<SocketAddr>,
+    /// For the port 0, which is taken at once, because the worker's id has the port.
+    socket: Option<TcpListener>,
 }
 
 impl Listeners {
@@ -56,13 +61,26 @@ impl Listeners {
         let exposed =
             urls.iter().find(|(.., url)| url.addresses.iter().any(|address| !address.ip().is_loopback()));
         // Extensions are how Java's workers get logins, so a file with one must not give an open worker.
-        let demanding_key = (exposed.map(|(key, ..)| *key))
+        let is_open = settings.text("milena.logins") == Some("never");
+        let demanding_key = (exposed.filter(|_| !is_open).map(|(key, ..)| *key))
             .or(Some("milena.logins").filter(|key| settings.text(key) == Some("always")))
             .or(Some("rest.extension.classes")
                 .filter(|key| all.get(*key).is_some_and(|list| !list.trim().is_empty())));
         let logins = demanding_key
             .map(|key| logins(client).map_err(|reason| Problems::of(key, reason)))
             .transpose()?;
+        let is_exposed = exposed.is_some();
+        if logins.is_none() && is_exposed {
+            tracing::warn!(
+                "milena.logins=never: everybody who can connect may run connectors and read their passwords"
+            );
+        } else if logins.is_none() && has_sasl(&Vec::from_iter(client.clone())) {
+            let help = "set milena.logins=always";
+            tracing::warn!(
+                help,
+                "the worker asks for no login: every user of this machine has its rights in the cluster"
+            );
+        }
 
         let scheme = settings.text("rest.advertised.listener");
         let first = urls
@@ -96,7 +114,12 @@ impl Listeners {
             });
             http.map(|http| Listener { url, scope, http }).map_err(|reason| Problems::of(key, reason))
         };
-        Ok(Self { all: urls.into_iter().map(listener).collect::<Result<_, _>>()?, logins, advertised })
+        Ok(Self {
+            all: urls.into_iter().map(listener).collect::<Result<_, _>>()?,
+            logins,
+            advertised,
+            is_exposed,
+        })
     }
 
     /// `HOST:PORT`.
@@ -106,12 +129,16 @@ impl Listeners {
 }
 
 fn logins(client: &Config) -> Result<Logins, String> {
-    let logins = Logins::from_settings(&Vec::from_iter(client.clone()), LoginLimits::default())
-        .map_err(|failure| failure.to_string())?;
+    let named = [("client.id".to_owned(), "milena-connect".to_owned())];
+    let logins = Logins::from_settings(
+        &Vec::from_iter(named.into_iter().chain(client.clone())),
+        LoginLimits::default(),
+    )
+    .map_err(|failure| failure.to_string())?;
     match logins.everybody() {
         None => Ok(logins),
         Some(_) => Err("this value needs logins, which the brokers check: set security.protocol to SASL_SSL or SASL_PLAINTEXT, or \
-                        remove the key, and use the worker at 127.0.0.1"
+                        use the worker at 127.0.0.1. In a network that you trust, milena.logins=never lets everybody in"
             .into()),
     }
 }
@@ -121,11 +148,21 @@ impl Url {
         let (scheme, address) = text.split_once("://").unwrap_or(("http", text));
         let scheme = ["http", "https"].into_iter().find(|known| known.eq_ignore_ascii_case(scheme));
         let (host, port) = address.trim_end_matches('/').rsplit_once(':').unwrap_or(("127.0.0.1", address));
-        let (Some(scheme), Ok(port @ 1..)) = (scheme, port.parse::<u16>()) else {
+        let (Some(scheme), Ok(port)) = (scheme, port.parse::<u16>()) else {
             return Err("expected PORT, HOST:PORT, http://HOST:PORT or https://HOST:PORT".into());
         };
-        let addresses = (bare(host), port).to_socket_addrs().map_err(|error| error.to_string())?.collect();
-        Ok(Self { scheme, host: host.to_owned(), port, addresses })
+        let look_up = || {
+            let socket = (port == 0).then(|| TcpListener::bind((bare(host), 0))).transpose()?;
+            let port = socket.as_ref().map_or(Ok(port), |socket| socket.local_addr().map(|it| it.port()))?;
+            Ok(Self {
+                scheme,
+                host: host.to_owned(),
+                port,
+                addresses: (bare(host), port).to_socket_addrs()?.collect(),
+                socket,
+            })
+        };
+        look_up().map_err(|error: Error| error.to_string())
     }
 }
 
@@ -140,15 +177,17 @@ fn bare(host: &str) -> &str {
 impl Listener {
     /// Listens at each address of the host that belongs to this machine.
     pub(crate) fn bind(&self) -> Result<Vec<TcpListener>, Failure> {
-        let Url { host, port, addresses, .. } = &self.url;
-        bind_each(addresses).map_err(|error| {
-            let code = if error.kind() == ErrorKind::AddrInUse { "port-taken" } else { "listen-address" };
-            let help = "name another address with --listener";
-            Failure::runtime(
-                code,
-                format!("the worker cannot listen at {host}:{port}: {error}\n  help: {help}"),
-            )
-        })
+        let Url { host, port, addresses, socket, .. } = &self.url;
+        socket.as_ref().map_or_else(|| bind_each(addresses), |taken| Ok(vec![taken.try_clone()?])).map_err(
+            |error| {
+                let code = if error.kind() == ErrorKind::AddrInUse { "port-taken" } else { "listen-address" };
+                let help = "name another address with --listener, or in a node with milena.connect.listener";
+                Failure::runtime(
+                    code,
+                    format!("the worker cannot listen at {host}:{port}: {error}\n  help: {help}"),
+                )
+            },
+        )
     }
 }
 
@@ -177,6 +216,7 @@ mod tests {
                 host: "no\0name".into(),
                 port: address.port(),
                 addresses: [address].into(),
+                socket: None,
             };
             Listener { url, scope: Scope::All, http: Default::default() }.bind()
         };

@@ -4,33 +4,46 @@ mod clients;
 mod keys;
 mod listeners;
 mod providers;
+mod teams;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use bus::BusSettings;
+use audit_trail::Trail;
+use bus::{BusSettings, RegistryFinder};
 use client::admin::NewTopic;
 use client::group::MemberConfig;
 use client::settings::{ClientKind, ConfigKey};
+use config::Properties;
 use connect_model::converters::Role;
 use connect_model::settings::{Config, FromSetting, Problems, Settings};
+use connection::own_trail::OwnTrail;
 use connector::Directories;
+use terminal::failure::Failure;
 
-use crate::conversion::Conversion;
+use crate::conversion::{Conversion, RegistryChoice};
 pub(crate) use clients::{ClientSettings, Clients};
 pub use keys::{JAVA_KEYS, WORKER_KEYS};
 pub(crate) use listeners::{Listeners, Scope};
 pub(crate) use providers::{Providers, Secrets};
+pub(crate) use teams::{Team, Teams};
 
 /// The checked settings of a worker.
 pub struct WorkerSettings {
     /// The directories of `plugin.path`, which need not exist.
     pub plugin_path: Vec<PathBuf>,
+    /// Gets the URL of the worker when it listens, and again when it is ready and has announced itself. It must not block.
+    pub on_progress: fn(&str),
+    pub(crate) teams: Teams,
+    /// The keys `milena.audit.*`.
+    audit: Properties,
+    pub(crate) trail: Trail,
     pub(crate) clients: ClientSettings,
     pub(crate) member: MemberConfig,
     pub(crate) listeners: Listeners,
     pub(crate) buses: Arc<BusSettings>,
+    pub(crate) registry: Arc<RegistryFinder>,
     pub(crate) config_topic: NewTopic,
     pub(crate) offset_topic: NewTopic,
     pub(crate) status_topic: NewTopic,
@@ -87,7 +100,7 @@ impl WorkerSettings {
         for role in [Role::Key, Role::Value, Role::Header] {
             own.insert(role.key().to_owned(), settings.get(role.key())?);
         }
-        Conversion::new(&Config::new(), &own)?;
+        Conversion::new(&Config::new(), &own, &RegistryChoice::Later)?;
         let clients = ClientSettings::read(&settings, of_client, &member)?;
         // The example in Kafka's file ends with a comma.
         let entries = settings.text("plugin.path").unwrap_or_default().split(',').map(str::trim);
@@ -114,8 +127,22 @@ impl WorkerSettings {
             return Err(Problems::of("*.storage.topic", "must be three different topics"));
         }
         let listeners = Listeners::read(&settings, &all, &clients.own)?;
+        let is_local = listeners.logins.is_none() && !listeners.is_exposed;
+        let registry = Arc::new(RegistryFinder::new(clients.own_config.clone(), clients.own.clone()));
+        let mut audit = Properties::default();
+        for (key, value) in all.iter().filter(|(key, _)| key.starts_with("milena.audit.")) {
+            if !audit::Settings::KEYS.contains(&key.as_str()) {
+                return Err(Problems::of(key, "this key is not supported"));
+            }
+            audit.set(key, value);
+        }
         Ok(Self {
-            buses: Arc::new(BusSettings::read(&settings, listeners.logins.is_none())?),
+            on_progress: |_| {},
+            teams: Teams::read(&settings, &directories, listeners.logins.is_some())?,
+            audit,
+            trail: Trail::default(),
+            buses: Arc::new(BusSettings::read(&settings, is_local)?.finding_registry(registry.clone())),
+            registry,
             listeners,
             providers: providers.confined_to(&directories),
             converters: own,
@@ -134,6 +161,16 @@ impl WorkerSettings {
             status_topic,
             directories,
         })
+    }
+
+    /// Starts the audit trail of these settings. The result must outlive the worker, and be dropped outside a runtime.
+    ///
+    /// # Errors
+    /// If a key `milena.audit.*` cannot be used.
+    pub fn start_trail(&mut self) -> Result<OwnTrail, Failure> {
+        let own = OwnTrail::start(&self.audit, Some(&Vec::from_iter(self.clients.own.clone())))?;
+        self.trail = own.trail();
+        Ok(own)
     }
 
     pub(crate) fn topic_names(&self) -> [String; 3] {
@@ -173,10 +210,14 @@ fn directories(settings: &Settings) -> Result<Vec<PathBuf>, Problems> {
             .filter(|here| here.parent().is_some())
             .collect());
     };
+    canonical_paths(KEY, list)
+}
+
+fn canonical_paths(key: &str, list: &str) -> Result<Vec<PathBuf>, Problems> {
     let canonical =
         |path: String| Path::new(&path).canonicalize().map_err(|error| format!("{path}: {error}"));
     let paths = Vec::from_setting(list).and_then(|paths| paths.into_iter().map(canonical).collect());
-    paths.map_err(|reason| Problems::of(KEY, reason))
+    paths.map_err(|reason| Problems::of(key, reason))
 }
 
 #[cfg(test)]

@@ -17,6 +17,8 @@ pub(crate) struct Providers {
     settings: Properties,
     /// Where connectors may read files through a provider without `allowed.paths`. `None` for the worker's own settings.
     directories: Option<Directories>,
+    /// Whether those directories bind every provider, and variables are refused.
+    is_of_team: bool,
 }
 
 /// What the references of a connector have resolved to.
@@ -27,7 +29,7 @@ impl Providers {
     pub(super) fn new(worker: &Config) -> Result<Self, Problems> {
         let mut own = Properties::default();
         worker.iter().filter(|(key, _)| key.starts_with(KEY)).for_each(|(key, value)| own.set(key, value));
-        let providers = Self { settings: own, directories: None };
+        let providers = Self { settings: own, directories: None, is_of_team: false };
         providers.value("").map_err(|reason| Problems::of(KEY, reason))?;
         Ok(providers)
     }
@@ -35,6 +37,11 @@ impl Providers {
     /// The providers for connectors: one without `allowed.paths` reads only in these directories.
     pub(super) fn confined_to(self, directories: &Directories) -> Self {
         Self { directories: Some(directories.clone()), ..self }
+    }
+
+    /// The providers for the connectors of a team, which read only in its directories.
+    pub(crate) fn of_team(&self, directories: &Directories) -> Self {
+        Self { settings: self.settings.clone(), directories: Some(directories.clone()), is_of_team: true }
     }
 
     /// Replaces the references to these providers. Others, such as `${topic}`, stay. The call blocks.
@@ -84,8 +91,11 @@ impl Providers {
     fn check_file(&self, reference: &str) -> Result<(), String> {
         let (name, place) = reference.split_once(':').unwrap_or_default();
         let setting = |key| self.settings.get(&format!("{KEY}.{name}.{key}")).unwrap_or_default().trim();
-        let is_confined =
-            setting("param.allowed.paths").is_empty() && !setting("class").ends_with("EnvVarConfigProvider");
+        let reads_variables = setting("class").ends_with("EnvVarConfigProvider");
+        if self.is_of_team && reads_variables {
+            return Err("a connector of a team cannot read the variables of the worker".into());
+        }
+        let is_confined = self.is_of_team || setting("param.allowed.paths").is_empty() && !reads_variables;
         let Some(directories) = self.directories.as_ref().filter(|_| is_confined) else { return Ok(()) };
         let (path, last) = place.split_once(':').unwrap_or_default();
         let mut file = std::path::absolute(path).map_err(|_| "the reference needs a path")?;

@@ -31,6 +31,7 @@ use commands::why::WhyVerb;
 
 use crate::completions::CompletionsArguments;
 use crate::console::ConsoleArguments;
+use crate::demo::DemoArguments;
 use crate::doctor::DoctorArguments;
 use crate::explain::ExplainArguments;
 use crate::http::alone::ServiceArguments;
@@ -41,7 +42,7 @@ use crate::start_arguments::StartArguments;
 use crate::storage::StorageVerb;
 use crate::worker::ConnectArguments;
 
-/// Milena, Apache Kafka in one binary. Without a command, it starts a node.
+/// Milena: Apache Kafka with a schema registry, connectors, an HTTP API and a console. Without a command, it starts a node.
 #[derive(Debug, Parser)]
 #[command(name = "milena", version, args_conflicts_with_subcommands = true)]
 pub struct CommandLine {
@@ -56,6 +57,8 @@ pub struct CommandLine {
 pub enum Command {
     /// Start a node; the same as no command
     Start(StartArguments),
+    /// Start every part in a temporary directory, with flights that flow through all of them
+    Demo(DemoArguments),
     /// Send the lines of standard input, or of files, to a topic
     Produce(ProduceArguments),
     /// Print the records of topics, one on each line
@@ -66,7 +69,7 @@ pub enum Command {
         #[command(subcommand)]
         verb: WhyVerb,
     },
-    /// Find problems of this machine, a node's directories and a cluster, and show how to solve them
+    /// Find problems of this machine, a cluster and its services, and show the remedies
     Doctor(Box<DoctorArguments>),
     /// Show live figures of a cluster: throughput, lag, partitions
     Top(TopArguments),
@@ -134,7 +137,7 @@ pub enum Command {
     },
     /// Move replicas and leaderships until the brokers have an even load
     Balance(BalanceArguments),
-    /// Save topics, settings, ACLs and the offsets of groups in remote storage now, or verify the backup
+    /// Save topics, settings, ACLs and offsets in remote storage now, or verify the backup
     Backup(BackupArguments),
     /// Bring back a cluster or a topic from remote storage
     Restore(RestoreArguments),

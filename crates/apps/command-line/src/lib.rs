@@ -10,10 +10,12 @@ mod announcement;
 pub mod command_line;
 mod completions;
 mod console;
+mod demo;
 mod doctor;
 mod ephemeral;
 mod error_names;
 mod explain;
+mod help;
 mod http;
 mod image_variables;
 mod installed_node;
@@ -55,7 +57,11 @@ pub fn run() -> ExitCode {
     }
     // A shell that requests completions gets its answer here, and the process ends.
     CompleteEnv::with_factory(CommandLine::command).complete();
-    match parse().and_then(|command_line| verbs::perform(command_line.into_command())) {
+    let done = match help::is_asked_for() {
+        Some(is_long) => help::print(is_long).map_err(|error| Failure::output(&error)),
+        None => parse().and_then(|command_line| verbs::perform(command_line.into_command())),
+    };
+    match done {
         Ok(()) => ExitCode::SUCCESS,
         // With `milena ... | head`, a closed pipe is not an error.
         Err(failure) if failure.is_of_gone_reader() => ExitCode::SUCCESS,

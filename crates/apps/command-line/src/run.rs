@@ -65,7 +65,10 @@ pub(crate) async fn run(
     };
     let bootstrap = node.bootstrap();
     let callers = if config.roles.broker { "clients" } else { "brokers" };
-    let service_urls = services.start(&node)?;
+    let Some(service_urls) = services.start(&node).await? else {
+        services.stop().await;
+        return node.stop(GRACE).await;
+    };
     // Clients are served already, so the node goes on without it.
     let console = console.and_then(|console| {
         let served = tokio::task::block_in_place(|| console.serve(&config, &node, services.registry()));
@@ -101,6 +104,7 @@ pub(crate) async fn run(
     let supervisor = supervisor();
     supervisor.ready(callers, &bootstrap);
     log_output::print(announcement.line(format));
+    options.on_ready.inspect(|on_ready| on_ready(&bootstrap));
     if let Ok(message) = std::env::var(READY_MESSAGE) {
         log_output::print(message);
     }

@@ -41,6 +41,8 @@ pub struct NodeOptions {
     pub ephemeral: Option<tempfile::TempDir>,
     /// Whether the node stops when the process that started it ends.
     pub ends_with_parent: bool,
+    /// See [`StartArguments::on_ready`].
+    pub on_ready: Option<fn(&str)>,
 }
 
 const INITIAL_REBALANCE_DELAY: &str = "group.initial.rebalance.delay.ms";
@@ -61,8 +63,10 @@ pub fn resolve(
     if let Some(directory) = ephemeral.as_ref().map(|made| made.path()).or(arguments.data_dir.as_deref()) {
         keep_data_in(directory, &mut properties)?;
     }
-    if ephemeral.is_some() && written.properties.get(INITIAL_REBALANCE_DELAY).is_none() {
-        // Production waits for more members before the first assignment. A test has all of its members, and waits for nobody.
+    let is_self_contained = arguments.all && written.properties.get("process.roles").is_none();
+    if (ephemeral.is_some() || is_self_contained) && written.properties.get(INITIAL_REBALANCE_DELAY).is_none()
+    {
+        // Production waits for more members before the first assignment. A test has all of its members, and so have the services of one node.
         properties.set(INITIAL_REBALANCE_DELAY, "0");
     }
 
@@ -71,6 +75,9 @@ pub fn resolve(
         let file = || written.file.clone().map(Origin::File);
         SettingsError::Config { origin: of_key.or_else(file), source }
     })?;
+    if let Some(file) = written.file.as_ref().filter(|_| arguments.all) {
+        find_service_files(&file.with_extension("services"), &mut config);
+    }
     membership::check(&written, &warnings)?;
     config.cluster_id = membership::cluster_id(&written, &config);
     if let Some(port) = arguments.port {
@@ -90,7 +97,7 @@ pub fn resolve(
     };
     let warnings = warnings.into_iter().filter_map(written_by).collect();
     let (ready_file, ends_with_parent) = (arguments.ready_file.clone(), arguments.end_with_parent);
-    let options = NodeOptions { ready_file, ephemeral, ends_with_parent };
+    let options = NodeOptions { ready_file, ephemeral, ends_with_parent, on_ready: arguments.on_ready };
     Ok(NodeSettings { config, options, warnings })
 }
 
@@ -102,6 +109,23 @@ pub(crate) fn written(arguments: &StartArguments, key: &str) -> Option<String> {
     }
     let written = WrittenSettings::read(arguments, std::env::vars_os()).ok()?;
     written.properties.get(key).map(str::to_owned)
+}
+
+/// Gives each part without a file the one in `directory`, as `milena security create` writes them.
+fn find_service_files(directory: &Path, config: &mut NodeConfig) {
+    let NodeConfig { registry, rest, connect, console, .. } = config;
+    for (name, file) in [
+        ("registry", &mut registry.file),
+        ("rest", &mut rest.file),
+        ("connect", &mut connect.file),
+        ("console", &mut console.file),
+    ] {
+        let path = directory.join(format!("{name}.properties"));
+        // A file that this user may not read is an error, because the part would start without TLS.
+        if file.is_none() && path.try_exists().unwrap_or(true) {
+            *file = Some(path);
+        }
+    }
 }
 
 /// The embedded defaults, unless the settings describe a whole node.

@@ -26,6 +26,9 @@ const RELEASE: Duration = Duration::from_secs(10);
 /// The setting with the format of the log, if the command line and the environment have none.
 const LOG_FORMAT: &str = "milena.log.format";
 
+/// Stands for `--all` where the command line is fixed, as in a unit of systemd.
+const ALL_VARIABLE: &str = "MILENA_ALL";
+
 /// Every code with which a node's start, run or end may fail; docs/errors.md has a page for each.
 pub fn codes() -> impl Iterator<Item = &'static str> {
     SettingsError::CODES
@@ -37,6 +40,8 @@ pub fn codes() -> impl Iterator<Item = &'static str> {
 }
 
 pub(crate) fn start(arguments: &StartArguments) -> Result<(), Failure> {
+    let all = arguments.all || std::env::var_os(ALL_VARIABLE).is_some_and(|value| value == "true");
+    let arguments = &StartArguments { all, ..arguments.clone() };
     let format = log_format(arguments)?;
     start_in(format, arguments).map_err(|failure| failure.in_format(format))
 }
@@ -86,8 +91,8 @@ fn serve(
         .map_err(|error| Failure::usage(error.code(), with_help(error.code(), &error, &error.help())))?;
     warn(&warnings);
     open_listeners::warn(&config);
-    let console = NodeConsole::prepare(&config, arguments.console)?;
-    let mut services = NodeServices::prepare(&config, arguments)?;
+    let console = NodeConsole::prepare(&config, arguments)?;
+    let mut services = NodeServices::prepare(&config, arguments, format)?;
     config.lifecycle.taken_id = taken_id;
     if let Some(path) = &options.ready_file {
         ready_file::clear(path)

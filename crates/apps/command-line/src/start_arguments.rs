@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use commands::completion;
-use config::KeyFamily;
+use config::{ConsoleListener, KeyFamily};
 use terminal::logging::LogArguments;
 
 /// Options of `milena start`.
@@ -51,6 +51,13 @@ pub struct StartArguments {
     #[arg(long, conflicts_with = "data_dir", help_heading = "Node")]
     pub ephemeral: bool,
 
+    /// Start every part: the console, the schema registry, the HTTP API and a worker of Connect [default: MILENA_ALL].
+    ///
+    /// The worker is a child process, which is started again if it dies. With --port 0, all parts get free ports. If
+    /// --config is NAME.properties, the parts take their files from the directory NAME.services.
+    #[arg(long, help_heading = "Node")]
+    pub all: bool,
+
     /// Serve the console, and print its link; milena.console.listener says where.
     #[arg(long, help_heading = "Node")]
     pub console: bool,
@@ -67,7 +74,18 @@ pub struct StartArguments {
     #[arg(long, help_heading = "Node")]
     pub end_with_parent: bool,
 
+    /// Gets the address for clients when the node is ready. It must not block.
+    #[arg(skip)]
+    pub on_ready: Option<fn(&str)>,
+
     /// The log level.
     #[command(flatten)]
     pub log: LogArguments,
+}
+
+impl StartArguments {
+    /// With `--all --port 0`, the listener of a part whose settings name none.
+    pub(crate) fn free_listener(&self) -> Option<ConsoleListener> {
+        (self.all && self.port == Some(0)).then(|| crate::http::sockets::loopback(0))
+    }
 }

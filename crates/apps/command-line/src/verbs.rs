@@ -9,12 +9,15 @@ use commands::{
 use terminal::failure::Failure;
 
 use crate::command_line::{Command, CommandLine};
-use crate::{completions, console, doctor, explain, http, kafka, licenses, log, man, start, storage, worker};
+use crate::{
+    completions, console, demo, doctor, explain, http, kafka, licenses, log, man, start, storage, worker,
+};
 
 /// Runs a command.
 pub(crate) fn perform(command: Command) -> Result<(), Failure> {
     match command {
         Command::Start(arguments) => start::start(&arguments),
+        Command::Demo(arguments) => demo::demo(&arguments),
         Command::Produce(arguments) => produce::produce(&arguments),
         Command::Consume(arguments) => consume::consume(&arguments),
         Command::Why { verb } => why::perform(&verb, &Caller::Shell),

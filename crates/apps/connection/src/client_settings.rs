@@ -104,6 +104,23 @@ fn warn_of_unknown(kind: ClientKind, key: &str) {
     }
 }
 
+/// Whether these settings of a client choose a listener with logins.
+pub fn has_sasl(settings: &[(String, String)]) -> bool {
+    let protocol = settings.iter().rfind(|(key, _)| key == "security.protocol");
+    protocol.is_some_and(|(_, name)| name.to_ascii_uppercase().contains("SASL"))
+}
+
+/// The configuration of an admin client. Settings without brokers can be checked, too.
+///
+/// # Errors
+/// Names the setting that cannot be used.
+pub fn client_config(settings: &[(String, String)]) -> Result<client::ClientConfig, String> {
+    let settings = settings.iter().map(|(key, value)| (key.as_str(), value.as_str()));
+    let servers = ("bootstrap.servers", terminal::cluster_failure::DEFAULT_SERVER);
+    client::ClientConfig::from_settings([servers].into_iter().chain(settings))
+        .map_err(|error| error.to_string())
+}
+
 #[cfg(test)]
 mod tests {
     use std::path::PathBuf;

@@ -6,7 +6,8 @@
 //! | [`client_settings`] | a file with settings of Kafka's clients, and the settings in it that a client gets |
 //! | [`librdkafka`] | the table of librdkafka's settings, and their translation for Kafka's clients |
 //! | [`logins`] | connections to a cluster as the user of an HTTP request |
-//! | [`audited`] | an HTTP request as an event of the audit trail |
+//! | [`services`] | how registries, HTTP APIs and workers announce themselves to a cluster, and are found |
+//! | [`audited`], [`own_trail`] | an HTTP request as an event of the audit trail, and the trail of a server that runs alone |
 //! | `runtime`, `randomness` | the threads and the random numbers that a client needs |
 //! | [`hanging`] | the search for hanging transactions, for `milena txn` and `kafka-transactions` |
 //! | [`worker_refusals`] | the messages of Connect's workers by which commands decide |
@@ -22,8 +23,10 @@ pub mod client_settings;
 pub mod hanging;
 pub mod librdkafka;
 pub mod logins;
+pub mod own_trail;
 mod randomness;
 mod runtime;
+pub mod services;
 pub mod worker_refusals;
 
 pub use net::client::connect_tcp;

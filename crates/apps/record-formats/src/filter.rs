@@ -3,7 +3,8 @@
 use std::cell::{Cell, OnceCell};
 use std::ops::Range;
 
-use cel_filter::EvaluationError;
+use cel_filter::{EvaluationError, ParseError};
+use event_rules::Condition;
 use record::RecordView;
 use terminal::failure::Failure;
 use types::Offset;
@@ -31,8 +32,37 @@ pub struct Conditions<'a> {
     pub header: Option<&'a str>,
     /// The timestamps, in milliseconds since 1970.
     pub times: Range<i64>,
-    /// An expression in CEL.
+    /// An expression in CEL about `event`, as in the conditions of commands and rules; or about `record`, as in kafbat's UI.
     pub expression: Option<&'a str>,
+    /// The topic of the records, which an event has as its `source` and `type`.
+    pub topic: &'a str,
+}
+
+#[derive(Debug)]
+enum Expression {
+    OfRecord(cel_filter::Filter),
+    /// With the topic.
+    OfEvent(Condition, String),
+}
+
+impl Expression {
+    fn parse(text: &str, topic: &str) -> Result<Self, ParseError> {
+        match (cel_filter::Filter::parse(text), Condition::parse(text)) {
+            (Ok(filter), _) => Ok(Self::OfRecord(filter)),
+            (Err(error), Err(_)) if !text.contains("event") => Err(error),
+            (_, condition) => Ok(Self::OfEvent(condition?, topic.to_owned())),
+        }
+    }
+
+    fn matches(&self, record: &cel_filter::Record<'_>) -> Result<bool, EvaluationError> {
+        let cel_filter::Record { partition, offset, timestamp_ms, key, value, headers } = *record;
+        match self {
+            Self::OfRecord(filter) => filter.matches(record),
+            Self::OfEvent(condition, topic) => condition.holds(
+                &event_rules::Record { topic, partition, offset, timestamp_ms, key, value, headers }.event(),
+            ),
+        }
+    }
 }
 
 /// A record matches if it meets all conditions.
@@ -43,7 +73,7 @@ pub struct Filter {
     header: Option<(String, Option<String>)>,
     /// In milliseconds. The offsets of these times are not enough: timestamps need not rise.
     times: Range<i64>,
-    expression: Option<cel_filter::Filter>,
+    expression: Option<Expression>,
     failed: Tally,
     skipped: Tally,
 }
@@ -73,7 +103,8 @@ impl Filter {
             Some((name, value)) => (name.to_owned(), Some(value.to_owned())),
             None => (text.to_owned(), None),
         };
-        let expression = conditions.expression.map(cel_filter::Filter::parse).transpose();
+        let expression =
+            conditions.expression.map(|text| Expression::parse(text, conditions.topic)).transpose();
         Ok(Self {
             text: conditions.text.map(TextSearch::new).transpose()?,
             key: conditions.key.map(str::to_owned),

@@ -26,6 +26,7 @@ mod fetched;
 pub mod filter;
 pub mod input;
 pub mod json_parts;
+pub mod json_path;
 pub mod kafka;
 pub mod kcat;
 pub mod printer;

@@ -112,6 +112,8 @@ fn answer(console: &Arc<Console>, request: &Request, body: &[u8], audited: &mut 
         }
         ("" | "/", None) => clusters::show(&frame),
         ("/login", Some(form)) => login::log_in(&frame, &ids, &form, request.client, audited),
+        ("/login/provider", None) => login::to_provider(&frame, &query, request),
+        ("/login/callback", None) => login::from_provider(&frame, &ids, &query, request, audited),
         ("/logout", Some(_)) => login::log_out(console, &ids),
         ("/openapi.json", None) => openapi::describe(console),
         (path, form) => assets::find(path)
@@ -189,6 +191,12 @@ fn of_cluster(
         route.path,
         if parts.has("topic") || parts.has("node") { &parts } else { &query },
     );
+    session
+        .logins
+        .get(&*name)
+        .iter()
+        .flat_map(|login| &login.grant)
+        .for_each(|grant| grant.keep_fresh(&console.runtime));
     let Some(login) = session.login(&name).cloned() else {
         return Some(login::ask(frame, &cluster, &format!("{inner}{query}"), None));
     };
@@ -198,7 +206,12 @@ fn of_cluster(
     }
     let console = console.clone();
     let session = session.clone();
-    let visit = Visit { console, cluster, session, login, path: inner.to_owned(), parts, query };
+    if !cluster.services.is_surveyed() {
+        drop(login.watch.look());
+    }
+    let (services, is_json) = (login.services.current(), frame.is_json);
+    let visit =
+        Visit { console, cluster, session, login, services, is_json, path: inner.to_owned(), parts, query };
     let frame = Frame { visit: Some(&visit), ..*frame };
     let follows_change = !frame.is_json && visit.session.notice.lock().is_some();
     let answered = match (route.show, form) {

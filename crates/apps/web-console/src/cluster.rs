@@ -2,58 +2,28 @@
 
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock, Weak};
-use std::time::Duration;
 
-use client::admin::Admin;
+use client::admin::{Admin, FencedBrokers};
 use client::{ClientConfig, NetworkClient, Secret};
-use commands::caller::RegistryLogin;
-use commands::registry::Registry;
-use commands::workers::{Worker, WorkerSettings};
 use connection::block_in;
-use connection::logins::{PlainFallback, takes_password, verify_password, without_login};
+use connection::logins::{PlainFallback, verify_password};
 use registry_client::Credentials;
 use terminal::failure::Failure;
 use tokio::runtime::Handle;
-use types::{Mutex, SecurityProtocol};
+use types::Mutex;
 
-use crate::access::refused;
-use crate::registry::{ClusterRegistry, RegistrySettings};
+use crate::access::{Grant, refused};
+use crate::cluster_settings::{ClusterSettings, NodeMetrics};
+use crate::services::{ServiceAccess, ServiceDirectory};
 use crate::watch::{History, Watch};
 
 /// The maximum number of users for whom the console keeps the sample history between logins.
 const USERS_MAX: usize = 8;
 
-/// How long a page waits for a worker. A change may take two rebalances.
-const WORKER_TIMEOUT: Duration = Duration::from_secs(20);
-
-/// Returns metrics of the node in which the console runs, in Prometheus' text format. A call may block.
-pub type NodeMetrics = Arc<dyn Fn() -> String + Send + Sync>;
-
-/// How the console reaches a cluster.
-pub struct ClusterSettings {
-    /// The name of the cluster in pages and URLs.
-    pub name: String,
-    /// The Kafka client settings, including `bootstrap.servers`. If the settings choose a SASL mechanism with passwords, each user logs in
-    /// with their own password. The console then ignores any credentials in the settings.
-    pub client: Vec<(String, String)>,
-    /// The command-line options that point a `milena` command at this cluster.
-    pub options: Vec<String>,
-    /// How long a request to the cluster may take.
-    pub timeout: Duration,
-    /// The id and the metrics of the node in which the console runs, if the console runs in a node.
-    pub node: Option<(i32, NodeMetrics)>,
-    /// The schema registry of the cluster, if it has one.
-    pub registry: Option<RegistrySettings>,
-    /// The Connect clusters that use the cluster.
-    pub workers: Option<WorkerSettings>,
-}
-
 /// A cluster that the console shows.
 pub(crate) struct Cluster {
     pub(crate) settings: ClusterSettings,
-    pub(crate) registry: Option<ClusterRegistry>,
-    /// One for each Connect cluster; without logins if the cluster has users.
-    pub(crate) workers: Vec<Worker>,
+    pub(crate) services: Arc<ServiceDirectory>,
     /// If the cluster has no user logins, all sessions share these client settings and samples. Sampling begins when the console starts.
     shared: OnceLock<(ClientConfig, Arc<Watch>)>,
     /// The users who have logged in, each with a history of samples. The user with the latest login comes last.
@@ -73,67 +43,17 @@ pub(crate) struct Login {
     /// The name of the user; `None` after a login with the token.
     pub(crate) user: Option<String>,
     pub(crate) admin: Admin,
-    pub(crate) registry: Option<RegistryLogin>,
-    pub(crate) workers: Vec<Worker>,
+    pub(crate) services: Arc<ServiceAccess>,
     pub(crate) watch: Arc<Watch>,
-}
-
-impl ClusterSettings {
-    /// Validates the settings without connecting to the cluster.
-    ///
-    /// # Errors
-    /// If a setting cannot be used. The failure names the setting.
-    pub fn check(&self) -> Result<(), Failure> {
-        self.config().map(drop)
-    }
-
-    fn get(&self, key: &str) -> Option<&str> {
-        self.client.iter().rfind(|(name, _)| name == key).map(|(_, value)| value.as_str())
-    }
-
-    fn protocol(&self) -> Option<SecurityProtocol> {
-        self.get("security.protocol").and_then(SecurityProtocol::find)
-    }
-
-    /// Whether users log in with their own passwords.
-    fn has_users(&self) -> bool {
-        self.protocol().is_some_and(SecurityProtocol::uses_sasl)
-            && self.get("sasl.mechanism").is_none_or(takes_password)
-    }
-
-    /// If users log in with their own passwords, the result has no login yet.
-    fn config(&self) -> Result<ClientConfig, Failure> {
-        let own = if self.has_users() { without_login(&self.client) } else { self.client.clone() };
-        let all = own.iter().map(|(key, value)| (key.as_str(), value.as_str()));
-        let mut config = ClientConfig::from_settings(all.chain([("client.id", "milena-console")]))
-            .map_err(|error| Failure::usage("setting", error))?;
-        config.metadata_timeout = self.timeout;
-        config.request_timeout = config.request_timeout.min(self.timeout);
-        Ok(config)
-    }
+    /// The tokens of a single sign-on.
+    pub(crate) grant: Option<Arc<Grant>>,
 }
 
 impl Cluster {
     pub(crate) fn new(settings: ClusterSettings) -> Result<Arc<Self>, Failure> {
         settings.check()?;
-        let read = if settings.has_users() { Registry::for_users } else { Registry::of };
-        let servers = settings.get("bootstrap.servers").unwrap_or_default();
-        let registry = settings
-            .registry
-            .as_ref()
-            .map(|it| ClusterRegistry::new(it, read, servers, settings.timeout))
-            .transpose()?;
-        if settings.has_users() && registry.as_ref().is_some_and(|it| !it.shared.is_of_cluster) {
-            tracing::warn!(
-                cluster = settings.name,
-                "the schema registry is asked without a login: to send it the passwords of users, use https:// and set \
-                 basic.auth.credentials.source=SASL_INHERIT"
-            );
-        }
-        let servers = Vec::from_iter(servers.split(',').map(str::to_owned));
-        let workers = settings.workers.as_ref().map(|it| it.workers(read, &servers, WORKER_TIMEOUT));
-        let workers = workers.transpose()?.unwrap_or_default();
-        Ok(Arc::new(Self { settings, registry, workers, shared: OnceLock::new(), users: Mutex::default() }))
+        let services = Arc::new(ServiceDirectory::new(&settings)?);
+        Ok(Arc::new(Self { settings, services, shared: OnceLock::new(), users: Mutex::default() }))
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -154,7 +74,13 @@ impl Cluster {
     pub(crate) fn begin_watch(&self, runtime: &Handle) -> Result<(), Failure> {
         if !self.has_users() {
             let config = self.settings.config()?;
-            let watch = Watch::begin(config.clone(), None, Arc::default(), self.metrics(), runtime)?;
+            let watch = Watch::begin(
+                config.clone(),
+                None,
+                Arc::default(),
+                (self.metrics(), ServiceAccess::new(&self.services, None)),
+                runtime,
+            )?;
             self.shared.get_or_init(|| (config, watch));
         }
         Ok(())
@@ -165,8 +91,8 @@ impl Cluster {
         let (config, watch) = self.shared.get()?;
         Some(Login {
             user: None,
-            registry: self.registry.as_ref().map(|it| it.shared.clone()),
-            workers: self.workers.clone(),
+            services: ServiceAccess::new(&self.services, None),
+            grant: None,
             admin: Admin::new(NetworkClient::new(config.clone())),
             watch: watch.clone(),
         })
@@ -191,13 +117,40 @@ impl Cluster {
         if self.has_users()
             && let Some(admin) = block_in(runtime, verify_password(&config, user, password, plain))?
         {
-            let watch = self.watch_of(user, password, admin.client().config(), runtime)?;
-            let registry = self.registry.as_ref().map(|it| it.login_of(user, password));
             let credentials = Credentials::Password { user: user.to_owned(), password: password.clone() };
-            let workers = self.workers.iter().map(|it| it.for_user(&credentials)).collect();
-            return Ok(Login { user: Some(user.to_owned()), admin, registry, workers, watch });
+            let services = ServiceAccess::new(&self.services, Some(credentials));
+            let watch = self.watch_of(user, password, admin.client().config(), &services, runtime)?;
+            return Ok(Login { user: Some(user.to_owned()), admin, services, watch, grant: None });
         }
         Err(refused("the cluster does not accept this user and password"))
+    }
+
+    /// Logs in at the cluster with the tokens of a single sign-on. The brokers decide who the user is, and in which groups.
+    ///
+    /// # Errors
+    /// If the cluster refuses the token, or does not answer.
+    pub(crate) fn sign_on(&self, grant: &Arc<Grant>, runtime: &Handle) -> Result<Login, Failure> {
+        let config = self.settings.config()?.with_login(grant.login());
+        let admin = Admin::new(NetworkClient::new(config.clone()));
+        if let Err(error) = block_in(runtime, admin.describe_cluster(FencedBrokers::Excluded)) {
+            let help = "the brokers need OAUTHBEARER with this provider's keys, issuer and audience";
+            return Err(if error.is_login_refused() {
+                refused(&format!("the cluster does not accept the token: {error}; {help}"))
+            } else {
+                error.into()
+            });
+        }
+        let services = ServiceAccess::new(&self.services, None);
+        grant.serve(&services);
+        // The samples belong to this session: another token of the user may have other groups.
+        let watch = Watch::begin(
+            config,
+            Some(connection::secret()?.into()),
+            Arc::default(),
+            (self.metrics(), services.clone()),
+            runtime,
+        )?;
+        Ok(Login { user: Some(grant.user().to_owned()), admin, services, watch, grant: Some(grant.clone()) })
     }
 
     fn metrics(&self) -> Option<NodeMetrics> {
@@ -209,6 +162,7 @@ impl Cluster {
         name: &str,
         password: &Secret,
         config: &ClientConfig,
+        services: &Arc<ServiceAccess>,
         runtime: &Handle,
     ) -> Result<Arc<Watch>, Failure> {
         let mut users = self.users.lock();
@@ -220,7 +174,7 @@ impl Cluster {
                 config.clone(),
                 Some(password.clone()),
                 history.clone(),
-                self.metrics(),
+                (self.metrics(), services.clone()),
                 runtime,
             )?,
         };

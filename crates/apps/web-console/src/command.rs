@@ -13,7 +13,7 @@ use terminal::output::{Report, Value};
 
 use crate::Console;
 use crate::access::Session;
-use crate::cluster::Login;
+use crate::services::UserServices;
 
 /// The subcommands of `milena` that the console uses, such as `topic` or `group`.
 #[derive(Parser)]
@@ -174,7 +174,7 @@ impl Command {
     pub(crate) fn run(
         &self,
         admin: &Admin,
-        login: &Login,
+        services: &UserServices,
         session: &Session,
         console: &Console,
         password: Option<Secret>,
@@ -186,7 +186,7 @@ impl Command {
             text => text.to_owned(),
         };
         let program = Program::new(admin, &console.runtime, &console.last_moves, password)
-            .with_services(login.registry.as_ref(), &login.workers)
+            .with_services(services.registry.as_ref(), &services.workers)
             .with_input(&input);
         let caller = &Caller::Program(&program);
         let ended = self.parse().and_then(|noun| match &noun {

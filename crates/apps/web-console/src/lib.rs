@@ -13,18 +13,19 @@
 //! | `pages` | the pages, with one file for each subject |
 //! | `changes` | every change, with its form and its commands |
 //! | `records` | reading, searching and decoding records |
-//! | `registry` | the schema registry of a cluster, and the logins there |
+//! | `services`, `registry` | the schema registry and the workers of a cluster, and the logins there |
 //! | `watch` | samples of a cluster, and six hours of their history |
 //! | `html` | the parts of pages |
 //!
 //! *Boundary:* the console reaches a cluster only through the Kafka protocol, as the user who is logged in. The console calls no other
-//! service than the schema registry and the Connect workers of a cluster, and persists nothing.
+//! service than those of a cluster and the provider of single sign-on, and persists nothing.
 
 mod access;
 mod answer;
 mod catch_up;
 mod changes;
 mod cluster;
+mod cluster_settings;
 mod command;
 mod html;
 mod openapi;
@@ -34,6 +35,7 @@ mod records;
 mod registry;
 mod response;
 mod routes;
+mod services;
 mod visit;
 mod watch;
 
@@ -50,11 +52,12 @@ use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use web::access::Throttle;
 pub use web_api::TrustedProxy;
-use web_api::{ServerThread, Serving};
+use web_api::{ServerThread, ServerTls, Serving};
 
+pub use crate::access::SignOn;
 use crate::access::{ConsoleAddress, Sessions};
 use crate::cluster::Cluster;
-pub use crate::cluster::{ClusterSettings, NodeMetrics};
+pub use crate::cluster_settings::{ClusterSettings, NodeMetrics};
 pub use crate::registry::RegistrySettings;
 
 /// The settings of a console: its clusters, its addresses, and whether changes are allowed.
@@ -67,6 +70,10 @@ pub struct Settings {
     pub url: Option<ConsoleUrl>,
     /// The proxies whose `X-Forwarded-For` header names the client's address, for the limits on failed logins.
     pub trusted_proxies: Vec<TrustedProxy>,
+    /// `None`: without TLS.
+    pub tls: Option<ServerTls>,
+    /// The provider of single sign-on.
+    pub sign_on: Option<SignOn>,
     /// Whether every change is refused.
     pub is_read_only: bool,
     /// Where logins and requests are recorded.
@@ -80,6 +87,7 @@ struct Console {
     /// The secret token that gives a browser access to all clusters without per-user authentication.
     token: Secret,
     sessions: Sessions,
+    sign_on: Option<Arc<SignOn>>,
     throttle: Throttle,
     /// The turns of the pages that are being made.
     answers: Arc<Semaphore>,
@@ -97,7 +105,12 @@ struct Console {
 pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<(String, Serving), Failure> {
     let failed = |error| Failure::runtime("threads", format!("cannot start the console: {error}"));
     let addresses = sockets.iter().map(TcpListener::local_addr).collect::<Result<Vec<SocketAddr>, _>>();
-    let address = ConsoleAddress::new(addresses.map_err(failed)?, settings.host_names, settings.url);
+    let address = ConsoleAddress::new(
+        addresses.map_err(failed)?,
+        settings.host_names,
+        settings.url,
+        settings.tls.is_some(),
+    );
     let clusters: Vec<_> = settings.clusters.into_iter().map(Cluster::new).collect::<Result<_, _>>()?;
     let token = connection::secret()?;
     let link = match clusters.iter().all(|cluster| cluster.has_users()) {
@@ -111,6 +124,7 @@ pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<(String, S
         address,
         token: token.into(),
         sessions: Sessions::default(),
+        sign_on: settings.sign_on.map(Arc::new),
         throttle: Throttle::default(),
         answers: Arc::new(Semaphore::new(answer::ANSWERS_MAX)),
         is_read_only: settings.is_read_only,
@@ -118,8 +132,11 @@ pub fn serve(sockets: Vec<TcpListener>, settings: Settings) -> Result<(String, S
         last_moves: LastMoves::default(),
         runtime: thread.runtime().clone(),
     });
-    let http =
-        web_api::Settings { trusted_proxies: settings.trusted_proxies, ..web_api::Settings::for_pages() };
+    let http = web_api::Settings {
+        tls: settings.tls,
+        trusted_proxies: settings.trusted_proxies,
+        ..web_api::Settings::for_pages()
+    };
     let serving = thread.serve(sockets, http, console.clone()).map_err(failed)?;
     for cluster in &console.clusters {
         cluster.begin_watch(&console.runtime)?;

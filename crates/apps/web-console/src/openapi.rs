@@ -26,10 +26,10 @@ pub(crate) fn describe(console: &Console) -> Response {
     paths.insert("/login".to_owned(), log_in);
     paths.extend(ROUTES.iter().filter_map(reading));
     paths.extend(CHANGES.iter().map(changing));
-    if console.clusters.iter().any(|cluster| cluster.registry.is_some()) {
+    if console.clusters.iter().any(|cluster| cluster.services.has_registry()) {
         paths.extend(SCHEMA_ROUTES.iter().filter_map(reading).chain(SCHEMA_CHANGES.iter().map(changing)));
     }
-    if console.clusters.iter().any(|cluster| !cluster.workers.is_empty()) {
+    if console.clusters.iter().any(|cluster| cluster.services.has_workers()) {
         paths.extend(
             CONNECTOR_ROUTES.iter().filter_map(reading).chain(CONNECTOR_CHANGES.iter().map(changing)),
         );

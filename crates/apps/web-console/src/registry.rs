@@ -4,7 +4,6 @@
 
 use std::time::Duration;
 
-use client::Secret;
 use commands::caller::RegistryLogin;
 use commands::registry::ReadLogin;
 use registry_client::Credentials;
@@ -22,11 +21,12 @@ pub struct RegistrySettings {
 }
 
 /// The registry of a cluster that the console shows.
+#[derive(Clone)]
 pub(crate) struct ClusterRegistry {
     /// Without a login if the cluster has users.
     pub(crate) shared: RegistryLogin,
-    /// The command-line option that points a `milena` command at this registry.
-    pub(crate) option: String,
+    /// The command-line option that points a `milena` command at this registry, if it needs one.
+    pub(crate) option: Option<String>,
 }
 
 impl ClusterRegistry {
@@ -47,18 +47,15 @@ impl ClusterRegistry {
         let is_of_cluster = registry.has_cluster_login || settings.own_url.is_some();
         Ok(Self {
             shared: RegistryLogin { client: registry.client()?, is_of_cluster },
-            option: format!("--registry={urls}"),
+            option: Some(format!("--registry={urls}")),
         })
     }
 
-    /// The login of a user whose password the cluster has accepted. Users with a password share no cache of schemas.
-    pub(crate) fn login_of(&self, user: &str, password: &Secret) -> RegistryLogin {
+    /// The login of a user whom the cluster has accepted. Users with their own login share no cache of schemas.
+    pub(crate) fn login_of(&self, credentials: Option<&Credentials>) -> RegistryLogin {
         let mut login = self.shared.clone();
-        if login.is_of_cluster {
-            login.client = login.client.with_credentials(Credentials::Password {
-                user: user.to_owned(),
-                password: password.clone(),
-            });
+        if let Some(credentials) = credentials.filter(|_| login.is_of_cluster) {
+            login.client = login.client.with_credentials(credentials.clone());
         }
         login
     }

@@ -9,8 +9,8 @@ use web_api::Response;
 
 use crate::html::Page;
 use crate::pages::{
-    access, analysis, audit, bus, bus_letters, connector, connectors, export, groups, moves, nodes, overview,
-    queue, record, records, rule, streams, subject, subjects, tail, topic, topics, transactions,
+    access, analysis, audit, bus, bus_letters, connector, connectors, export, flow, groups, moves, nodes,
+    overview, queue, record, records, rule, streams, subject, subjects, tail, topic, topics, transactions,
 };
 use crate::query::Query;
 use crate::visit::Visit;
@@ -95,6 +95,7 @@ const EVENTS: &str = "text/event-stream";
 #[rustfmt::skip]
 pub(crate) const ROUTES: &[Route] = &[
     page("", "What is wrong now, throughput, lag and latency", &[], overview::show),
+    page("/flow", "Sources, topics and their readers, with rates and lag", &[FIND], flow::show),
     page("/topics", "The topics", &[FIND, ("internal", "With any value: also internal topics.")], topics::show),
     page("/topics/{topic}", "The partitions of a topic, its groups and its history", &[], topic::partitions),
     page("/topics/{topic}/records", "Records, or those that a search finds within a second", SEARCH, records::show),

@@ -14,7 +14,8 @@ use crate::access::Session;
 use crate::cluster::{Cluster, Login};
 use crate::command::{Command, CommandResult};
 use crate::query::{Query, segment};
-use crate::watch::Sample;
+use crate::services::UserServices;
+use crate::watch::{Figures, Sample};
 
 /// A request for a page of a cluster, from a session that is logged in at that cluster.
 #[derive(Clone)]
@@ -23,6 +24,8 @@ pub(crate) struct Visit {
     pub(crate) cluster: Arc<Cluster>,
     pub(crate) session: Arc<Session>,
     pub(crate) login: Arc<Login>,
+    pub(crate) services: Arc<UserServices>,
+    pub(crate) is_json: bool,
     /// The request's path below `/clusters/NAME`, still percent-encoded.
     pub(crate) path: String,
     /// The values of the path's variables, such as `{topic}`.
@@ -46,7 +49,7 @@ impl Visit {
     pub(crate) fn registry(&self) -> Result<&RegistryClient, Failure> {
         let missing =
             || Failure::not_found("schema-registry", "the console knows no schema registry of this cluster");
-        Ok(&self.login.registry.as_ref().ok_or_else(missing)?.client)
+        Ok(&self.services.registry.as_ref().ok_or_else(missing)?.client)
     }
 
     /// Runs the future `work` to completion, and blocks this thread meanwhile.
@@ -55,7 +58,7 @@ impl Visit {
     }
 
     pub(crate) fn run(&self, command: &Command) -> CommandResult {
-        command.run(self.admin(), &self.login, &self.session, &self.console, None)
+        command.run(self.admin(), &self.services, &self.session, &self.console, None)
     }
 
     /// Requests the current description of a topic. Also refreshes the topic's metadata in the session's client, because the topic may have
@@ -66,6 +69,11 @@ impl Visit {
         let described = described.ok_or_else(missing)??;
         self.wait(self.admin().client().refresh(&[topic.into()], AutoCreate::Forbidden))?;
         Ok(described)
+    }
+
+    /// Whether lists leave this topic out unless they are asked for it. Programs get the topics of the services.
+    pub(crate) fn folds(&self, topic: &str) -> bool {
+        if self.is_json { Figures::is_internal(topic) } else { Figures::is_own(topic) }
     }
 
     /// The latest sample of the cluster.

@@ -201,6 +201,12 @@ impl RegistryClient {
         Ok(())
     }
 
+    /// The answer to a GET of a route that has no method here, such as `/milena/status`.
+    #[doc(hidden)]
+    pub async fn get_route(&self, path: &str) -> Outcome<Json> {
+        self.get(path.to_owned(), Deleted::Hidden).await
+    }
+
     async fn get(&self, path: String, deleted: Deleted) -> Outcome<Json> {
         self.call(Method::GET, with_flag(path, (deleted == Deleted::Included).then_some("deleted")), None)
             .await

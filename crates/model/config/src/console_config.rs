@@ -9,6 +9,8 @@ use crate::node_values::NodeValues;
 pub struct ConsoleConfig {
     /// `milena.console.listener`; `None` if it is not set.
     pub listener: Option<ConsoleListener>,
+    /// `milena.console.config`: the file with the settings for TLS and single sign-on.
+    pub file: Option<std::path::PathBuf>,
     /// `milena.console.url`.
     pub url: Option<ConsoleUrl>,
     /// `milena.console.read.only`.
@@ -90,6 +92,7 @@ impl ConsoleUrl {
 pub(crate) fn console(values: &NodeValues) -> Result<ConsoleConfig, ConfigError> {
     Ok(ConsoleConfig {
         listener: parsed(values, "milena.console.listener", ConsoleListener::parse)?,
+        file: parsed(values, "milena.console.config", |path| Ok(path.into()))?,
         url: parsed(values, "milena.console.url", ConsoleUrl::parse)?,
         is_read_only: values.boolean("milena.console.read.only"),
         trusted_proxies: values.list("milena.console.trusted.proxies"),

@@ -34,11 +34,40 @@ pub fn key_of_variable(variable: &str) -> Option<String> {
         return Some("ssl.client.auth".to_owned());
     }
     let name = variable.strip_prefix("KAFKA_").filter(|name| !name.is_empty())?;
-    if NO_KEYS.contains(&variable) || names_file(variable) {
+    if NO_KEYS.contains(&variable) || names_file(variable) || variable.starts_with("KAFKA_REST_") {
         return None;
     }
-    let name = name.strip_prefix("CFG_").filter(|name| !name.is_empty()).unwrap_or(name);
-    Some(name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_"))
+    Some(key_of_name(name.strip_prefix("CFG_").filter(|name| !name.is_empty()).unwrap_or(name)))
+}
+
+/// Whether the services read variables, as they do in the images. Elsewhere, a variable with their prefix may have another purpose.
+pub fn services_read_variables() -> bool {
+    std::env::var_os("MILENA_SERVICE_VARIABLES").is_some_and(|value| value == "true")
+}
+
+/// The variables of this process that are UTF-8.
+pub fn variables() -> impl Iterator<Item = (String, String)> {
+    std::env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()))
+}
+
+/// The settings in the variables with this prefix, such as `SCHEMA_REGISTRY_`, as Confluent's images read them. Those for the Java
+/// machine and its log are left out, and so are the addresses that Kubernetes adds for each of its services.
+pub fn settings_of_variables(
+    prefix: &str,
+    variables: &mut dyn Iterator<Item = (String, String)>,
+) -> Vec<(String, String)> {
+    let setting = |(variable, value): (String, String)| {
+        let name = variable.strip_prefix(prefix).filter(|name| !name.is_empty())?;
+        let is_of_java = name.ends_with("OPTS") || ["LOG4J_", "JMX_"].iter().any(|it| name.starts_with(it));
+        let is_of_kubernetes = value.starts_with("tcp://")
+            || ["SERVICE_HOST", "SERVICE_PORT", "_TCP_", "_UDP"].iter().any(|it| name.contains(it));
+        (!is_of_java && !is_of_kubernetes).then(|| (key_of_name(name), value))
+    };
+    variables.filter_map(setting).collect()
+}
+
+fn key_of_name(name: &str) -> String {
+    name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_")
 }
 
 #[cfg(test)]
@@ -55,6 +84,23 @@ mod tests {
         }
         assert_eq!(key_of_variable("KAFKA_"), None);
         assert_eq!(key_of_variable("KAFKA_SSL_KEY_CREDENTIALS"), None, "it names a file");
+    }
+
+    #[test]
+    fn a_service_takes_neither_the_variables_of_java_nor_those_of_kubernetes() {
+        let variables = [
+            "CONNECT_GROUP_ID=a",
+            "CONNECT_LOG4J_LOGGERS=b",
+            "CONNECT_PORT=tcp://192.0.2.1:8083",
+            "CONNECT_PORT_8083_TCP_ADDR=192.0.2.1",
+            "CONNECT_SERVICE_HOST=192.0.2.1",
+            "GROUP_ID=c",
+        ];
+        let pairs = variables.iter().filter_map(|it| it.split_once('='));
+        let read =
+            settings_of_variables("CONNECT_", &mut pairs.map(|(name, value)| (name.into(), value.into())));
+        assert_eq!(read, [("group.id".to_owned(), "a".to_owned())]);
+        assert_eq!(key_of_variable("KAFKA_REST_LISTENERS"), None);
     }
 
     #[test]

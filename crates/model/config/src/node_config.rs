@@ -112,6 +112,8 @@ pub struct NodeConfig {
     pub registry: HttpServiceConfig,
     /// The HTTP API of this node.
     pub rest: HttpServiceConfig,
+    /// The worker of Connect that this node runs as a child process.
+    pub connect: HttpServiceConfig,
     /// Everything that was set, as it was written: the difference between a static value and a default.
     pub properties: Properties,
 }
@@ -393,6 +395,7 @@ impl NodeConfig {
             schemas_topic: values.text("milena.schema.validation.topic").unwrap_or_default(),
             registry: http_service(&values, "milena.registry")?,
             rest: http_service(&values, "milena.rest")?,
+            connect: http_service(&values, "milena.connect")?,
             properties,
         };
         Ok((config, warnings))

@@ -40,6 +40,14 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("The bytes a second that a broker sends, and that it receives, for the controller's moves; unless leader.replication.throttled.rate and follower.replication.throttled.rate are set."),
     implemented("milena.cluster.id", Text, None, Any)
         .meaning("The cluster of the node. New directories are formatted with this id, and those of other clusters are refused. CLUSTER_ID in the environment overrides it."),
+    implemented("milena.connect.config", Text, None, Any)
+        .meaning("A file with the settings of the worker that milena start --all runs, in the format of Kafka's connect-distributed.properties. On a secured cluster, it has the worker's own login."),
+    implemented("milena.connect.host.names", List, Some(""), Any)
+        .meaning("Further host names under which clients reach the node's worker, or * for any. Without logins, requests for unknown names are refused."),
+    implemented("milena.connect.listener", Text, None, Any)
+        .meaning("Where the node's worker serves its REST API: host:port, or :port for every interface. If not set, the worker runs only with milena start --all, at the address in the file of milena.connect.config, or else at 127.0.0.1:8083."),
+    implemented("milena.console.config", Text, None, Any)
+        .meaning("A file with further settings of the node's console: the keys ssl.* for TLS, and oidc.* for single sign-on."),
     implemented("milena.console.listener", Text, None, Any)
         .meaning("Where the node serves the console: host:port, or :port for every interface. If not set, there is a console only with milena start --console, at 127.0.0.1:9080 or a free port."),
     implemented("milena.console.read.only", Boolean, Some("false"), Any)

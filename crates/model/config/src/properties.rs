@@ -15,8 +15,22 @@ impl Properties {
     /// # Errors
     /// [`ConfigError::Syntax`] with the line, for a malformed escape.
     pub fn parse(bytes: &[u8]) -> Result<Self, ConfigError> {
+        Self::read(java_properties::PropertiesIter::new(bytes))
+    }
+
+    /// As [`Self::parse`], but bytes that are valid UTF-8 are read as that, which is how editors save files.
+    ///
+    /// # Errors
+    /// Those of [`Self::parse`].
+    pub fn parse_unicode(bytes: &[u8]) -> Result<Self, ConfigError> {
+        let Ok(text) = str::from_utf8(bytes) else { return Self::parse(bytes) };
+        let bytes = text.trim_start_matches('\u{feff}').as_bytes();
+        Self::read(java_properties::PropertiesIter::new_with_encoding(bytes, encoding_rs::UTF_8))
+    }
+
+    fn read(mut lines: java_properties::PropertiesIter<&[u8]>) -> Result<Self, ConfigError> {
         let mut properties = Self::default();
-        java_properties::PropertiesIter::new(bytes)
+        lines
             .read_into(|key, value| properties.set(key, value))
             .map_err(|error| ConfigError::Syntax { line: error.line_number(), reason: error.to_string() })?;
         Ok(properties)

@@ -24,6 +24,7 @@ mod older_nodes;
 mod reader;
 mod records_field;
 pub mod restore_codes;
+pub mod service_tags;
 mod tagged_fields;
 mod writer;
 

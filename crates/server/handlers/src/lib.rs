@@ -27,8 +27,10 @@ mod routes;
 mod sasl;
 mod sasl_authenticate;
 mod sasl_handshake;
+mod service_directory;
 
 pub use self::broker::Handlers;
 pub use authorizer::{AccessPolicy, AclPolicy, Audited, Authorizer, Operation, Resource};
 pub use controller::ControllerHandlers;
 pub use sasl::{CheckedBy, EnabledMechanism, SaslListener, SaslListeners};
+pub use service_directory::ServiceDirectory;

@@ -108,11 +108,14 @@ fn advance(
     let authentication = connection.authentication().expect("the caller has found it");
     let (mechanism, now_ms) = (exchange.mechanism(), listeners.clock.now_ms());
     let recorded = |refusal: Refusal| {
-        authorizer.record_login(
-            connection,
-            mechanism.name(),
-            Err((refusal.claimed_user.as_deref(), refusal.reason.as_str())),
-        );
+        let user = refusal.claimed_user.as_deref();
+        // Milena's HTTP services try one mechanism after the other, because a password does not say for which it is.
+        let is_search = connection.client_id().is_some_and(|id| id.starts_with("milena-"))
+            && refusal.reason == SaslError::Credentials.to_string()
+            && user.is_some_and(|user| listener.is_other_mechanism(user, mechanism));
+        if !is_search {
+            authorizer.record_login(connection, mechanism.name(), Err((user, refusal.reason.as_str())));
+        }
         Refusal { reason: format!("{mechanism}: {}", refusal.reason), ..refusal }
     };
     let step = exchange.step(message, now_ms).map_err(|error| Refusal {

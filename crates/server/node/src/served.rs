@@ -139,6 +139,7 @@ impl ServedNode {
         let is_cluster_new = directories::begins_cluster(&config, &environment.disk);
         let trail = StartingTrail::new(&config, &environment, &mut security)?;
         let _ = monitoring.sources.trail.set(trail.driver.trail().clone());
+        let _ = monitoring.sources.tls.set(security.tls.clone());
         let parts = Parts { config, environment, security, bound, loggers, monitoring, trail };
         let mut served = match parts.config.roles.broker {
             true => Self::start_broker(parts, progress, service).await?,
@@ -202,7 +203,9 @@ impl ServedNode {
         security.use_stored_settings(&settings).await;
         // Clients that connected in the meantime wait in the backlog. If a client learned now that the cluster has no
         // broker, it would forget the known one, and some never reconnect.
-        listeners::serve(&clients, bound.clients, service(node.handlers().clone()));
+        let handlers = Handlers { connections: clients.open_connections(), ..node.handlers().clone() };
+        let _ = monitoring.sources.services.set(handlers.services.clone());
+        listeners::serve(&clients, bound.clients, service(handlers));
         monitoring.health.enter(Stage::Serving);
         let trail = trail.connect_broker(node.broker());
         let part = Part::Broker(Box::new(node));

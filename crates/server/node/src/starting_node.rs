@@ -153,8 +153,14 @@ impl StartingNode {
         tasks.spawn(lifecycle::renew(broker.clone(), new));
         // The first clients must not be judged by older rules.
         security.apply(&metadata.images().borrow());
-        let handlers =
-            Handlers { broker, authorizer: security.broker_authorizer.clone(), sasl: security.sasl.clone() };
+        let handlers = Handlers {
+            broker,
+            authorizer: security.broker_authorizer.clone(),
+            sasl: security.sasl.clone(),
+            tls: security.tls.clone(),
+            connections: Default::default(),
+            services: Arc::default(),
+        };
         Ok(Node::new(config, handlers, metadata, tasks))
     }
 }

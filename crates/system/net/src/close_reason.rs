@@ -84,6 +84,9 @@ pub enum CloseReason {
     /// Closed so that another connection can be accepted (`max.connections`).
     #[error("closed as the least recently used connection, max.connections is reached")]
     Evicted,
+    /// See [`crate::server::Connections::end`].
+    #[error("an administrator has ended the connections of this user")]
+    Expelled,
     /// The server shuts down.
     #[error("the server shuts down")]
     Shutdown,

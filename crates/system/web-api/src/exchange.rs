@@ -160,6 +160,11 @@ impl Peer {
         {
             return Ok(response);
         }
+        if let Some(instance) = &self.shared.settings.instance
+            && request.path() == web::INSTANCE_PATH
+        {
+            return Ok(Response::new(hyper::StatusCode::OK, "text/plain", instance.clone()));
+        }
         let mut answer = caught(|| self.shared.service.clone().answer(request))?;
         poll_fn(|context| match caught(|| answer.as_mut().poll(context)) {
             Ok(polled) => polled.map(Ok),

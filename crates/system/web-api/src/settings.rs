@@ -27,6 +27,8 @@ pub struct Settings {
     pub trusted_proxies: Vec<TrustedProxy>,
     /// Whether every address may send credentials without TLS.
     pub allows_cleartext_logins: bool,
+    /// The random word with which the service has announced itself to its cluster. [`web::INSTANCE_PATH`] shows it without a login.
+    pub instance: Option<String>,
     /// The limits.
     pub limits: Limits,
 }

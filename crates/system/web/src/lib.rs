@@ -3,3 +3,7 @@
 
 pub mod access;
 pub mod client;
+
+/// Where a service of Milena shows the word with which it has announced itself, so that a client can tell it from another program at the
+/// same address.
+pub const INSTANCE_PATH: &str = "/milena/instance";

@@ -46,7 +46,7 @@ pub(crate) static CONFLUENT: Class = Class {
 pub(crate) static DEBEZIUM: Class = Class {
     plugin: Plugin {
         class: "io.debezium.connector.jdbc.JdbcSinkConnector",
-        summary: "Applies Debezium's changes, or plain records with schemas, to tables in these databases.",
+        summary: "Applies Debezium's changes, or plain records with schemas, to tables in PostgreSQL, MySQL, MariaDB or SQLite.",
         keys: keys::DEBEZIUM,
         create: |settings| create(Rules::debezium(settings)?),
     },

@@ -16,6 +16,7 @@ const DEFAULT_PORT: u16 = 9080;
 pub(super) fn bind(
     listener: Option<&ConsoleListener>,
     url: Option<&ConsoleUrl>,
+    has_tls: bool,
 ) -> Result<Vec<TcpListener>, Failure> {
     let bind = |listener: &ConsoleListener| sockets::bind(listener, "console", "the console");
     let Some(listener) = listener else {
@@ -24,10 +25,10 @@ pub(super) fn bind(
             .or_else(|taken| if url.is_some() { Err(taken) } else { bind(&loopback(0)) });
     };
     let bound = bind(listener)?;
-    if !sockets::are_local(&bound) && !url.is_some_and(|url| url.uses_tls) {
+    if !has_tls && !sockets::are_local(&bound) && !url.is_some_and(|url| url.uses_tls) {
         tracing::warn!(
             listener = sockets::written(listener),
-            "the console has no TLS, so the network can read its logins and pages: put a proxy with TLS before it"
+            "the console has no TLS, so the network can read its logins and pages: give it a certificate, or put a proxy with TLS before it"
         );
     }
     Ok(bound)

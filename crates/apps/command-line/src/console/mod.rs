@@ -2,27 +2,30 @@
 //!
 //! | file | content |
 //! |---|---|
+//! | `file` | its settings for TLS and single sign-on |
 //! | `listener` | its sockets |
 //! | `of_node` | the console of `milena start --console` |
 
+mod file;
 mod listener;
 mod of_node;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
 use commands::arguments::ClusterArguments;
 use commands::connect::Connection;
 use commands::workers::WorkerSettings;
-use config::{ConsoleListener, ConsoleUrl};
+use config::{ConsoleListener, ConsoleUrl, Properties};
+use connection::own_trail::OwnTrail;
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
 use web_console::{ClusterSettings, RegistrySettings, Settings, TrustedProxy};
 
+use self::file::ConsoleFile;
 pub(crate) use self::of_node::NodeConsole;
 use crate::http::alone::{self, expecting};
-use crate::http::own_trail::OwnTrail;
 
 /// How long a page waits for a cluster.
 const TIMEOUT: Duration = Duration::from_secs(8);
@@ -44,11 +47,11 @@ pub struct ConsoleArguments {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Cluster")]
     command_config: Option<PathBuf>,
 
-    /// The schema registry of the only cluster; commas separate its nodes [default: that of each context, else none].
+    /// The schema registry of the only cluster; commas separate its nodes [default: that of each context, else of the cluster].
     #[arg(long, value_name = "URL", value_hint = ValueHint::Url, help_heading = "Cluster")]
     registry: Option<String>,
 
-    /// One worker of each Connect cluster of the only cluster, separated by commas [default: those of each context, else none].
+    /// One worker of each Connect cluster of the only cluster, separated by commas [default: those of each context, else of the cluster].
     #[arg(long, value_name = "URL", value_delimiter = ',', value_hint = ValueHint::Url, help_heading = "Cluster")]
     connect: Vec<String>,
 
@@ -63,6 +66,10 @@ pub struct ConsoleArguments {
     /// The IP addresses of proxies whose header X-Forwarded-For names the client, or ranges such as 10.0.0.0/8.
     #[arg(long, value_name = "ADDRESSES", value_delimiter = ',', value_parser = expecting(TrustedProxy::parse))]
     trusted_proxies: Vec<TrustedProxy>,
+
+    /// A properties file with the keys ssl.* for TLS, and oidc.* for single sign-on.
+    #[arg(short = 'c', long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    config: Option<PathBuf>,
 
     /// Refuse every change.
     #[arg(long)]
@@ -80,16 +87,23 @@ pub struct ConsoleArguments {
 pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
     io::use_small_pages();
     logging::start(&arguments.log, "warn,web_console=info")?;
-    let clusters = clusters(arguments)?;
-    let sockets = listener::bind(arguments.listener.as_ref(), arguments.url.as_ref())?;
+    let ConsoleFile { listener: of_file, tls, sign_on } = ConsoleFile::read(arguments.config.as_deref())?;
+    let clusters = clusters(arguments, sign_on.is_some())?;
+    let sockets = listener::bind(
+        arguments.listener.as_ref().or(of_file.as_ref()),
+        arguments.url.as_ref(),
+        tls.is_some(),
+    )?;
     let (runtime, mut signals) = alone::signals()?;
     let client = (clusters.len() == 1).then(|| clusters[0].client.as_slice());
-    let mut own = OwnTrail::of_file(arguments.audit_config.as_deref(), client)?;
+    let mut own = OwnTrail::start(&audit_settings(arguments.audit_config.as_deref())?, client)?;
     let settings = Settings {
         clusters,
         host_names: vec![io::host_name()],
         url: arguments.url.clone(),
         trusted_proxies: arguments.trusted_proxies.clone(),
+        tls,
+        sign_on,
         is_read_only: arguments.read_only,
         trail: own.trail(),
     };
@@ -104,7 +118,21 @@ pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
     })
 }
 
-fn clusters(arguments: &ConsoleArguments) -> Result<Vec<ClusterSettings>, Failure> {
+/// The settings in a file that has no others.
+fn audit_settings(path: Option<&Path>) -> Result<Properties, Failure> {
+    let properties = path
+        .map(crate::http::file::parse)
+        .transpose()
+        .map_err(|it| Failure::usage("config-file", it))?
+        .unwrap_or_default();
+    let keys = audit::Settings::KEYS;
+    if let Some((key, _)) = properties.iter().find(|(key, _)| !keys.contains(key)) {
+        return Err(Failure::usage("config-value", format!("{key} is none of {}", keys.join(", "))));
+    }
+    Ok(properties)
+}
+
+fn clusters(arguments: &ConsoleArguments, has_sign_on: bool) -> Result<Vec<ClusterSettings>, Failure> {
     let by_servers = arguments.bootstrap_server.iter().map(|servers| (Some(servers), None));
     let mut named: Vec<_> =
         by_servers.chain(arguments.context.iter().map(|name| (None, Some(name)))).collect();
@@ -154,6 +182,7 @@ fn clusters(arguments: &ConsoleArguments) -> Result<Vec<ClusterSettings>, Failur
             options,
             timeout: TIMEOUT,
             node: None,
+            has_sign_on,
             registry,
             workers: WorkerSettings::if_named(&cluster, &arguments.connect)?,
         });

@@ -10,8 +10,9 @@ mod way_back;
 use clap::Args;
 use client::ClientError;
 use commands::arguments::AskArguments;
-use commands::checks::{self, Finding, State};
+use commands::checks::{self, Finding, Services, State};
 use commands::connect::{named_servers, with_short_timeouts};
+use commands::registry::RegistryArguments;
 use commands::workers::WorkerArguments;
 use terminal::failure::Failure;
 use terminal::output::{Report, View};
@@ -32,6 +33,9 @@ pub struct DoctorArguments {
     /// The node whose directories are checked.
     #[command(flatten)]
     pub node: NodeArguments,
+
+    #[command(flatten)]
+    pub registry: RegistryArguments,
 
     #[command(flatten)]
     pub workers: WorkerArguments,
@@ -68,8 +72,14 @@ pub(crate) fn doctor(arguments: &DoctorArguments) -> Result<(), Failure> {
             is_own_cluster = true;
         }
         let checked = ask.ask(async |admin| {
-            findings.extend(checks::check_connectors(&arguments.workers, &ask.cluster).await?);
-            let checked = checks::check(&with_short_timeouts(admin)).await;
+            let (admin, apart) = (with_short_timeouts(admin), with_short_timeouts(admin));
+            let of_services = async {
+                let services =
+                    Services::of_shell(&apart, &ask.cluster, &arguments.registry, &arguments.workers).await?;
+                Ok::<_, Failure>(checks::check_services(&apart, &services).await)
+            };
+            let (of_services, checked) = tokio::join!(of_services, checks::check(&admin));
+            findings.extend(of_services?);
             if let Err(ClientError::Timeout { address, .. }) = &checked {
                 let settings =
                     node.config.filter(|_| is_own_cluster).or_else(|| listening_node::settings(address));

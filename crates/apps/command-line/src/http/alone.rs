@@ -8,6 +8,7 @@ use clap::{Args, ValueHint};
 use commands::arguments::ClusterArguments;
 use commands::connect::Connection;
 use config::ConsoleListener;
+use connection::own_trail::OwnTrail;
 use terminal::failure::Failure;
 use terminal::logging::{self, LogArguments};
 use terminal::stop_signals::StopSignals;
@@ -15,7 +16,6 @@ use tokio::runtime::Runtime;
 
 use super::file::{SERVERS, ServiceFile};
 use super::kind::Kind;
-use super::own_trail::OwnTrail;
 use super::service::{Prepared, Surroundings};
 
 /// Options of a service that runs alone.
@@ -83,9 +83,10 @@ pub(crate) fn serve_alone(kind: &'static Kind, arguments: &ServiceArguments) -> 
         host_names: vec![io::host_name()],
         registry_url: None,
         trail: own.trail(),
+        is_listed_by_node: false,
     };
     let mut running = service.start(around).map_err(connection::no_threads)?;
-    announce(&running.url)?;
+    announce(&running.listed.url)?;
     connection::block_on(&runtime, async {
         tokio::select! {
             biased;

@@ -48,12 +48,28 @@ pub(super) struct ServiceFile {
 }
 
 impl ServiceFile {
-    /// Reads the file, if there is one, and then `overrides` of the form KEY=VALUE. Warns of unknown keys.
+    /// Reads the file, if there is one, then the variables of an image, and then `overrides` of the form KEY=VALUE. Warns of unknown keys.
     ///
     /// # Errors
     /// If the file cannot be read, or asks for a protection that the service does not have.
     pub(super) fn read(kind: &Kind, path: Option<&Path>, overrides: &[String]) -> Result<Self, String> {
         let mut properties = path.map(parse).transpose()?.unwrap_or_default();
+        if config::services_read_variables() {
+            for (key, value) in config::settings_of_variables(kind.variables, &mut config::variables()) {
+                // The service would join the cluster at the default address.
+                if key.contains("bootstrap") && !key.ends_with(SERVERS) {
+                    return Err(format!(
+                        "a variable {}… sets {key}; did you mean {SERVERS}?",
+                        kind.variables
+                    ));
+                }
+                // As in Confluent's images, a service with its own brokers listens on every interface.
+                if key.ends_with(SERVERS) && properties.get("listeners").is_none() {
+                    properties.set("listeners", format!("http://:{}", kind.default_port));
+                }
+                properties.set(key, value);
+            }
+        }
         for text in overrides {
             let (key, value) = Properties::parse_assignment(text).map_err(|error| error.to_string())?;
             properties.set(key, value);
@@ -117,7 +133,7 @@ impl ServiceFile {
     }
 }
 
-pub(super) fn parse(path: &Path) -> Result<Properties, String> {
+pub(crate) fn parse(path: &Path) -> Result<Properties, String> {
     let unreadable = |error: &dyn std::fmt::Display| format!("cannot read {}: {error}", path.display());
     Properties::parse(&std::fs::read(path).map_err(|error| unreadable(&error))?)
         .map_err(|error| unreadable(&error))

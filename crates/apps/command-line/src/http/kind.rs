@@ -25,6 +25,10 @@ pub(crate) struct Kind {
     /// The logger of its crate.
     pub logger: &'static str,
     pub default_port: u16,
+    /// The prefix of its settings among the variables of an image.
+    pub variables: &'static str,
+    /// The group in its announcement, unless its file names another one.
+    pub group: &'static str,
     /// The prefixes of the settings of Kafka's clients in its file; a later prefix wins. The empty prefix stands only for
     /// `bootstrap.servers`.
     pub client_prefixes: &'static [&'static str],

@@ -7,14 +7,12 @@
 //! | `file`, `trust` | the properties file of a service, and its trust stores |
 //! | `service` | a service from its settings to its end |
 //! | `of_node`, `alone` | the services of `milena start`, and a service as a command |
-//! | `own_trail` | the audit trail of a server that runs alone |
 //! | `registry`, `rest` | the schema registry, and the HTTP API |
 
 pub(crate) mod alone;
-mod file;
+pub(crate) mod file;
 mod kind;
 mod of_node;
-pub(crate) mod own_trail;
 pub(crate) mod registry;
 pub(crate) mod rest;
 mod service;

@@ -1,10 +1,12 @@
-//! The HTTP services of `milena start`. A service that nobody asks for has no socket and no thread.
+//! The HTTP services and the worker of `milena start`. A service that nobody asks for has no socket and no thread.
 
 use std::task::Poll;
 
 use config::NodeConfig;
+use connection::services::{CONNECT, ListedService};
 use node::ServedNode;
 use terminal::failure::Failure;
+use terminal::log_format::LogFormat;
 use web_console::RegistrySettings;
 
 use super::file::ServiceFile;
@@ -12,12 +14,15 @@ use super::service::{Prepared, Running, Surroundings};
 use super::way_in::{self, Proof, WayIn};
 use super::{KINDS, registry, trust};
 use crate::start_arguments::StartArguments;
+use crate::worker::{ChildWorker, NodeWorker};
 
 /// The services of one node.
 #[derive(Default)]
 pub(crate) struct NodeServices {
     waiting: Vec<Waiting>,
     running: Vec<Running>,
+    waiting_worker: Option<NodeWorker>,
+    worker: Option<ChildWorker>,
     failure: Option<Failure>,
     /// The settings with which a client trusts the node's registry.
     registry_trust: Vec<(String, String)>,
@@ -36,11 +41,16 @@ impl NodeServices {
     ///
     /// # Errors
     /// If a service could not connect to the node, cannot listen, or has a setting that cannot be used.
-    pub(crate) fn prepare(config: &NodeConfig, arguments: &StartArguments) -> Result<Self, Failure> {
-        let mut services = Self::default();
+    pub(crate) fn prepare(
+        config: &NodeConfig,
+        arguments: &StartArguments,
+        format: LogFormat,
+    ) -> Result<Self, Failure> {
+        let mut services =
+            Self { waiting_worker: NodeWorker::prepare(config, arguments, format)?, ..Self::default() };
         for kind in KINDS {
             let (own, is_asked_for) = (kind.of_node)(config, arguments);
-            if !is_asked_for && own.listener.is_none() {
+            if !is_asked_for && !arguments.all && own.listener.is_none() {
                 continue;
             }
             let mut file =
@@ -56,31 +66,70 @@ impl NodeServices {
             } else {
                 trust::pass_on(&services.registry_trust, &mut file);
             }
-            let service = Prepared::new(kind, file, own.listener.as_ref())?;
+            let is_named = ["listeners", "port"].iter().any(|key| file.get(key).is_some());
+            let listener = own.listener.clone().or_else(|| arguments.free_listener().filter(|_| !is_named));
+            let service = Prepared::new(kind, file, listener.as_ref())?;
             services.waiting.push(Waiting { service, way_in, host_names: own.host_names.clone() });
         }
         Ok(services)
     }
 
-    /// Starts the services, and returns their names and URLs.
+    /// Starts the services, and returns their names and URLs; `None` if the worker cannot start. [`Self::outcome`] has the reason.
     ///
     /// # Errors
     /// If the system has no threads.
-    pub(crate) fn start(&mut self, node: &ServedNode) -> std::io::Result<Vec<(&'static str, String)>> {
+    pub(crate) async fn start(
+        &mut self,
+        node: &ServedNode,
+    ) -> std::io::Result<Option<Vec<(&'static str, String)>>> {
         for Waiting { service, way_in, host_names } in self.waiting.drain(..) {
             let own = way_in.map(|way_in| way_in.address(node));
             let address = own.clone().unwrap_or_else(|| node.bootstrap());
+            let is_listed_by_node = own.is_some();
             let registry = self.running.iter().find(|running| running.kind.name == registry::KIND.name);
             let around = Surroundings {
+                is_listed_by_node,
                 servers: own.unwrap_or_else(|| service.servers()),
                 host: address.rsplit_once(':').map_or(address.as_str(), |(host, _)| host).to_owned(),
                 host_names: [host_names, way_in::host_names(node)].concat(),
                 registry_url: registry.map(|registry| registry.local_url.clone()),
                 trail: node.audit().clone(),
             };
-            self.running.push(service.start(around)?);
+            let running = service.start(around)?;
+            if let Some(node) = node.node().filter(|_| is_listed_by_node) {
+                node.handlers().services.add_own(running.listed.clone(), running.tls.clone());
+            }
+            self.running.push(running);
         }
-        Ok(self.running.iter().map(|running| (running.kind.name, running.url.clone())).collect())
+        let mut urls = Vec::from_iter(
+            self.running.iter().map(|running| (running.kind.name, running.listed.url.clone())),
+        );
+        let Some(waiting) = self.waiting_worker.take() else { return Ok(Some(urls)) };
+        self.worker = waiting.start(node)?;
+        let address = match &mut self.worker {
+            Some(worker) => worker.address().await,
+            None => Ok(NodeWorker::absence()),
+        };
+        if let Some((node, url)) = node.node().zip(self.worker.as_ref().and_then(ChildWorker::awaited_url)) {
+            node.handlers().services.expect(ListedService {
+                kind: CONNECT.to_owned(),
+                url,
+                certificate_end_ms: -1,
+                ..Default::default()
+            });
+        }
+        match address {
+            Ok(address) => urls.push(("connect", address)),
+            Err(reason) => {
+                let help =
+                    "its own error stands above; milena.connect.config and milena.connect.listener set it up";
+                self.failure = Some(
+                    Failure::runtime("worker-failed", format!("the worker cannot start: {reason}"))
+                        .with(help),
+                );
+            }
+        }
+        Ok(self.failure.is_none().then_some(urls))
     }
 
     /// How the console reaches the node's schema registry, if one runs.
@@ -88,7 +137,7 @@ impl NodeServices {
         let running = self.running.iter().find(|running| running.kind.name == registry::KIND.name)?;
         let mut client = self.registry_trust.clone();
         client.push((trust::REGISTRY_URL.to_owned(), running.local_url.clone()));
-        Some(RegistrySettings { client, own_url: Some(running.url.clone()) })
+        Some(RegistrySettings { client, own_url: Some(running.listed.url.clone()) })
     }
 
     /// Returns when a service has ended by itself. [`Self::outcome`] has the reason.
@@ -105,6 +154,9 @@ impl NodeServices {
 
     /// Stops the services, the last one first.
     pub(crate) async fn stop(&mut self) {
+        if let Some(worker) = self.worker.take() {
+            worker.stop().await;
+        }
         while let Some(running) = self.running.pop() {
             running.stop().await;
         }
@@ -152,6 +204,7 @@ mod tests {
                 host_names: Vec::new(),
                 registry_url: None,
                 trail: Default::default(),
+                is_listed_by_node: true,
             };
             Prepared::new(&MORTAL, file, Some(&loopback(0))).unwrap().start(around).unwrap()
         };

@@ -1,16 +1,18 @@
 //! The schema registry: `milena registry`, and `milena start --registry`.
 
 use config::Properties;
+use connection::client_settings::{client_config, has_sasl};
 use registry_service::{Settings, Setup};
 
 use super::kind::{Kind, Serving, Start};
-use super::service::{client_config, has_sasl};
 
 pub(crate) static KIND: Kind = Kind {
     name: "registry",
     title: "the schema registry",
     logger: "registry_service",
     default_port: 8081,
+    variables: "SCHEMA_REGISTRY_",
+    group: connection::services::REGISTRY_GROUP,
     client_prefixes: &["kafkastore."],
     of_node: |config, arguments| (&config.registry, arguments.registry),
     knows: Settings::knows,

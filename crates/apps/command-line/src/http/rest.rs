@@ -10,6 +10,8 @@ pub(crate) static KIND: Kind = Kind {
     title: "the HTTP API",
     logger: "gateway",
     default_port: 8082,
+    variables: "KAFKA_REST_",
+    group: "",
     client_prefixes: &["", "client."],
     of_node: |config, arguments| (&config.rest, arguments.rest),
     knows: Settings::knows,

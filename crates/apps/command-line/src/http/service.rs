@@ -4,13 +4,17 @@ use std::net::{IpAddr, TcpListener};
 use std::time::Duration;
 
 use audit_trail::Trail;
-use client::ClientConfig;
+use client::NetworkClient;
+use client::admin::Admin;
 use config::ConsoleListener;
+use connection::client_settings::{client_config, has_sasl};
 use connection::logins::{LoginLimits, Logins};
+use connection::services::{self, Announcer, ListedService};
 use io::TaskSet;
 use terminal::failure::{Failure, with_help};
 use tokio::runtime::Runtime;
 use tokio::sync::oneshot;
+use web_api::ServerTls;
 
 use super::file::{SERVERS, ServiceFile};
 use super::kind::{Kind, Serving, Start};
@@ -41,6 +45,8 @@ pub(super) struct Surroundings {
     pub host_names: Vec<String>,
     pub registry_url: Option<String>,
     pub trail: Trail,
+    /// Whether the service runs in a node of its cluster, which lists it. Otherwise it announces itself.
+    pub is_listed_by_node: bool,
 }
 
 impl Prepared {
@@ -87,7 +93,7 @@ impl Prepared {
     /// If the system has no threads.
     pub(super) fn start(self, around: Surroundings) -> std::io::Result<Running> {
         let Self { kind, file, bound_host, sockets, mut http, start } = self;
-        let Surroundings { servers, host, host_names, registry_url, trail } = around;
+        let Surroundings { servers, host, host_names, registry_url, trail, is_listed_by_node } = around;
         let port = sockets[0].local_addr()?.port();
         let host = in_url(file.get("host.name").or(bound_host.as_deref()).unwrap_or(&host));
         let url = format!("{}://{host}:{port}", file.scheme());
@@ -96,6 +102,11 @@ impl Prepared {
             None => format!("http://{}:{port}", in_url(bound_host.as_deref().unwrap_or("localhost"))),
         };
         http.host_names.extend(host_names.into_iter().chain(bound_host).chain([host.clone()]));
+        let group = file.get("schema.registry.group.id").unwrap_or(kind.group);
+        let listed = services::announcement(kind.name, group, &url, http.has_logins)
+            .map_err(|failure| std::io::Error::other(failure.to_string()))?;
+        http.instance = Some(listed.instance.clone());
+        let (service, tls) = (listed.clone(), http.tls.clone());
         let mut client = file.client;
         client.insert(0, ("client.id".to_owned(), format!("milena-{}", kind.name)));
         client.push((SERVERS.to_owned(), servers));
@@ -116,11 +127,34 @@ impl Prepared {
                 }
                 false => Logins::shared(client_config(&client)?),
             };
-            let stop = Box::pin(async { _ = stopped.await });
+            // The HTTP API needs no login of its own, and then cannot announce itself.
+            let own = client_config(&client).ok().filter(|_| !is_listed_by_node);
+            let announcer = own.map(|own| Announcer {
+                admin: Admin::new(NetworkClient::new(own)),
+                service,
+                tls: http.tls.clone(),
+            });
+            let stop = Box::pin(async move {
+                let Some(announcer) = announcer else { return drop(stopped.await) };
+                tokio::select! {
+                    biased;
+                    _ = stopped => announcer.leave().await,
+                    never = announcer.run(&|| {}) => match never {},
+                }
+            });
             start(Serving { sockets, http, client, logins, trail, host, port, registry_url, stop }).await
         });
         drop(entered);
-        Ok(Running { kind, url, local_url, stop: Some(stop), stop_time, task, runtime: Some(runtime) })
+        Ok(Running {
+            kind,
+            listed,
+            tls,
+            local_url,
+            stop: Some(stop),
+            stop_time,
+            task,
+            runtime: Some(runtime),
+        })
     }
 }
 
@@ -133,19 +167,6 @@ fn http_settings(file: &ServiceFile) -> Result<web_api::Settings, String> {
     web_api::Settings { tls, has_logins: has_sasl && !is_open, ..web_api::Settings::default() }.read(&get)
 }
 
-/// Whether these settings of a client choose a listener with logins.
-pub(super) fn has_sasl(settings: &[(String, String)]) -> bool {
-    let protocol = settings.iter().rfind(|(key, _)| key == "security.protocol");
-    protocol.is_some_and(|(_, name)| name.to_ascii_uppercase().contains("SASL"))
-}
-
-/// The configuration of an admin client. Settings without brokers can be checked, too.
-pub(super) fn client_config(settings: &[(String, String)]) -> Result<ClientConfig, String> {
-    let settings = settings.iter().map(|(key, value)| (key.as_str(), value.as_str()));
-    let servers = (SERVERS, terminal::cluster_failure::DEFAULT_SERVER);
-    ClientConfig::from_settings([servers].into_iter().chain(settings)).map_err(|error| error.to_string())
-}
-
 fn in_url(host: &str) -> String {
     if host.contains(':') && !host.starts_with('[') { format!("[{host}]") } else { host.to_owned() }
 }
@@ -153,7 +174,9 @@ fn in_url(host: &str) -> String {
 /// A service that runs. It ends at once when this is dropped.
 pub(super) struct Running {
     pub kind: &'static Kind,
-    pub url: String,
+    /// Its announcement, with its URL.
+    pub listed: ListedService,
+    pub tls: Option<ServerTls>,
     /// The URL for this process. Logins without TLS are accepted only over the loopback interface.
     pub local_url: String,
     stop: Option<oneshot::Sender<()>>,

@@ -26,7 +26,7 @@ pub(crate) fn bind(listener: &ConsoleListener, verb: &str, title: &str) -> Resul
     bound.map_err(|error| {
         let code = if error.kind() == ErrorKind::AddrInUse { "port-taken" } else { "listen-address" };
         let help =
-            format!("name another address with milena.{verb}.listener, or with --listener of milena {verb}");
+            format!("unless Milena runs already, name another address with milena.{verb}.listener, or with --listener of milena {verb}");
         let reason = format!("{title} cannot listen at {}: {error}", written(listener));
         Failure::runtime(code, with_help(code, &reason, &help))
     })

@@ -20,6 +20,8 @@ const TRUST: [&str; 5] = [
 pub(crate) enum Proof {
     Password,
     PasswordOrToken,
+    /// Also a password, if the listener takes one.
+    Token,
 }
 
 /// A listener of the node.
@@ -90,12 +92,22 @@ fn listener<'a>(config: &'a NodeConfig, title: &str, proof: Proof) -> Result<&'a
     let Some(first) = names.first().filter(|_| config.roles.broker) else {
         return Err(format!("a node that is only a controller has no {}", title.trim_start_matches("the ")));
     };
+    if proof == Proof::Token {
+        let reason = || {
+            format!(
+                "single sign-on at {title} needs a listener with OAUTHBEARER that requires no certificate"
+            )
+        };
+        return with_mechanism(|it| it == "OAUTHBEARER").ok_or_else(reason);
+    }
     if !names.iter().any(|name| config.protocol(name).uses_sasl() || certificates(name).is_some()) {
         return Ok(first);
     }
     let (with_tokens, mechanisms) = match proof {
         Proof::Password => (None, "SCRAM or PLAIN"),
-        Proof::PasswordOrToken => (with_mechanism(|it| it == "OAUTHBEARER"), "SCRAM, PLAIN or OAUTHBEARER"),
+        Proof::PasswordOrToken | Proof::Token => {
+            (with_mechanism(|it| it == "OAUTHBEARER"), "SCRAM, PLAIN or OAUTHBEARER")
+        }
     };
     with_mechanism(takes_password).or(with_tokens).ok_or_else(|| {
         format!("{title} of a secured node needs a listener with {mechanisms} that requires no certificate")

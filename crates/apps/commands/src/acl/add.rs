@@ -55,6 +55,10 @@ pub(crate) fn add(
             permission_type,
         })
     };
+    for (_, name) in resources.named().into_iter().filter(|(_, name)| *name != WILDCARD && name.contains('*'))
+    {
+        caller.warn(format!("* in {name:?} is an ordinary character; for all names with one beginning, leave it out and add --prefix"));
+    }
     let acls: Vec<Acl> = resources.named().into_iter().flat_map(of_resource).collect();
     let change = &arguments.change;
     let (mut added, mut failures) = (acls.clone(), Vec::new());

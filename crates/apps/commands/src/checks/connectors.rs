@@ -1,40 +1,20 @@
 //! Connectors and tasks that have failed, or that no worker runs.
 
-use terminal::failure::Failure;
 use terminal::output::words;
 
-use super::{Finding, State, named};
-use crate::arguments::ClusterArguments;
-use crate::workers::WorkerArguments;
+use super::{Finding, State, buses, named};
+use crate::workers::Worker;
 use crate::workers::connector::Connector;
 use crate::workers::status::UNASSIGNED;
 
 const CHECK: &str = "connectors";
 
-/// Checks the Connect clusters that the command line, the shell or the context names.
-///
-/// # Errors
-/// If their addresses or settings cannot be used.
-#[io::boxed]
-pub async fn check_connectors(
-    workers: &WorkerArguments,
-    cluster: &ClusterArguments,
-) -> Result<Vec<Finding>, Failure> {
-    let mut findings = Vec::new();
-    if workers.named(cluster)?.is_empty() {
-        return Ok(findings);
+/// Checks the connectors and the buses of one Connect cluster.
+pub(super) async fn check(worker: &Worker) -> Vec<Finding> {
+    match worker.connectors().await {
+        Ok(connectors) => [vec![judge(worker.url(), &connectors)], buses::check(worker).await].concat(),
+        Err(failure) => vec![Finding::unasked(CHECK, "the connectors", &failure)],
     }
-    for worker in workers.find(cluster)? {
-        findings.push(match worker.connectors().await {
-            Ok(connectors) => judge(worker.url(), &connectors),
-            Err(failure) => {
-                let state = if failure.is_denied() { State::Warning } else { State::Problem };
-                Finding::new(CHECK, state, "the connectors could not be checked")
-                    .seen([failure.each()[0].1.to_owned()])
-            }
-        });
-    }
-    Ok(findings)
 }
 
 fn judge(url: &str, connectors: &[Connector]) -> Finding {

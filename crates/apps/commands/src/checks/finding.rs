@@ -2,10 +2,12 @@
 
 use client::ClientError;
 use terminal::cluster_failure::failure;
+use terminal::failure::Failure;
 use terminal::missing_right;
 use terminal::output::Value;
 
 const UNANSWERED: &str = "this could not be checked";
+const UNASKED: &str = " could not be checked";
 
 /// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,9 +75,15 @@ impl Finding {
         Self::new(check, state, UNANSWERED).seen([seen])
     }
 
+    /// A service that did not answer: this is a problem, unless it only refuses this user.
+    pub(super) fn unasked(check: &'static str, subject: &str, failure: &Failure) -> Self {
+        let state = if failure.is_denied() { State::Warning } else { State::Problem };
+        Self::new(check, state, format!("{subject}{UNASKED}")).seen([failure.each()[0].1.to_owned()])
+    }
+
     /// Whether it only says that this user may not ask the question.
     pub fn is_denied(&self) -> bool {
-        self.state == State::Warning && self.text == UNANSWERED
+        self.state == State::Warning && self.text.ends_with(UNASKED)
     }
 
     /// Adds evidence.

@@ -44,7 +44,9 @@ pub(super) async fn check(admin: &Admin, asked: &[NodeDescription]) -> Result<Ve
             Ok(answer) => {
                 let is_problem =
                     |wait: &&Explanation| !is_settled(group) || BLOCKED_WHEN_SETTLED.contains(&&*wait.code);
-                let problems = answer.waits.iter().filter(is_problem);
+                // Every new group waits for more members.
+                let problems =
+                    answer.waits.iter().filter(is_problem).filter(|it| &*it.code != "group.initial-delay");
                 findings.extend(problems.map(|wait| waiting(&group.group, &group.state, wait)));
             }
             // Apache Kafka cannot explain the other groups either.

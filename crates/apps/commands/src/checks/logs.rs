@@ -23,7 +23,8 @@ pub(super) async fn check(admin: &Admin, node: &NodeDescription, facts: &mut Fac
     match admin.why_node(node.id).await {
         Ok(answer) => {
             facts.add(node.id, answer.facts.clone());
-            [findings(node, &answer), journals(node, &answer)].concat()
+            [findings(node, &answer), journals(node, &answer), super::certificates::of_node(node, &answer)]
+                .concat()
         }
         Err(ClientError::NotMilena { .. } | ClientError::Topic { code: ErrorCode::InvalidRequest, .. }) => {
             vec![Finding::new(

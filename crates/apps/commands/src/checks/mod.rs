@@ -4,6 +4,8 @@
 mod audit_kinds;
 mod backup;
 mod brokers;
+mod buses;
+mod certificates;
 mod cluster_time;
 mod connectors;
 mod controllers;
@@ -17,8 +19,10 @@ mod logs;
 mod moves;
 mod new_topics;
 mod partitions;
+mod registry;
 mod replication;
 mod schemas_topic;
+mod services;
 mod silent_broker;
 mod storage;
 mod token_keys;
@@ -35,9 +39,9 @@ use crate::tiering::reports::Facts;
 use crate::{holders, replicas};
 
 pub use self::cluster_time::CLOCK_SLACK;
-pub use self::connectors::check_connectors;
 pub use self::finding::{Finding, State};
 pub use self::group_acls::ignored_by_kafka;
+pub use self::services::{Services, check_services};
 pub use self::silent_broker::check_silent_broker;
 
 /// The number of names in the evidence; the others are only counted.

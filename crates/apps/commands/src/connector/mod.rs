@@ -36,6 +36,7 @@ pub enum ConnectorVerb {
     List(list::ListArguments),
     /// Show the tasks, topics, settings and traces of a connector
     #[command(alias = "get")]
+    #[command(alias = "status")]
     Describe(NameArguments),
     /// Create a connector, and wait until it runs
     Create(create::CreateArguments),

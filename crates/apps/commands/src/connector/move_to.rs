@@ -42,7 +42,7 @@ pub struct MoveArguments {
 
 pub(super) async fn move_to(arguments: &MoveArguments, mut session: Session<'_>) -> Result<(), Failure> {
     let name = &arguments.name;
-    let to = session.workers_at(&WorkerArguments { connect: vec![arguments.to.clone()] })?.remove(0);
+    let to = session.workers_at(&WorkerArguments { connect: vec![arguments.to.clone()] }).await?.remove(0);
     let report = |done: &str| Report::one(outcome(name, &to, &format!("{done} {}", to.url())), OUTCOME);
     session.workers.retain(|worker| worker.url() != to.url());
     if session.workers.is_empty() {

@@ -14,6 +14,7 @@ const COLUMNS: &[Column] = &[
     column("TYPE", "type"),
     column("VERSION", "version"),
     column("CONNECT", "connect"),
+    wide("SUMMARY", "summary"),
 ];
 
 const KEYS: &[Column] = &[
@@ -61,6 +62,7 @@ pub(super) async fn plugins(arguments: &PluginsArguments, session: Session<'_>) 
                 ("type", it.kind.into()),
                 ("version", it.version.into()),
                 ("connect", worker.url().into()),
+                ("summary", Some(it.summary).filter(|it| !it.is_empty()).into()),
             ])
         }));
     }

@@ -69,9 +69,10 @@ fn run<'a>(
 ) -> Result<(), Failure> {
     caller.ask(ask, async |admin| {
         let mut session = Session { workers: Vec::new(), admin: admin.clone(), caller, ask, access };
-        session.workers = session.workers_at(workers)?;
+        session.workers = session.workers_at(workers).await?;
         // Java's workers check no rights, so a program must not lend its way to them to each of its users.
-        if let Caller::Program(_) = caller {
+        if matches!(caller, Caller::Program(_)) && session.workers.iter().any(|worker| !worker.checks_rights)
+        {
             let right = if access == Access::Read { rights::DESCRIBE } else { rights::ALTER };
             rights::proven_on_cluster(admin, right, "connectors and buses").await?;
         }
@@ -106,8 +107,10 @@ impl Session<'_> {
     }
 
     /// At least one.
-    pub(super) fn workers_at(&self, named: &WorkerArguments) -> Result<Vec<Worker>, Failure> {
-        let Caller::Program(program) = self.caller else { return named.find(&self.ask.cluster) };
+    pub(super) async fn workers_at(&self, named: &WorkerArguments) -> Result<Vec<Worker>, Failure> {
+        let Caller::Program(program) = self.caller else {
+            return named.find(&self.admin, &self.ask.cluster).await;
+        };
         let is_named =
             |worker: &&Worker| named.connect.is_empty() || named.connect.iter().any(|it| it == worker.url());
         Some(Vec::from_iter(program.workers.iter().filter(is_named).cloned()))

@@ -22,8 +22,10 @@ pub struct SetArguments {
     #[arg(add = completion::contexts())]
     pub name: String,
 
-    /// Brokers for the first connection, separated by commas.
-    #[arg(short, long, value_name = "HOST:PORT", required = true, value_delimiter = ',')]
+    /// Brokers for the first connection, separated by commas. Without this option, the context keeps its brokers.
+    ///
+    /// What is not named stays as it is, unless the context gets other brokers: the logins of one cluster must not go to another.
+    #[arg(short, long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub bootstrap_server: Vec<String>,
 
     /// A properties file with settings of Kafka's clients, such as those for TLS and logins.
@@ -66,15 +68,50 @@ pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
             "a context keeps no password: set connect.basic.auth.user.info in the file of --command-config",
         ));
     }
-    let context = Context {
+    let mut context = Context {
         bootstrap_server: arguments.bootstrap_server.clone(),
         command_config,
         registry: arguments.registry.clone(),
         connect: workers.iter().map(|worker| worker.url().to_owned()).collect(),
     };
     arguments.edit.change(&[&arguments.name], "set", |contexts| {
+        match contexts.contexts.remove(&arguments.name) {
+            Some(former) => keep_unnamed(former, &mut context),
+            None if context.bootstrap_server.is_empty() => {
+                return Err(Failure::unparsed("a new context needs --bootstrap-server"));
+            }
+            None => {}
+        }
         contexts.contexts.insert(arguments.name.clone(), context);
         contexts.current.get_or_insert_with(|| arguments.name.clone());
         Ok(())
     })
+}
+
+fn keep_unnamed(former: Context, new: &mut Context) {
+    if new.bootstrap_server.is_empty() {
+        new.bootstrap_server.clone_from(&former.bootstrap_server);
+    }
+    if new.bootstrap_server.iter().any(|server| former.bootstrap_server.contains(server)) {
+        new.command_config = new.command_config.take().or(former.command_config);
+        new.registry = new.registry.take().or(former.registry);
+        if new.connect.is_empty() {
+            new.connect = former.connect;
+        }
+        return;
+    }
+    let dropped = [
+        former
+            .command_config
+            .filter(|_| new.command_config.is_none())
+            .map(|file| format!("--command-config {}", file.display())),
+        former.registry.filter(|_| new.registry.is_none()).map(|urls| format!("--registry {urls}")),
+        (new.connect.is_empty() && !former.connect.is_empty())
+            .then(|| format!("--connect {}", former.connect.join(","))),
+    ];
+    for option in dropped.into_iter().flatten() {
+        terminal::log_output::print(format_args!(
+            "warning: the context has other brokers now, so it loses {option}"
+        ));
+    }
 }

@@ -23,6 +23,10 @@ pub(super) async fn count(
     input: Input,
 ) -> Result<(), Failure> {
     let (client, config) = send::producer(arguments)?;
+    if arguments.schemas.infer_schema {
+        let records = Records::read(arguments, form, input, config.max_request_size)?;
+        return schemas::print_inferred(arguments, &records).await;
+    }
     let topic = missing::expect_topic(&client, name).await?;
     if let Some(partition) = arguments.partition
         && topic.partition(PartitionIndex(partition)).is_none()
@@ -36,7 +40,7 @@ pub(super) async fn count(
     rules.batch_bytes_max.take_if(|_| config.compression != Compression::None);
     let size = input.size;
     let mut records = Records::read(arguments, form, input, config.max_request_size)?;
-    records.encoders = schemas::encoders(arguments).await?;
+    records.encoders = schemas::encoders(arguments, &records).await?;
     records.bar = input::progress(size);
     let (defaults, mut expiry) = (arguments.defaults(), Expiry::new(admin, arguments.defaults()));
     let mut count: u64 = 0;

@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 use encoding_rs::Encoding;
 use record_formats::datetime::{self, DateOrder};
-use record_formats::input::{Columns, Encoded, Form, Input, LineFormat, ObjectFormat, RowFormat};
+use record_formats::input::{Columns, Encoded, Form, Input, LineFormat, ObjectFormat, RowFormat, Spelling};
 use record_formats::sending::RecordDefaults;
 use terminal::failure::Failure;
 use terminal::logging;
@@ -119,9 +119,17 @@ pub struct InputArguments {
     #[arg(long, value_name = "COLUMN", requires = "named_cells")]
     pub timestamp_column: Option<String>,
 
-    /// With --timestamp-column: how to read a date such as 01/02/2000 [default: it is refused].
-    #[arg(long, value_name = "ORDER", requires = "timestamp_column")]
+    /// With --timestamp-column or a schema: how to read a date such as 01/02/2000 [default: it is refused].
+    #[arg(long, value_name = "ORDER", requires = "named_cells")]
     pub date_order: Option<DateOrderArgument>,
+
+    /// With --csv and a schema: how to read a number such as 1,234 [default: as other cells of its column show].
+    #[arg(long, value_name = "MARK", requires = "csv", requires = "any_schema")]
+    pub decimal_mark: Option<DecimalMarkArgument>,
+
+    /// With --csv and a schema: the zone of times that name none, such as +01:00.
+    #[arg(long, value_name = "OFFSET", allow_hyphen_values = true, value_parser = parse_offset, requires = "csv", requires = "any_schema")]
+    pub utc_offset: Option<String>,
 
     /// With --csv: the separator between cells; \t is a tab [default: the most frequent of , ; \t and | in the header].
     #[arg(long, value_name = "SIGN", value_parser = separator::parse_cells, requires = "csv")]
@@ -152,6 +160,14 @@ pub enum DateOrderArgument {
     MonthFirst,
 }
 
+/// See [`InputArguments::decimal_mark`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[allow(missing_docs, reason = "comments would be repeated in the help")]
+pub enum DecimalMarkArgument {
+    Comma,
+    Point,
+}
+
 impl ProduceArguments {
     fn defaults(&self) -> RecordDefaults<'_> {
         RecordDefaults {
@@ -179,15 +195,25 @@ impl InputArguments {
         Encoded { encoding: self.encoding, is_raw: self.raw }
     }
 
+    fn spelling(&self) -> Spelling {
+        Spelling {
+            decimal_mark: self
+                .decimal_mark
+                .map(|mark| if mark == DecimalMarkArgument::Comma { ',' } else { '.' }),
+            date_order: self.date_order.map(|order| match order {
+                DateOrderArgument::DayFirst => DateOrder::DayFirst,
+                DateOrderArgument::MonthFirst => DateOrder::MonthFirst,
+            }),
+            utc_offset: self.utc_offset.clone(),
+        }
+    }
+
     fn form(&self) -> Result<Form, Failure> {
         let columns = Columns {
             key: self.key_column.clone(),
             value: self.value_column.clone(),
             timestamp: self.timestamp_column.clone(),
-            date_order: self.date_order.map(|order| match order {
-                DateOrderArgument::DayFirst => DateOrder::DayFirst,
-                DateOrderArgument::MonthFirst => DateOrder::MonthFirst,
-            }),
+            date_order: self.spelling().date_order,
         };
         if self.csv {
             let (separator, empty_is_null) = (self.csv_separator, self.tombstones);
@@ -203,6 +229,12 @@ impl InputArguments {
         }
         Ok(Form::Lines(LineFormat { key_separator, empty_is_null: self.tombstones, is_raw: self.raw }))
     }
+}
+
+fn parse_offset(text: &str) -> Result<String, &'static str> {
+    let is_offset = text.starts_with(['+', '-', 'Z'])
+        && types::rfc3339::instant(&format!("2000-01-01T00:00:00{text}")).is_some();
+    is_offset.then(|| text.to_owned()).ok_or("expected an offset such as +01:00 or -05:00")
 }
 
 fn parse_encoding(name: &str) -> Result<&'static Encoding, String> {

@@ -1,12 +1,16 @@
 //! `milena produce --schema`: which schemas encode the records.
 
+use std::io::Write;
+
 use clap::Args;
-use record_formats::input::{Encoders, TypedColumns};
+use record_formats::input::{Encoders, Inference, TypedColumns};
 use record_formats::registry::failure;
-use registry_client::{InputRules, JsonStyle, Part, SchemaChoice, SchemaSource};
+use registry_client::{InputRules, JsonStyle, Part, SchemaChoice, SchemaSource, SchemaText, SchemaType};
 use terminal::failure::Failure;
+use terminal::log_output;
 
 use super::ProduceArguments;
+use super::records::Records;
 use crate::registry::{RegistryArguments, subject_and_version};
 
 /// The schemas of keys and values.
@@ -17,6 +21,10 @@ pub struct SchemaArguments {
     /// SUBJECT:VERSION, :VERSION or id:NUMBER.
     #[arg(long, group = "any_schema", value_name = "SCHEMA", num_args = 0..=1, require_equals = true, default_missing_value = "")]
     pub schema: Option<String>,
+
+    /// With --csv: find a schema of Avro that takes every row, show it, and register it as TOPIC-value unless that exists. With --dry-run, only print it.
+    #[arg(long, group = "any_schema", requires = "csv", conflicts_with_all = ["schema", "avro_json", "value_column"])]
+    pub infer_schema: bool,
 
     /// Like --schema, for keys and the subject TOPIC-key.
     #[arg(long, group = "any_schema", value_name = "SCHEMA", num_args = 0..=1, require_equals = true, default_missing_value = "")]
@@ -47,7 +55,10 @@ pub struct SchemaArguments {
 }
 
 /// Fetches the schemas; `None` if the records are sent as they are.
-pub(super) async fn encoders(arguments: &ProduceArguments) -> Result<Option<Encoders>, Failure> {
+pub(super) async fn encoders(
+    arguments: &ProduceArguments,
+    records: &Records<'_>,
+) -> Result<Option<Encoders>, Failure> {
     let (schemas, (topic, files)) = (&arguments.schemas, arguments.places());
     let plain = Encoders {
         key: None,
@@ -55,10 +66,10 @@ pub(super) async fn encoders(arguments: &ProduceArguments) -> Result<Option<Enco
         style: if schemas.avro_json { JsonStyle::Avro } else { JsonStyle::Plain },
         default_key: arguments.key.clone(),
         typed_columns: (arguments.input.csv && arguments.input.value_column.is_none())
-            .then(TypedColumns::default),
+            .then(|| TypedColumns::new(arguments.input.spelling())),
         normalizes_keys: schemas.normalize_keys,
     };
-    if schemas.schema.is_none() && schemas.key_schema.is_none() {
+    if schemas.schema.is_none() && schemas.key_schema.is_none() && !schemas.infer_schema {
         return Ok(schemas.normalize_keys.then_some(plain));
     }
     if let Some(file) =
@@ -83,11 +94,53 @@ pub(super) async fn encoders(arguments: &ProduceArguments) -> Result<Option<Enco
             encoder => Ok(Some(encoder?.with_rules(rules))),
         }
     };
-    Ok(Some(Encoders {
-        key: encoder(Part::Key, &schemas.key_schema, &schemas.key_message).await?,
-        value: encoder(Part::Value, &schemas.schema, &schemas.message).await?,
-        ..plain
-    }))
+    let key = encoder(Part::Key, &schemas.key_schema, &schemas.key_message).await?;
+    if !schemas.infer_schema {
+        let value = encoder(Part::Value, &schemas.schema, &schemas.message).await?;
+        return Ok(Some(Encoders { key, value, ..plain }));
+    }
+    let ((schema, typed_columns), subject) = (infer(arguments, records).await?, Part::Value.subject(topic));
+    // A new version would change what all readers and writers of the topic get.
+    let value = match encoder(Part::Value, &Some(String::new()), &None).await {
+        Err(failure) if failure.is_not_found() => {
+            log_output::print(format_args!("the schema of {subject}, from all rows:\n{schema}"));
+            let source = SchemaSource::Register(SchemaText::new(SchemaType::Avro, &schema));
+            Some(registry.encoder(topic, Part::Value, &source.into()).await.map_err(self::failure)?)
+        }
+        present => present.inspect(|_| {
+            log_output::print(format_args!(
+                "{subject} has a schema already, which is used; --dry-run prints the one of this table"
+            ));
+        })?,
+    };
+    Ok(Some(Encoders { key, value, typed_columns: Some(typed_columns), ..plain }))
+}
+
+/// `--infer-schema --dry-run`, which needs no cluster.
+pub(super) async fn print_inferred(
+    arguments: &ProduceArguments,
+    records: &Records<'_>,
+) -> Result<(), Failure> {
+    let (schema, _) = infer(arguments, records).await?;
+    writeln!(std::io::stdout(), "{schema}").map_err(|error| Failure::output(&error))
+}
+
+async fn infer(
+    arguments: &ProduceArguments,
+    records: &Records<'_>,
+) -> Result<(String, TypedColumns), Failure> {
+    let once = || {
+        Failure::usage(
+            "input",
+            "--infer-schema reads the table twice, which a pipe does not allow: name a file",
+        )
+    };
+    let (mut rows, mut inference) =
+        (records.again()?.ok_or_else(once)?, Inference::new(arguments.input.spelling()));
+    while let Some(chunk) = rows.next_chunk().await? {
+        inference.add(&chunk, &records.form);
+    }
+    inference.finish(arguments.places().0).map_err(|reason| Failure::usage("input", reason))
 }
 
 fn choice(typed: &str) -> SchemaChoice {

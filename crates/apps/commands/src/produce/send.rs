@@ -38,7 +38,7 @@ pub(super) async fn send(
     let exists = missing::exists_for_writer(&client, topic).await?;
     let size = input.size;
     let mut records = Records::read(arguments, form, input, config.max_request_size)?;
-    records.encoders = schemas::encoders(arguments).await?;
+    records.encoders = schemas::encoders(arguments, &records).await?;
     if !exists {
         let checked = records.check().await;
         checked

@@ -1,17 +1,20 @@
 //! Which login goes to a registry. HTTP shows a password to the server, which SCRAM never does.
 //!
-//! *Invariant:* no login goes to an address that nobody has named.
-//! *Invariant:* the login of the cluster goes unasked only to the host of a bootstrap server, and never crosses a network in clear text.
+//! *Invariant:* no login goes to an address that nobody has named, or announced with the right to do so.
+//! *Invariant:* the login of the cluster goes unasked only there or to the host of a bootstrap server, and never crosses a network in clear text.
 //! *Invariant:* if a file or its context names a registry, the logins in the file go to no other registry.
 
 use connection::librdkafka;
+use connection::services::ListedService;
 use record_formats::registry::failure;
 use registry_client::{RegistryClient, Settings};
 use terminal::failure::Failure;
 
 use crate::connect;
 
-const DEFAULT_PORT: u16 = 8081;
+pub(super) const DEFAULT_PORT: u16 = 8081;
+/// Stands among the settings if the URL is from the cluster. Its value says whether logins may go there.
+const ANNOUNCED: &str = "milena.announced";
 
 type Pair = (String, String);
 
@@ -26,6 +29,8 @@ pub struct Registry {
     pub(crate) is_named: bool,
     /// Whether the login is that at the cluster.
     pub has_cluster_login: bool,
+    /// Whether the service is Milena's, and checks the rights of its users.
+    pub(crate) checks_rights: bool,
 }
 
 impl Registry {
@@ -35,14 +40,22 @@ impl Registry {
     /// If a setting cannot be used.
     pub fn of(given: &[(&str, &str)], servers: &[String]) -> Result<Self, Failure> {
         let is_named = value(given, Settings::URL).is_some();
-        let mut settings =
-            if is_named { read(given, servers) } else { read(&without_logins(given), servers) }?;
-        let may_inherit = is_named && takes_cluster_login(given, &settings, servers);
+        let mut settings = read(&without_logins(given), servers)?;
+        let gets_logins = gets_logins(given, &settings);
+        if gets_logins {
+            settings = read(given, servers)?;
+        }
+        let may_inherit = gets_logins && takes_cluster_login(given, &settings, servers);
         let has_own_login = settings.login.is_some() && !asks_to_inherit(given);
         if may_inherit && settings.login.is_none() {
             settings.login = settings.login_of_cluster(given).ok();
         }
-        Ok(Self { has_cluster_login: settings.login.is_some() && !has_own_login, settings, is_named })
+        Ok(Self {
+            has_cluster_login: settings.login.is_some() && !has_own_login,
+            settings,
+            is_named,
+            checks_rights: is_trusted(given),
+        })
     }
 
     /// [`Self::of`] for a program whose users have their own passwords. The result has no login: `has_cluster_login` tells whether
@@ -55,10 +68,10 @@ impl Registry {
             (read(&without_logins(given), servers)?, value(given, Settings::URL).is_some());
         let has_own_login = settings.login.take().is_some()
             || given.iter().any(|(key, _)| is_login(key) && key.contains(".auth."));
-        let has_cluster_login = is_named
+        let has_cluster_login = gets_logins(given, &settings)
             && (asks_to_inherit(given) || !has_own_login)
             && takes_cluster_login(given, &settings, servers);
-        Ok(Self { settings, is_named, has_cluster_login })
+        Ok(Self { settings, is_named, has_cluster_login, checks_rights: is_trusted(given) })
     }
 
     /// A client with these settings.
@@ -88,13 +101,34 @@ pub(crate) fn merged(
     librdkafka::renamed([of_file, later].concat()).map_err(|error| Failure::usage("setting", error))
 }
 
+/// The settings that lead to these nodes of one service.
+pub fn announced(nodes: &[ListedService]) -> [Pair; 2] {
+    let urls = Vec::from_iter(nodes.iter().map(|node| &*node.url)).join(",");
+    [
+        (Settings::URL.to_owned(), urls),
+        (ANNOUNCED.to_owned(), nodes.iter().all(|node| node.takes_logins).to_string()),
+    ]
+}
+
+fn is_trusted(given: &[(&str, &str)]) -> bool {
+    value(given, ANNOUNCED) == Some("true")
+}
+
+fn gets_logins(given: &[(&str, &str)], settings: &Settings) -> bool {
+    match value(given, ANNOUNCED) {
+        Some(_) => is_trusted(given) && settings.is_confidential(),
+        None => value(given, Settings::URL).is_some(),
+    }
+}
+
 /// Adds the defaults that follow from the cluster: the address, and the trust store.
 fn read(given: &[(&str, &str)], servers: &[String]) -> Result<Settings, Failure> {
     let hosts = hosts(servers);
     let default = Vec::from_iter(hosts.iter().map(|host| format!("http://{host}:{DEFAULT_PORT}"))).join(",");
     // A registry on a broker's machine probably has a certificate from the same authority. Any other probably has not.
-    let shares_authority = value(given, Settings::URL)
-        .is_some_and(|urls| hosts.iter().any(|host| urls.contains(&format!("https://{host}:"))))
+    let is_near = |urls: &str| hosts.iter().any(|host| urls.contains(&format!("https://{host}:")));
+    let shares_authority = (value(given, Settings::URL).is_some_and(is_near)
+        || value(given, ANNOUNCED).is_some())
         && !given.iter().any(|(key, _)| key.starts_with("schema.registry.ssl."));
     let trust = given.iter().filter(|(key, _)| shares_authority && key.starts_with("ssl.truststore."));
     let trust =
@@ -109,7 +143,7 @@ fn read(given: &[(&str, &str)], servers: &[String]) -> Result<Settings, Failure>
 fn takes_cluster_login(given: &[(&str, &str)], settings: &Settings, servers: &[String]) -> bool {
     value(given, "security.protocol").is_some_and(|name| name.to_ascii_uppercase().contains("SASL"))
         && settings.is_confidential()
-        && (asks_to_inherit(given) || settings.is_on(&hosts(servers)))
+        && (asks_to_inherit(given) || is_trusted(given) || settings.is_on(&hosts(servers)))
 }
 
 fn asks_to_inherit(given: &[(&str, &str)]) -> bool {
@@ -173,6 +207,29 @@ mod tests {
                 Registry::for_users(&given, &servers)
                     .is_ok_and(|it| it.settings.login.is_none() && !it.has_cluster_login)
             );
+        }
+    }
+
+    #[test]
+    fn an_announced_address_gets_a_password_only_if_it_is_trusted_and_confidential() {
+        let jaas = format!(
+            "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"a\" password=\"{}\";",
+            std::process::id()
+        );
+        for (url, takes_logins, is_sent) in [
+            ("https://a.invalid:1", true, true),
+            ("http://127.0.0.1:1", true, true),
+            ("http://a.invalid:1", true, false),
+            ("https://kafka.invalid:1", false, false),
+        ] {
+            let found = announced(&[ListedService { url: url.into(), takes_logins, ..Default::default() }]);
+            let mut given = vec![("security.protocol", "SASL_SSL"), ("sasl.jaas.config", &jaas)];
+            given.extend(connect::borrowed(&found));
+            let servers = ["kafka.invalid:9092".to_owned()];
+            assert_eq!(Registry::for_users(&given, &servers).unwrap().has_cluster_login, is_sent, "{url}");
+            assert_eq!(Registry::of(&given, &servers).unwrap().settings.login.is_some(), is_sent, "{url}");
+            given.push(("basic.auth.user.info", "b:own"));
+            assert_eq!(Registry::of(&given, &servers).unwrap().settings.login.is_some(), is_sent, "{url}");
         }
     }
 

@@ -11,28 +11,53 @@ use registry_client::{Settings, Version};
 use terminal::failure::Failure;
 
 pub(crate) use self::login::merged;
-pub use self::login::{ReadLogin, Registry};
+pub use self::login::{ReadLogin, Registry, announced};
 use crate::arguments::ClusterArguments;
 use crate::connect;
+use crate::services::{self, Choice, ServiceKind};
 
 const VARIABLE: &str = "MILENA_REGISTRY";
+
+pub(crate) const KIND: ServiceKind = ServiceKind {
+    name: connection::services::REGISTRY,
+    title: "the schema registry",
+    code: "schema-registry",
+    option: "--registry",
+    default_port: login::DEFAULT_PORT,
+    cluster_id: ("/v1/metadata/id", &["scope", "clusters", "kafka-cluster"]),
+    sign: "/config",
+};
 
 /// How to reach a schema registry.
 #[derive(Args, Clone, Debug)]
 pub struct RegistryArguments {
     /// The schema registry; commas separate its nodes [default: MILENA_REGISTRY, else that of the context, else
-    /// schema.registry.url of --command-config, else port 8081 at the bootstrap servers].
+    /// schema.registry.url of --command-config, else the one that the cluster knows, else port 8081 at the bootstrap servers].
     #[arg(long, alias = "schema-registry", value_name = "URL", value_hint = ValueHint::Url, help_heading = "Cluster")]
     pub registry: Option<String>,
 }
 
 impl RegistryArguments {
-    /// `typed` are the settings of `-X`.
+    /// The registry that is named, or else that of the cluster. `typed` are the settings of `-X`. The call blocks, and may warn.
     pub(crate) fn find(
         &self,
         cluster: &ClusterArguments,
         typed: &[(String, String)],
     ) -> Result<Registry, Failure> {
+        let mut settings = self.settings(cluster, typed)?;
+        if settings.iter().all(|(key, _)| key != Settings::URL) {
+            let choice = services::choose_apart(cluster, typed, &KIND)?;
+            settings.extend(choice.registry());
+        }
+        with_settings(&settings, cluster)
+    }
+
+    /// The settings of the registry's client, with its URL if somebody has named one.
+    pub(crate) fn settings(
+        &self,
+        cluster: &ClusterArguments,
+        typed: &[(String, String)],
+    ) -> Result<Vec<(String, String)>, Failure> {
         let of_file = of_file(cluster)?;
         let of_context = of_context(cluster)?;
         let is_kept = of_context.is_some() || of_file.iter().any(|(key, _)| key == Settings::URL);
@@ -43,13 +68,29 @@ impl RegistryArguments {
             .filter(|_| cluster.context.is_none() || !is_kept);
         let later =
             of_shell.map(url).into_iter().chain(typed.iter().cloned()).chain(self.registry.clone().map(url));
-        let settings = login::merged(of_file, of_context.map(url), later.collect())?;
-        let mut found =
-            Registry::of(&Vec::from_iter(connect::borrowed(&settings)), &connect::addresses(cluster)?)?;
-        found.settings.answer_timeout = found.settings.answer_timeout.min(cluster.timeout);
-        found.settings.connect_timeout = found.settings.connect_timeout.min(cluster.timeout / 2);
-        Ok(found)
+        login::merged(of_file, of_context.map(url), later.collect())
     }
+}
+
+impl Choice {
+    /// The settings that lead to the chosen registry. A guess has none.
+    pub(crate) fn registry(&self) -> Vec<(String, String)> {
+        match self {
+            Self::Announced(groups) => announced(&groups[0]).into(),
+            Self::Guess(_) => Vec::new(),
+        }
+    }
+}
+
+pub(crate) fn with_settings(
+    settings: &[(String, String)],
+    cluster: &ClusterArguments,
+) -> Result<Registry, Failure> {
+    let mut found =
+        Registry::of(&Vec::from_iter(connect::borrowed(settings)), &connect::addresses(cluster)?)?;
+    found.settings.answer_timeout = found.settings.answer_timeout.min(cluster.timeout);
+    found.settings.connect_timeout = found.settings.connect_timeout.min(cluster.timeout / 2);
+    Ok(found)
 }
 
 /// The settings for [`Registry::of`], if `named` or the context names a registry. A program with several clusters cannot tell for which

@@ -13,6 +13,7 @@ use terminal::properties_file;
 
 use super::authority::{Authority, Identity};
 use super::cluster::Cluster;
+use super::services;
 use super::settings::{self, Passwords};
 use crate::arguments::OutputArguments;
 
@@ -94,15 +95,24 @@ pub(crate) fn create(arguments: &CreateArguments) -> Result<(), Failure> {
         Some(known) => known,
         None => begin(directory, now_ms, &mut written)?,
     };
+    let of_services = service_passwords(directory, &mut written)?;
     for names in &hosts {
         let path = file(names);
         let all = names.iter().cloned().chain(OF_EVERY_NODE.map(str::to_owned));
         let mut all: Vec<String> = all.collect();
         let mut seen = std::collections::BTreeSet::new();
         all.retain(|name| seen.insert(name.clone()));
-        let identity = authority.node(&all, now_ms, arguments.days).map_err(|error| failed(&path, &error))?;
-        let identity = Identity { certificate: format!("{}{certificate}", identity.certificate), ..identity };
-        let mut properties = settings::of_node(&names[0], &identity, &certificate, &passwords);
+        let identity = || {
+            let identity =
+                authority.node(&all, now_ms, arguments.days).map_err(|error| failed(&path, &error))?;
+            Ok::<_, Failure>(Identity {
+                certificate: format!("{}{certificate}", identity.certificate),
+                ..identity
+            })
+        };
+        let beside = path.with_extension("services");
+        write_services(&beside, services::files(&names[0], &identity()?, &certificate, &of_services))?;
+        let mut properties = settings::of_node(&names[0], &identity()?, &certificate, &passwords);
         let mut content = "settings of this node".to_owned();
         if let Some(cluster) = &cluster {
             properties.overlay(cluster.settings_of(&names[0]));
@@ -110,7 +120,10 @@ pub(crate) fn create(arguments: &CreateArguments) -> Result<(), Failure> {
         }
         let comment = format!("Settings of the node {}, with its private key and passwords.", names[0]);
         write(&path, &properties_file::text(&comment, &properties))?;
-        written.push((path, content));
+        written.extend([
+            (path, content),
+            (beside, "settings of its services, for milena start --all".to_owned()),
+        ]);
     }
     let item = |(path, content): &(PathBuf, String)| {
         Value::object([("name", path.display().to_string().into()), ("content", content.clone().into())])
@@ -142,14 +155,9 @@ fn names(host: &str) -> Result<Vec<String>, Failure> {
 fn cluster(arguments: &CreateArguments, hosts: &[Vec<String>]) -> Result<Option<Cluster>, Failure> {
     let directory = &arguments.directory;
     let path = directory.join(CLUSTER);
-    let known = match std::fs::read(&path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => None,
-        text => {
-            let text = text.map_err(|error| failed(&path, &error))?;
-            let properties = Properties::parse(&text).map_err(|error| failed(&path, &error))?;
-            Some(Cluster::from_file(&properties).ok_or_else(|| failed(&path, &"it is damaged"))?)
-        }
-    };
+    let known = read(&path)?
+        .map(|file| Cluster::from_file(&file).ok_or_else(|| failed(&path, &"it is damaged")))
+        .transpose()?;
     let names: Vec<String> = hosts.iter().map(|names| names[0].clone()).collect();
     let cluster = match arguments.controllers {
         None => known,
@@ -217,6 +225,50 @@ fn begin(
         written.push((path, content.to_owned()));
     }
     Ok((authority, identity.certificate, passwords))
+}
+
+/// The passwords of an earlier call, or new ones.
+fn service_passwords(directory: &Path, written: &mut Vec<(PathBuf, String)>) -> Result<Properties, Failure> {
+    let path = directory.join(services::PASSWORDS);
+    if let Some(known) = read(&path)? {
+        return Ok(known);
+    }
+    let passwords = services::new_passwords()?;
+    write(
+        &path,
+        &properties_file::text("Passwords of the users that milena security grant creates.", &passwords),
+    )?;
+    written.push((path, "passwords of the services, for milena security grant".to_owned()));
+    Ok(passwords)
+}
+
+/// A file that exists gets the new certificate, and keeps the settings that somebody has added.
+fn write_services(directory: &Path, files: [(&str, Properties); 4]) -> Result<(), Failure> {
+    std::fs::create_dir_all(directory).map_err(|error| failed(directory, &error))?;
+    for (name, mut properties) in files {
+        let path = directory.join(format!("{name}.properties"));
+        for (key, value) in
+            read(&path)?.unwrap_or_default().iter().filter(|(key, _)| !key.contains("ssl.keystore."))
+        {
+            properties.set(key, value);
+        }
+        let text = properties_file::text(
+            &format!("Settings of the service {name}, with its private key."),
+            &properties,
+        );
+        properties_file::replace(&path, &text).map_err(|error| failed(&path, &error))?;
+    }
+    Ok(())
+}
+
+/// `None` if there is no such file.
+pub(super) fn read(path: &Path) -> Result<Option<Properties>, Failure> {
+    match std::fs::read(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        text => Properties::parse_unicode(&text.map_err(|error| failed(path, &error))?)
+            .map(Some)
+            .map_err(|error| failed(path, &error)),
+    }
 }
 
 fn write(path: &Path, text: &str) -> Result<(), Failure> {

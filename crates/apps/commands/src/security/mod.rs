@@ -3,6 +3,8 @@
 mod authority;
 mod cluster;
 mod create;
+mod grant;
+mod services;
 pub(crate) mod settings;
 
 use clap::Subcommand;
@@ -11,14 +13,17 @@ use terminal::failure::Failure;
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum SecurityVerb {
-    /// Write settings with certificates and passwords: a file for each node, and one for an administrator
+    /// Write settings with certificates and passwords: files for each node and its services, and one for an administrator
     Create(create::CreateArguments),
+    /// Give the running cluster the users of the registry and of the worker, with their least rights
+    Grant(grant::GrantArguments),
 }
 
 /// Runs the command.
 pub fn perform(verb: &SecurityVerb) -> Result<(), Failure> {
     match verb {
         SecurityVerb::Create(arguments) => create::create(arguments),
+        SecurityVerb::Grant(arguments) => grant::grant(arguments),
     }
 }
 

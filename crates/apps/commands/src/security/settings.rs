@@ -122,14 +122,14 @@ fn login_with(mechanism: &str, user: &str, password: &str, options: &str) -> Pro
     ])
 }
 
-fn trust(authority_certificate: &str) -> Properties {
+pub(super) fn trust(authority_certificate: &str) -> Properties {
     collect([
         ("ssl.truststore.type", "PEM".to_owned()),
         ("ssl.truststore.certificates", authority_certificate.to_owned()),
     ])
 }
 
-fn collect<const N: usize>(entries: [(&str, String); N]) -> Properties {
+pub(super) fn collect<const N: usize>(entries: [(&str, String); N]) -> Properties {
     let mut properties = Properties::default();
     entries.into_iter().for_each(|(key, value)| properties.set(key, value));
     properties

@@ -1,9 +1,10 @@
 //! `milena user delete`.
 
 use clap::Args;
-use client::admin::{Admin, ScramAlteration};
+use client::admin::acls::AclFilter;
+use client::admin::{Admin, Effect, ScramAlteration};
 use terminal::failure::Failure;
-use terminal::output::{Report, Value, View};
+use terminal::output::{Report, Value, View, words};
 use types::ColdCollect;
 
 use crate::arguments::ChangeArguments;
@@ -40,6 +41,9 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
         });
         let altered = admin.alter_scram_credentials(&removals.cold_collect()).await?;
         let deleted = missing::done(admin, altered, &mut failures).await;
+        for (user, ()) in &deleted {
+            warn_of_remains(admin, user, caller).await;
+        }
         Ok((deleted.into_iter().map(|(user, ())| user).collect::<Vec<_>>(), failures))
     })?;
     let outcome = change.done("deleted");
@@ -50,6 +54,23 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
         Report::many(deleted.iter().map(item).collect(), View::Sentences("user {name} {outcome}")),
     )?;
     Failure::of_all(failures)
+}
+
+/// As in Kafka, a deletion ends neither connections nor ACLs.
+async fn warn_of_remains(admin: &Admin, user: &str, caller: &Caller<'_>) {
+    let name = user.escape_debug();
+    match super::disconnect::at_all_brokers(admin, user, Effect::ValidateOnly).await {
+        Ok((0, failures)) if failures.is_empty() => {}
+        Ok((count @ 1.., _)) => caller.warn(format!("{name} keeps {}; milena user disconnect {name} ends them", words::counted(count, "open connection"))),
+        _ => caller.warn(format!("open connections of {name} stay; to end their access, delete or deny the user's rights with milena acl")),
+    }
+    let filter = AclFilter { principal: Some(format!("User:{user}")), ..AclFilter::EVERY };
+    if let count @ 1.. = admin.describe_acls(&filter).await.map_or(0, |acls| acls.len()) {
+        caller.warn(format!(
+            "{name} keeps {}, which a new user of this name would get",
+            words::counted(count, "ACL")
+        ));
+    }
 }
 
 /// Says nothing in a cluster without tokens, or about those that the caller may not see.

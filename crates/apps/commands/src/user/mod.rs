@@ -1,6 +1,7 @@
 //! `milena user`: users and their passwords (KIP-554).
 
 mod delete;
+mod disconnect;
 mod list;
 pub(crate) mod password;
 mod set;
@@ -21,6 +22,8 @@ pub enum UserVerb {
     /// Delete users
     #[command(visible_alias = "rm")]
     Delete(delete::DeleteArguments),
+    /// End the open connections of a user to all brokers
+    Disconnect(disconnect::DisconnectArguments),
 }
 
 /// Runs the command.
@@ -29,5 +32,6 @@ pub fn perform(verb: &UserVerb, caller: &Caller<'_>) -> Result<(), Failure> {
         UserVerb::List(arguments) => list::list(arguments, caller),
         UserVerb::Set(arguments) => set::set(arguments, caller),
         UserVerb::Delete(arguments) => delete::delete(arguments, caller),
+        UserVerb::Disconnect(arguments) => disconnect::disconnect(arguments, caller),
     }
 }

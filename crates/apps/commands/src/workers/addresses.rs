@@ -4,6 +4,8 @@
 use std::time::Duration;
 
 use clap::{Args, ValueHint};
+use client::admin::Admin;
+use connection::services::ListedService;
 use registry_client::Settings;
 use terminal::failure::Failure;
 
@@ -11,16 +13,25 @@ use super::worker::Worker;
 use crate::arguments::ClusterArguments;
 use crate::connect;
 use crate::registry::{self, ReadLogin, Registry};
+use crate::services::{self, Choice, ServiceKind};
 
 const VARIABLE: &str = "MILENA_CONNECT";
-const DEFAULT_PORT: u16 = 8083;
+pub(crate) const KIND: ServiceKind = ServiceKind {
+    name: connection::services::CONNECT,
+    title: "Connect",
+    code: "connect",
+    option: "--connect",
+    default_port: 8083,
+    cluster_id: ("/", &["kafka_cluster_id"]),
+    sign: "/connectors",
+};
 const PREFIX: &str = "connect.";
 const PREFIX_OF_REGISTRY: &str = "schema.registry.";
 
 /// How to reach Connect clusters.
 #[derive(Args, Clone, Debug)]
 pub struct WorkerArguments {
-    /// One worker of each Connect cluster, separated by commas [default: MILENA_CONNECT, else those of the context].
+    /// One worker of each Connect cluster, separated by commas [default: MILENA_CONNECT, else those of the context, else those that the cluster knows].
     #[arg(long, value_name = "URL", value_delimiter = ',', value_hint = ValueHint::Url, help_heading = "Cluster")]
     pub connect: Vec<String>,
 }
@@ -36,16 +47,24 @@ impl WorkerArguments {
         Ok(sources.into_iter().find(|urls| !urls.is_empty()).unwrap_or_default())
     }
 
-    /// At least one worker.
-    pub(crate) fn find(&self, cluster: &ClusterArguments) -> Result<Vec<Worker>, Failure> {
+    /// At least one worker: those that are named, or else those of the cluster. The call may warn.
+    pub(crate) async fn find(
+        &self,
+        admin: &Admin,
+        cluster: &ClusterArguments,
+    ) -> Result<Vec<Worker>, Failure> {
         let servers = connect::addresses(cluster)?;
+        let first = &servers[..servers.len().min(1)];
         let settings = match WorkerSettings::if_named(cluster, &self.named(cluster)?)? {
             Some(named) => named,
-            // Nobody has named this address, so it gets no login.
-            None => {
-                let host = servers.first().and_then(|it| it.rsplit_once(':')).map_or("127.0.0.1", |it| it.0);
-                WorkerSettings::new(vec![format!("{host}:{DEFAULT_PORT}")], Vec::new())
-            }
+            None => match services::choose(Some(admin), first, &KIND).await? {
+                // The client of the cluster has read the file, so only a pipe can fail here.
+                Choice::Announced(groups) => {
+                    WorkerSettings::announced(&groups, registry::of_file(cluster).unwrap_or_default())
+                }
+                // Nobody has named this address, so it gets no login.
+                Choice::Guess(_) => WorkerSettings::new(KIND.guesses(first).collect(), Vec::new()),
+            },
         };
         settings.workers(Registry::of, &servers, cluster.timeout)
     }
@@ -57,12 +76,25 @@ pub struct WorkerSettings {
     client: Vec<(String, String)>,
     /// If the context has URLs, the logins in `client` go to no others.
     of_context: Vec<String>,
+    /// The announcement of each URL; empty if the URLs were named.
+    announced: Vec<ListedService>,
 }
 
 impl WorkerSettings {
     /// `client` has the settings of a client of the Kafka cluster, and the keys `connect.*`.
     pub fn new(urls: Vec<String>, client: Vec<(String, String)>) -> Self {
-        Self { urls, client, of_context: Vec::new() }
+        Self { urls, client, of_context: Vec::new(), announced: Vec::new() }
+    }
+
+    /// The settings for the first worker of each of these groups.
+    pub fn announced(groups: &[Vec<ListedService>], client: Vec<(String, String)>) -> Self {
+        let announced = Vec::from_iter(groups.iter().filter_map(|workers| workers.first().cloned()));
+        Self {
+            urls: announced.iter().map(|it| it.url.clone()).collect(),
+            client,
+            of_context: Vec::new(),
+            announced,
+        }
     }
 
     /// The settings for the URLs `named`, or else for those of the context; `None` if there are neither.
@@ -75,7 +107,12 @@ impl WorkerSettings {
         if urls.is_empty() {
             return Ok(None);
         }
-        Ok(Some(Self { urls, client: registry::of_file(cluster).map_err(reworded)?, of_context }))
+        Ok(Some(Self {
+            urls,
+            client: registry::of_file(cluster).map_err(reworded)?,
+            of_context,
+            announced: Vec::new(),
+        }))
     }
 
     /// A client for each URL; nothing connects yet. `servers` are the bootstrap servers, and `timeout` limits each request.
@@ -96,8 +133,9 @@ impl WorkerSettings {
         let client = Vec::from_iter(self.client.iter().filter_map(renamed));
         let meant = (!self.of_context.is_empty()).then(|| registry::url(self.of_context.join(",")));
         let mut workers: Vec<Worker> = Vec::new();
-        for url in &self.urls {
-            let all = registry::merged(client.clone(), meant.clone(), vec![registry::url(url.clone())])?;
+        for (at, url) in self.urls.iter().enumerate() {
+            let mut all = registry::merged(client.clone(), meant.clone(), vec![registry::url(url.clone())])?;
+            all.extend(self.announced.get(at..=at).into_iter().flat_map(registry::announced));
             let found = read(&Vec::from_iter(connect::borrowed(&all)), servers);
             let worker = found.and_then(|found| Worker::new(found, timeout)).map_err(reworded)?;
             if workers.iter().all(|known| known.url() != worker.url()) {

@@ -29,6 +29,7 @@ use std::collections::BTreeMap;
 
 use schemas::json::Json;
 
+pub(crate) use self::addresses::KIND;
 pub use self::addresses::{WorkerArguments, WorkerSettings, urls_of_shell};
 pub use self::definition::Definition;
 pub use self::secrets::{Secrets, has_placeholder};

@@ -21,6 +21,8 @@ pub(crate) struct Plugin {
     /// `source`, `sink`, `transformation` and so on.
     pub(crate) kind: String,
     pub(crate) version: String,
+    /// What it does, if the worker says so.
+    pub(crate) summary: String,
 }
 
 impl Plugin {
@@ -63,10 +65,11 @@ pub(crate) async fn having<'a>(workers: &'a [Worker], class: &str) -> Result<Vec
 
 impl Worker {
     pub(crate) async fn plugins(&self) -> Result<Vec<Plugin>, Failure> {
-        let answer = self.get("/connector-plugins?connectorsOnly=false").await?;
+        let answer = self.get("/connector-plugins?connectorsOnly=false&summaries=true").await?;
         let plugin = |json| {
-            let [class, kind, version] = ["class", "type", "version"].map(|name| shortened(text(json, name)));
-            Plugin { class, kind, version }
+            let [class, kind, version, summary] =
+                ["class", "type", "version", "summary"].map(|name| shortened(text(json, name)));
+            Plugin { class, kind, version, summary }
         };
         Ok(answer.as_array().ok_or_else(|| self.unexpected())?.iter().map(plugin).collect())
     }

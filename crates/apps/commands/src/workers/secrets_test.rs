@@ -53,6 +53,12 @@ fn only_records_of_connect_with_secrets_are_changed() {
         assert_eq!(without_secrets(key.as_bytes(), real.as_bytes()), Some(shown));
         assert_eq!(without_secrets(b"order-7", real.as_bytes()), None);
     }
+    let rule = br#"{"queues":{"1":{"topic":"t","secret":"s","former":["f",7]}},"webhook":{"url":"u","login":{"header":{"value":"v"}}}}"#;
+    let shown = without_secrets(br#"{"rule":["bus","name"]}"#, rule).unwrap();
+    assert_eq!(
+        ["t", "s", "f", "u", "v"].map(|text| shown.contains(&format!("{text:?}"))),
+        [true, false, false, false, false]
+    );
     assert_eq!(without_secrets(b"task-7", br#"{"properties": {"colour": "red"}}"#), None);
 }
 

@@ -1,4 +1,4 @@
-//! The secrets in Connect's three topics. The topics may have any names, so their records are recognised by key and shape.
+//! The secrets in Connect's three topics, and in that of the buses' rules. The topics may have any names, so their records are recognised by key and shape.
 
 use schemas::json::{Comments, Json};
 
@@ -7,6 +7,13 @@ use super::secrets::{HIDDEN, Secrets};
 /// The value of a record with its secrets hidden; `None` if it has none, or is not a record of Connect.
 pub fn without_secrets(key: &[u8], value: &[u8]) -> Option<String> {
     let begins = |prefix: &str| key.starts_with(prefix.as_bytes());
+    if ["rule", "source", "object"].iter().any(|kind| begins(&format!("{{\"{kind}\":[\""))) {
+        let stored = Json::parse(str::from_utf8(value).ok()?, Comments::Refused).ok()?;
+        let mut shown = stored.clone();
+        // An object is a connection or a destination of EventBridge, whose secrets can be anywhere.
+        hide_in_rule(&mut shown, begins("{\"object"));
+        return (shown != stored).then(|| shown.to_string());
+    }
     let (secret, typical) = match () {
         () if begins("connector-") || begins("task-") => ("properties", "properties"),
         () if begins("status-connector-") || begins("status-task-") => ("trace", "worker_id"),
@@ -29,4 +36,20 @@ pub fn without_secrets(key: &[u8], value: &[u8]) -> Option<String> {
         _ => {}
     }
     Some(Json::Object(members)).filter(|shown| *shown != stored).map(|shown| shown.to_string())
+}
+
+/// Hides what a worker shows only to the author of a rule, or to nobody.
+fn hide_in_rule(json: &mut Json, is_secret: bool) {
+    match json {
+        Json::String(text) if is_secret => *text = HIDDEN.to_owned(),
+        Json::Array(items) => items.iter_mut().for_each(|item| hide_in_rule(item, is_secret)),
+        Json::Object(members) => {
+            for (name, value) in members {
+                let has_secrets =
+                    ["secret", "former", "login", "headers", "url", "notes"].contains(&name.as_str());
+                hide_in_rule(value, is_secret || has_secrets);
+            }
+        }
+        _ => {}
+    }
 }

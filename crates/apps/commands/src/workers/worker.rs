@@ -31,6 +31,8 @@ pub struct Worker {
     pool: Arc<Pool<Full<Bytes>>>,
     pub(crate) login: Option<Login>,
     takes_cluster_login: bool,
+    /// Whether it is known to check the rights of its users itself.
+    pub(crate) checks_rights: bool,
     /// Limits an answer, the retries of a request, and a wait for a state.
     pub(crate) timeout: Duration,
     /// What is hidden in the worker's texts.
@@ -39,7 +41,7 @@ pub struct Worker {
 
 impl Worker {
     pub(super) fn new(found: Registry, timeout: Duration) -> Result<Self, Failure> {
-        let Registry { mut settings, has_cluster_login, .. } = found;
+        let Registry { mut settings, has_cluster_login, checks_rights, .. } = found;
         settings.answer_timeout = timeout;
         settings.connect_timeout = settings.connect_timeout.min(timeout / 2);
         let Ok([pool]) = <[_; 1]>::try_from(settings.pools().map_err(registry::failure)?) else {
@@ -50,6 +52,7 @@ impl Worker {
             pool: Arc::new(pool),
             login: settings.login,
             takes_cluster_login: has_cluster_login,
+            checks_rights,
             timeout,
             secrets: Arc::default(),
         })

@@ -3,6 +3,7 @@
 use protocol::api::private;
 use protocol::private_messages::backup_request::{BackupRequest, WantedCopy};
 use protocol::private_messages::describe_replicas_request::DescribeReplicasRequest;
+use protocol::private_messages::end_connections_request::EndConnectionsRequest;
 use protocol::private_messages::finish_switch_request::FinishSwitchRequest;
 use protocol::private_messages::read_object_request::ReadObjectRequest;
 use protocol::private_messages::relay_request::RelayRequest;
@@ -47,6 +48,13 @@ pub fn rows() -> Vec<Row> {
         row(private::BACKUP, BackupRequest::default(), |it| it.error_code, &["Describe cluster"], NO_STORE),
         row(private::BACKUP, copy, |it| it.error_code, ALTER, NO_STORE),
         row(private::BACKUP, catalog, |it| it.error_code, ALTER, NO_STORE),
+        row(
+            private::END_CONNECTIONS,
+            EndConnectionsRequest::default(),
+            |it| it.error_code,
+            ALTER,
+            "INVALID_REQUEST",
+        ),
         row(private::RESTORE, dry_run, |it| it.error_code, ALTER, NO_STORE),
         row(
             private::RESTORE_REPLICAS,

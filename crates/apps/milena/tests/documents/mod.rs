@@ -5,6 +5,7 @@
 //! | `console` | a transcript: `$ ` begins a command, what follows is what it prints ([`transcript`]) |
 //! | `console example=NAME` | a transcript that needs a Connect worker: one of [`EXAMPLES_SUITES`] runs it |
 //! | `sh` | a script that ends well |
+//! | `sh machines` | a script of docs/production.md that needs the worker: the conformance suite `production` runs it |
 //! | `sh not-run` | calls nothing but [`NOT_RUN`], programs that change the machine or need more than Rust; and `milena`, if it is to join a cluster, asks a secured one, or needs a bucket (the suite `object-stores` runs that) |
 //! | `properties` | a server.properties that a node starts with, without a key that is unknown |
 //! | `rust` | a doctest or an example of the crate that [`RUST_PAGES`] names |
@@ -72,6 +73,7 @@ const EXAMPLES_SUITES: &[&str] = &[
     "conformance/suites/connect/connect_pages.py",
     "conformance/suites/events/aws/protocol.py",
     "conformance/suites/events/commands/page.py",
+    "conformance/suites/program/quickstart.py",
 ];
 
 #[test]
@@ -85,6 +87,8 @@ fn every_block_says_what_it_is() {
                 // On several machines, or in several terminals; or at a listener that the page has made before.
                 let of_cluster = [" --join ", "CLUSTER_ID=", " --initial-controllers "];
                 let is_cluster = of_cluster.iter().any(|word| fence.text.contains(word))
+                    // The suite `quickstart` runs the two commands of its first lines.
+                    || fence.page == "README.md"
                     || ["docs/schemas.md", "docs/security.md", "docs/tiered-storage.md"]
                         .contains(&fence.page.as_str());
                 // Conformance suites run these with a server of S3.
@@ -98,6 +102,7 @@ fn every_block_says_what_it_is() {
                 let foreign: Vec<String> = called.filter(|name| !is_not_run(name)).collect();
                 foreign.is_empty()
             }
+            "sh machines" => fence.page == production::PAGE,
             "python" | "java" | "go" | "js" => fence.page == LANGUAGES_PAGE,
             "rust" | "rust no_run" => RUST_PAGES.iter().any(|(page, _)| *page == fence.page),
             "json" => serde_json::from_str::<serde_json::Value>(&fence.text).is_ok(),

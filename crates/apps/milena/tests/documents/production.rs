@@ -18,7 +18,7 @@ const PORTS: [u16; 3] = [9092, 9093, 9404];
 /// The files have other ports if somebody uses these.
 const MILENA: &str = r#"#!/bin/sh
 BINARY "$@" || exit
-[ "$1 $2" != "security create" ] || sed -i 's/:\(9092\|9093\|9404\)\b/:PREFIX\1/g' security/*
+[ "$1 $2" != "security create" ] || sed -i 's/:\(9092\|9093\|9404\)\b/:PREFIX\1/g' security/*.properties security/*.conf
 "#;
 
 const SCP: &str = r#"#!/bin/sh

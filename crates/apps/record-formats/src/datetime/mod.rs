@@ -3,6 +3,7 @@
 mod written;
 
 use types::calendar::{Date, DateTime};
+use types::rfc3339;
 
 pub use self::written::DateOrder;
 use self::written::Written;
@@ -54,8 +55,61 @@ fn parse_in_order(text: &str, order: Option<DateOrder>, remedy: &str) -> Result<
     match written::read(text, order).ok_or_else(expected)? {
         Written::Iso(time) => parse(&time).ok_or_else(expected),
         Written::Ambiguous => Err(format!("{text:?} may begin with the day or with the month: {remedy}")),
-        Written::Before1970 => Err(format!("{text:?} is before 1970, where the timestamps of records begin")),
+        Written::Before1970(_) => {
+            Err(format!("{text:?} is before 1970, where the timestamps of records begin"))
+        }
     }
+}
+
+/// A date in a cell, in the parts of RFC 3339.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct CellTime {
+    pub(crate) date: String,
+    /// `None` if the cell has only a date.
+    pub(crate) clock: Option<String>,
+    /// `None` if the cell does not say it.
+    pub(crate) zone: Option<String>,
+}
+
+/// Reads a date as spreadsheets save it, also one before 1970; `None` if the text is none.
+///
+/// # Errors
+/// If day and month can be exchanged, and there is no `order`.
+pub(crate) fn read_cell(text: &str, order: Option<DateOrder>) -> Result<Option<CellTime>, String> {
+    let iso = match written::read(text, order) {
+        Some(Written::Iso(iso) | Written::Before1970(iso)) => iso,
+        Some(Written::Ambiguous) => return parse_cell_ms(text, order).map(|_| None),
+        None => return Ok(None),
+    };
+    let parts = || {
+        let (date, time) = iso.split_once('T').filter(|(date, _)| rfc3339::days(date).is_some())?;
+        let (clock, minutes) = zone(time)?;
+        let is_utc = ["z", "utc", "gmt"].iter().any(|name| text.trim().to_ascii_lowercase().ends_with(name));
+        let offset = format!(
+            "{}{:02}:{:02}",
+            if minutes < 0 { '-' } else { '+' },
+            minutes.abs() / 60,
+            minutes.abs() % 60
+        );
+        let zone = (is_utc || clock != time).then_some(offset);
+        Some(CellTime {
+            date: date.to_owned(),
+            clock: Some(whole_clock(clock)?).filter(|_| text.contains(':')),
+            zone,
+        })
+    };
+    Ok(parts())
+}
+
+/// Converts a time of day such as `3:04 PM` to `15:04:00`.
+pub(crate) fn read_clock(text: &str) -> Option<String> {
+    whole_clock(&written::time_of_day(&text.to_ascii_lowercase()).filter(|_| text.contains(':'))?)
+}
+
+fn whole_clock(clock: &str) -> Option<String> {
+    let (hour, rest) = clock.split_once(':')?;
+    Some(format!("{hour:0>2}:{rest}{}", if rest.contains(':') { "" } else { ":00" }))
+        .filter(|it| rfc3339::time_of_day(it).is_some())
 }
 
 /// `20261121` or `20261121150405`. As milliseconds, the first would be a time in early 1970, and the second one after 2500.

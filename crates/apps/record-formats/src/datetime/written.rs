@@ -31,7 +31,8 @@ pub(super) enum Written {
     Iso(String),
     /// Day and month can be exchanged, and no order is given.
     Ambiguous,
-    Before1970,
+    /// As `Iso`, for a time that no record can have as its timestamp.
+    Before1970(String),
 }
 
 /// Reads a date with a year of four digits. A weekday may precede the date, and a time of day may follow it.
@@ -57,10 +58,11 @@ pub(super) fn read(text: &str, order: Option<DateOrder>) -> Option<Written> {
             (month, day, _) => (third, month, day),
         },
     };
+    let iso = format!("{year}-{month:02}-{day:02}T{}", time_of_day(rest)?);
     Some(match number(year)? {
         ..1000 => return None,
-        1000..1970 => Written::Before1970,
-        _ => Written::Iso(format!("{year}-{month}-{day}T{}", time_of_day(rest)?)),
+        1000..1970 => Written::Before1970(iso),
+        _ => Written::Iso(iso),
     })
 }
 
@@ -80,7 +82,7 @@ fn number_of(names: &[&str], part: &str) -> Option<usize> {
 }
 
 /// Converts a time such as `3:04 pm utc` to `15:04`. An offset from UTC is kept.
-fn time_of_day(text: &str) -> Option<String> {
+pub(super) fn time_of_day(text: &str) -> Option<String> {
     let text = text.trim_start_matches([',', 't']).trim_start();
     if text.is_empty() {
         return Some("00:00".to_owned());

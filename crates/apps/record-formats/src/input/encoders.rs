@@ -6,7 +6,7 @@ use registry_client::{DataError, Encoder, JsonStyle, Part};
 use schemas::json::Quoted;
 
 use super::line::Line;
-use super::typed_columns::TypedColumns;
+use super::typed_columns::{Misfit, TypedColumns};
 use crate::json_parts::normalized_key;
 use crate::record_json::RecordToProduce;
 
@@ -56,9 +56,12 @@ impl Encoders {
             })?;
             let encoded = match (part, &mut self.typed_columns) {
                 (Part::Value, Some(typed)) => typed.encode(encoder, text, self.style),
-                _ => json_or_text(encoder, text, self.style),
+                _ => json_or_text(encoder, text, self.style).map_err(Misfit::Schema),
             };
-            encoded.map(Some).map_err(|error| refusal(encoder, part, text, &error))
+            encoded.map(Some).map_err(|misfit| match misfit {
+                Misfit::Schema(error) => refusal(encoder, part, text, &error),
+                Misfit::Twofold(reason) => reason,
+            })
         };
         let key = encode(
             Part::Key,

@@ -92,13 +92,15 @@ impl Printer {
     }
 
     /// With a decoder, the layout and the filter see keys and values as JSON.
-    pub fn with_decoder(self, decoder: Option<Decoder>) -> Self {
-        Self { decoder, ..self }
+    pub fn with_decoder(mut self, decoder: Option<Decoder>) -> Self {
+        self.decoder = decoder;
+        self
     }
 
     /// Prints only the records that are selected.
-    pub fn with_selection(self, selection: Option<Selection>) -> Self {
-        Self { selection, ..self }
+    pub fn with_selection(mut self, selection: Option<Selection>) -> Self {
+        self.selection = selection;
+        self
     }
 
     /// Whether the requested number of records is printed.
@@ -209,6 +211,16 @@ impl Printer {
     /// Drops a buffer that cannot be written, so that it is not flushed again on drop.
     fn discard_buffer(&mut self) {
         let _ = std::mem::replace(&mut self.output, output()).into_parts();
+    }
+}
+
+impl Drop for Printer {
+    fn drop(&mut self) {
+        if let Layout::Table(table) = &self.layout
+            && let Some(doubt) = table.doubt()
+        {
+            terminal::log_output::print(format_args!("warning: {doubt}"));
+        }
     }
 }
 

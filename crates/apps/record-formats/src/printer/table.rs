@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use record::RecordView;
 use terminal::failure::Failure;
 
-use crate::{record_json, spreadsheet};
+use crate::{json_path, record_json, spreadsheet};
 
 /// The layout of a table.
 #[derive(Clone, Debug)]
@@ -15,6 +15,10 @@ pub struct Table {
     columns: Option<Vec<String>>,
     /// Whether to ignore fields without a column.
     is_chosen: bool,
+    /// The chosen columns that no record has had so far.
+    unseen: Vec<String>,
+    /// What the first record has in their place.
+    instead: String,
     separator: u8,
     has_header: bool,
     /// Converts the text of a cell, or the name of a column, into the bytes that are written.
@@ -24,6 +28,9 @@ pub struct Table {
 /// The columns if values are not objects.
 const PLAIN: [&str; 2] = ["key", "value"];
 
+/// The fields that a warning names.
+const NAMES_MAX: usize = 20;
+
 impl Table {
     /// Creates a table with these columns; without any, the first record defines them.
     pub fn new(columns: &[String], separator: u8) -> Self {
@@ -31,6 +38,8 @@ impl Table {
         Self {
             columns: is_chosen.then(|| columns.to_vec()),
             is_chosen,
+            unseen: columns.to_vec(),
+            instead: String::new(),
             separator,
             has_header: false,
             written: spreadsheet::inert_bytes,
@@ -51,7 +60,10 @@ impl Table {
         output: &mut impl Write,
         record: &RecordView<'_>,
     ) -> io::Result<Result<(), Failure>> {
-        let cells = cells(record);
+        let mut cells = cells(record);
+        if self.is_chosen {
+            self.add_paths(record, &mut cells);
+        }
         let columns =
             self.columns.get_or_insert_with(|| cells.iter().map(|(name, _)| name.clone()).collect());
         let unknown = cells.iter().find(|(name, _)| !columns.contains(name));
@@ -80,6 +92,43 @@ impl Table {
         rows.write_record(columns.iter().map(cell).map(self.written))?;
         rows.flush()?;
         Ok(Ok(()))
+    }
+
+    /// Adds the chosen columns that are paths, such as `home.zip`.
+    fn add_paths(&mut self, record: &RecordView<'_>, cells: &mut record_json::Fields) {
+        if !self.has_header {
+            let names =
+                Vec::from_iter(cells.iter().take(NAMES_MAX).map(|(name, _)| name.escape_debug().to_string()));
+            self.instead = match record.value {
+                Some([0, _, _, _, _, ..]) => {
+                    "the first value seems to have a schema, which --decode reads".to_owned()
+                }
+                _ => format!("the first record has {:.300}", names.join(", ")),
+            };
+        }
+        let is_path =
+            |column: &&String| column.contains('.') && cells.iter().all(|(name, _)| name != *column);
+        for path in Vec::from_iter(self.columns.iter().flatten().filter(is_path)) {
+            let found = record.value.and_then(|value| json_path::find(str::from_utf8(value).ok()?, path));
+            cells.extend(
+                found
+                    .and_then(|json| record_json::bytes_of(&mut json.as_bytes()).ok())
+                    .map(|bytes| (path.clone(), bytes)),
+            );
+        }
+        self.unseen.retain(|column| cells.iter().all(|(name, _)| name != column));
+    }
+
+    /// A warning for a table whose column is empty because no record has that field.
+    pub(super) fn doubt(&self) -> Option<String> {
+        let is_due = self.has_header && !self.unseen.is_empty();
+        is_due.then(|| {
+            format!(
+                "no record has a field {}, so that column is empty: {}",
+                self.unseen.join(" or "),
+                self.instead
+            )
+        })
     }
 }
 
@@ -131,6 +180,17 @@ mod tests {
         let values = [r#"{"=a":"@b","n":-5}"#];
         assert_eq!(printed(&mut Table::new(&[], b','), &values).as_deref(), Ok("'=a,n\n'@b,-5\n"));
         assert_eq!(printed(&mut Table::new(&[], b',').exact(), &values).as_deref(), Ok("=a,n\n@b,-5\n"));
+    }
+
+    #[test]
+    fn a_column_can_be_a_path_and_one_that_no_record_has_is_named() {
+        let mut table = Table::new(&["home.zip", "City", "late"].map(str::to_owned), b',');
+        let values = [r#"{"city":"Aarau","home":{"zip":"5000"}}"#, r#"{"late":null}"#];
+        assert_eq!(printed(&mut table, &values).as_deref(), Ok("home.zip,City,late\n5000,,\n,,\n"));
+        assert_eq!(
+            table.doubt().unwrap(),
+            "no record has a field City, so that column is empty: the first record has city, home"
+        );
     }
 
     #[test]

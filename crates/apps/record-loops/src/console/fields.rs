@@ -2,7 +2,7 @@
 //!
 //! A field is a slice of the value. A `serde_json::Value` would round long numbers, and take many times the value's size in memory.
 
-use serde::de::IgnoredAny;
+use record_formats::json_path::find;
 use terminal::failure::Failure;
 
 const FIELDS_MAX: usize = 32;
@@ -37,39 +37,6 @@ impl ChosenFields {
         let json = value.filter(|_| !self.0.is_empty()).and_then(|value| str::from_utf8(value).ok());
         self.0.iter().map(|path| find(json?, path)).collect()
     }
-}
-
-/// The field at `path`. A name may contain dots itself. Of two fields with one name, the last counts.
-fn find<'a>(json: &'a str, path: &str) -> Option<&'a str> {
-    let is_list = json.trim_start().starts_with('[');
-    let mut rest = json.trim_start().strip_prefix(['{', '['])?;
-    let mut found = None;
-    for index in 0_usize.. {
-        let name = if is_list {
-            index.to_string()
-        } else {
-            serde_json::from_str::<String>(take(&mut rest)?).ok()?
-        };
-        rest = if is_list { rest } else { rest.strip_prefix(':')? };
-        let value = take(&mut rest)?;
-        match path.strip_prefix(&name) {
-            Some("") => found = Some(value),
-            Some(inner) if inner.starts_with('.') => found = find(value, &inner[1..]).or(found),
-            _ => {}
-        }
-        let Some(further) = rest.strip_prefix(',') else { break };
-        rest = further;
-    }
-    found.filter(|_| rest.starts_with(if is_list { ']' } else { '}' }))
-}
-
-/// Removes one JSON value and the white space around it from the start of `rest`.
-fn take<'a>(rest: &mut &'a str) -> Option<&'a str> {
-    let mut values = serde_json::Deserializer::from_str(rest).into_iter::<IgnoredAny>();
-    values.next()?.ok()?;
-    let (value, after) = rest.split_at(values.byte_offset());
-    *rest = after.trim_start();
-    Some(value.trim_start())
 }
 
 #[cfg(test)]

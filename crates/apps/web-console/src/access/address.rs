@@ -12,13 +12,25 @@ pub(crate) struct ConsoleAddress {
     addresses: Vec<SocketAddr>,
     hosts: OwnHosts,
     url: Option<ConsoleUrl>,
+    /// `http`, or `https` if the console itself serves TLS.
+    scheme: &'static str,
 }
 
 impl ConsoleAddress {
     /// `addresses` are the addresses of the console's sockets; there is at least one.
-    pub(crate) fn new(addresses: Vec<SocketAddr>, mut names: Vec<String>, url: Option<ConsoleUrl>) -> Self {
+    pub(crate) fn new(
+        addresses: Vec<SocketAddr>,
+        mut names: Vec<String>,
+        url: Option<ConsoleUrl>,
+        has_tls: bool,
+    ) -> Self {
         names.extend(url.as_ref().map(|url| url.authority.clone()));
-        Self { hosts: OwnHosts::new(&addresses, &names), addresses, url }
+        Self {
+            hosts: OwnHosts::new(&addresses, &names),
+            addresses,
+            url,
+            scheme: if has_tls { "https" } else { "http" },
+        }
     }
 
     /// The link to the first page of the console.
@@ -29,7 +41,7 @@ impl ConsoleAddress {
         }
         match &self.url {
             Some(url) => format!("{}{}/", url.origin(), url.path),
-            None => format!("http://{address}/"),
+            None => format!("{}://{address}/", self.scheme),
         }
     }
 
@@ -55,26 +67,38 @@ impl ConsoleAddress {
     /// Whether a request comes from a page of the console. `origin` and `host` are the request's `Origin` and `Host` headers.
     /// [`Self::is_own_host`] must already have accepted `host`.
     pub(crate) fn is_own_origin(&self, origin: &str, host: &str) -> bool {
-        match &self.url {
-            Some(url) => origin == url.origin(),
-            None => origin.strip_prefix("http://") == Some(host),
-        }
+        origin == self.origin(host)
+    }
+
+    /// The origin of the console for a browser that has sent this `Host` header.
+    pub(crate) fn origin(&self, host: &str) -> String {
+        self.url.as_ref().map_or_else(|| format!("{}://{host}", self.scheme), ConsoleUrl::origin)
     }
 
     /// The ids of sessions in a `Cookie` header. The header also has the cookies of other applications on this host, in any encoding.
     pub(crate) fn sessions_in<'a>(&self, cookies: &'a [u8]) -> impl Iterator<Item = &'a str> + use<'a> {
-        let name = self.cookie_name();
-        let pairs = cookies
-            .split(|byte| *byte == b';')
-            .filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('='));
-        pairs.filter(move |(key, _)| *key == name).map(|(_, id)| id)
+        values_in(cookies, self.cookie_name())
     }
 
     /// The `Set-Cookie` header that begins a session. If `session` is `None`, the header deletes the cookie.
     pub(crate) fn cookie(&self, session: Option<&str>) -> String {
-        let secure = if self.url.as_ref().is_some_and(|url| url.uses_tls) { "; Secure" } else { "" };
         let (id, end) = session.map_or(("", "; Max-Age=0"), |id| (id, ""));
-        format!("{}={id}; Path={}/; HttpOnly; SameSite=Lax{secure}{end}", self.cookie_name(), self.base())
+        format!("{}={id}; {}{end}", self.cookie_name(), self.attributes())
+    }
+
+    /// The `Set-Cookie` header that keeps a single sign-on for ten minutes, while the browser is at the provider.
+    pub(crate) fn sign_on_cookie(&self, value: &str) -> String {
+        format!("{}-sign-on={value}; {}; Max-Age=600", self.cookie_name(), self.attributes())
+    }
+
+    /// The value of [`Self::sign_on_cookie`] in a `Cookie` header.
+    pub(crate) fn sign_on_in<'a>(&self, cookies: &'a [u8]) -> Option<&'a str> {
+        values_in(cookies, format!("{}-sign-on", self.cookie_name())).next()
+    }
+
+    fn attributes(&self) -> String {
+        let secure = if self.origin("").starts_with("https:") { "; Secure" } else { "" };
+        format!("Path={}/; HttpOnly; SameSite=Lax{secure}", self.base())
     }
 
     /// The name of the session cookie. Each console needs its own name, because browsers share cookies between the ports of a host. For
@@ -87,13 +111,25 @@ impl ConsoleAddress {
     }
 }
 
+fn values_in(cookies: &[u8], name: String) -> impl Iterator<Item = &str> {
+    let pairs = cookies
+        .split(|byte| *byte == b';')
+        .filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('='));
+    pairs.filter(move |(key, _)| *key == name).map(|(_, value)| value)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn address(address: &str, url: Option<&str>) -> ConsoleAddress {
         let url = url.map(|url| ConsoleUrl::parse(url).expect("an address"));
-        ConsoleAddress::new(vec![address.parse().expect("an address")], vec!["kafka-1".to_owned()], url)
+        ConsoleAddress::new(
+            vec![address.parse().expect("an address")],
+            vec!["kafka-1".to_owned()],
+            url,
+            false,
+        )
     }
 
     #[test]

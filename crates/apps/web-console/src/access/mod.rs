@@ -4,10 +4,12 @@
 //! |---|---|
 //! | `address` | the host names and origins of the console, and its cookie |
 //! | `sessions` | the sessions of browsers, and their expiry |
+//! | `sign_on` | single sign-on by OpenID Connect |
 //! | `typed_secrets` | the secrets of connectors between a form and its confirmation |
 
 mod address;
 mod sessions;
+mod sign_on;
 mod typed_secrets;
 
 use terminal::failure::{Failure, FailureClass};
@@ -15,6 +17,8 @@ use types::ErrorCode;
 
 pub(crate) use address::ConsoleAddress;
 pub(crate) use sessions::{Session, Sessions};
+pub(crate) use sign_on::Grant;
+pub use sign_on::SignOn;
 
 /// The error for a request that needs a login but has none.
 pub(crate) fn login_needed() -> Failure {

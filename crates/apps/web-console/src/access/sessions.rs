@@ -52,7 +52,12 @@ impl Session {
     /// The login for a cluster, unless the cluster no longer accepts the login.
     pub(crate) fn login(&self, cluster: &str) -> Option<&Arc<Login>> {
         let is_valid = |login: &&Arc<Login>| login.user.is_none() || !login.watch.is_refused();
-        self.logins.get(cluster).filter(is_valid).filter(|_| !self.has_ended.load(Ordering::Relaxed))
+        let has_tokens = |login: &&Arc<Login>| login.grant.as_ref().is_none_or(|grant| !grant.has_ended());
+        self.logins
+            .get(cluster)
+            .filter(is_valid)
+            .filter(has_tokens)
+            .filter(|_| !self.has_ended.load(Ordering::Relaxed))
     }
 
     /// Marks the preview with the id `preview` as confirmed. Returns `false` for a repeated confirmation, such as a second click.

@@ -108,7 +108,7 @@ impl<'a> Draft<'a> {
     /// The shell command that sends the same record.
     pub(crate) fn command(&self, visit: &Visit) -> String {
         let [key, value] = self.schemas.each_ref().map(Option::is_some);
-        let registry = visit.cluster.registry.iter().filter(|_| key || value).map(|it| &it.option);
+        let registry = visit.services.registry_option.iter().filter(|_| key || value);
         let cluster = &Vec::from_iter(visit.cluster.settings.options.iter().chain(registry).cloned());
         let produce = Command::new("produce").argument(self.values.text("topic")).flag("json");
         let produce = produce.flag_if("key-schema", key).flag_if("schema", value);

@@ -13,6 +13,7 @@
 
 pub(crate) mod assets;
 pub(crate) mod chart;
+pub(crate) mod diagram;
 pub(crate) mod form;
 mod frame;
 mod page;

@@ -13,6 +13,7 @@ use crate::visit::{Link, Visit};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
     Overview,
+    Flow,
     Topics,
     Schemas,
     Groups,
@@ -24,8 +25,9 @@ pub(crate) enum Place {
 }
 
 impl Place {
-    pub(super) const ALL: [Self; 9] = [
+    pub(super) const ALL: [Self; 10] = [
         Self::Overview,
+        Self::Flow,
         Self::Topics,
         Self::Schemas,
         Self::Groups,
@@ -39,8 +41,8 @@ impl Place {
     /// Whether the cluster has this place.
     pub(crate) fn exists(self, visit: &Visit) -> bool {
         match self {
-            Self::Schemas => visit.cluster.registry.is_some(),
-            Self::Connectors | Self::Buses => !visit.cluster.workers.is_empty(),
+            Self::Schemas => visit.services.registry.is_some(),
+            Self::Connectors | Self::Buses => !visit.services.workers.is_empty(),
             _ => true,
         }
     }
@@ -48,6 +50,7 @@ impl Place {
     pub(super) fn link(self, visit: &Visit) -> Link {
         match self {
             Self::Overview => visit.link("Overview", ""),
+            Self::Flow => visit.link("Flow", "/flow"),
             Self::Topics => visit.link("Topics", "/topics"),
             Self::Schemas => visit.link("Schemas", "/subjects"),
             Self::Groups => visit.link("Groups", "/groups"),

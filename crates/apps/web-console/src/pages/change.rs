@@ -222,8 +222,7 @@ fn ask(visit: &Visit, change: &Change, values: &Query, failure: Option<&Failure>
 
 fn preview(visit: &Visit, change: &Change, values: &Query) -> Result<Page, Failure> {
     let mut page = page(change, values);
-    let registry =
-        visit.cluster.registry.iter().filter(|_| change.place == Place::Schemas).map(|it| &it.option);
+    let registry = visit.services.registry_option.iter().filter(|_| change.place == Place::Schemas);
     let cluster = &Vec::from_iter(visit.cluster.settings.options.iter().chain(registry).cloned());
     let mut warnings = Vec::new();
     let commands: Vec<String> = match change.work {
@@ -363,7 +362,7 @@ fn run(
     command: &Command,
     password: Option<Secret>,
 ) -> Result<Vec<String>, Failure> {
-    let mut result = command.run(visit.admin(), &visit.login, &visit.session, &visit.console, password);
+    let mut result = command.run(visit.admin(), &visit.services, &visit.session, &visit.console, password);
     let failure = result.failure.take();
     if result.items().is_empty() && failure.is_none() {
         page.html(html! { p.sentence { "There is nothing to change." } });

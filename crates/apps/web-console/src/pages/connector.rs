@@ -120,7 +120,7 @@ fn page(visit: &Visit) -> Result<(Page, Value, Query), Failure> {
         ("Pause", "pause-connector", state != "PAUSED"),
         ("Stop", "stop-connector", state != "STOPPED"),
         ("Restart", "restart-connector", state != "STOPPED"),
-        ("Move", "move-connector", visit.login.workers.len() > 1 && text(&item, "bus").is_empty()),
+        ("Move", "move-connector", visit.services.workers.len() > 1 && text(&item, "bus").is_empty()),
         ("Delete", "delete-connector", true),
     ] {
         page.more_actions.extend(visit.change(title, change, &own).filter(|_| applies));

@@ -95,7 +95,7 @@ pub(super) fn field(visit: &Visit, field: &Field, values: &Query) -> Markup {
             div.field {
                 label for=(id) { (field.label) }
                 select id=(id) name=(name) {
-                    @for url in visit.login.workers.iter().map(|it| it.url()) {
+                    @for url in visit.services.workers.iter().map(|it| it.url()) {
                         @if name == "connect" || url != values.text("connect") { option selected[url == values.text(name)] { (url) } }
                     }
                 }

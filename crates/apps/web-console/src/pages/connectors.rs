@@ -2,14 +2,22 @@
 
 use maud::html;
 use terminal::failure::Failure;
-use terminal::output::Value;
+use terminal::output::{Column, Report, Value, View, column};
 
 use super::text;
 use crate::changes::connectors::{CREATE, command};
-use crate::command::Command;
+use crate::command::{Command, CommandResult};
 use crate::html::{Named, Page, Place, Table, form};
 use crate::query::Query;
 use crate::visit::Visit;
+
+const PLUGINS: &[Column] = &[
+    column("class", "name"),
+    column("type", "type"),
+    column("what it does", "summary"),
+    column("version", "version"),
+    column("connect", "connect"),
+];
 
 pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     let mut page = page(visit).live();
@@ -36,8 +44,11 @@ pub(crate) fn plugins(visit: &Visit) -> Result<Page, Failure> {
         let is_connector = matches!(text(row, "type").as_str(), "source" | "sink");
         Vec::from_iter(visit.change("Create", CREATE, &given).filter(|_| is_connector))
     };
+    let mut result = found(&mut page, visit, &Command::new("connector plugins").flag_if("all", is_all))?;
     let table = Table::new("plugins", Named::Plugin, "No plug-in matches.").with(&actions);
-    with_found(page, visit, &Command::new("connector plugins").flag_if("all", is_all), table)
+    result.report = result.report.map(|report| Report::many(report.items, View::Table(PLUGINS)));
+    page.result(visit, &result, table);
+    Ok(page)
 }
 
 pub(crate) fn plugin(visit: &Visit) -> Result<Page, Failure> {
@@ -59,12 +70,17 @@ fn page(visit: &Visit) -> Page {
 
 /// Adds the rows of a command that the search field selects.
 fn with_found(mut page: Page, visit: &Visit, command: &Command, table: Table<'_>) -> Result<Page, Failure> {
+    let result = found(&mut page, visit, command)?;
+    page.result(visit, &result, table);
+    Ok(page)
+}
+
+fn found(page: &mut Page, visit: &Visit, command: &Command) -> Result<CommandResult, Failure> {
     let (mut result, is_wanted) = (visit.run(command), form::finder(visit));
     if result.report.is_none() {
         result = result.found()?;
     }
     result.retain(|row| is_wanted(&text(row, "name")));
     result.warnings.iter().for_each(|warning| page.partial(warning));
-    page.result(visit, &result, table);
-    Ok(page)
+    Ok(result)
 }

@@ -55,7 +55,7 @@ fn export(
     head: &str,
     write: Write,
 ) -> Result<Response, Failure> {
-    let request = SearchRequest::of(&visit.query)?;
+    let request = SearchRequest::of(&visit.query, visit.parts.text("topic"))?;
     let mut reader = open(visit, &request)?;
     let ranges = request.ranges(&mut reader)?;
     if let Some(partition) = reader.offline.first() {

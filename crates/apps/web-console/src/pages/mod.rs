@@ -12,6 +12,7 @@ pub(crate) mod connector;
 mod connector_form;
 pub(crate) mod connectors;
 pub(crate) mod export;
+pub(crate) mod flow;
 pub(crate) mod groups;
 pub(crate) mod login;
 pub(crate) mod moves;

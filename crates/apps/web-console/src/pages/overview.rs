@@ -112,7 +112,7 @@ fn findings(page: &mut Page, sample: &Sample) {
         } @else if wrong.is_empty() && is_limited {
             p.empty { "You may not check the whole cluster. What you may see is in order." }
         } @else if wrong.is_empty() {
-            p.finding.good { strong { "Nothing is wrong." } " Brokers, partitions, disks and groups were checked " (age) " ago." }
+            p.finding.good { strong { "Nothing is wrong." } " Brokers, partitions, disks" (checked(sample)) " and groups were checked " (age) " ago." }
         } @else {
             h2 { "What is wrong " small.quiet { (age) " ago" } }
             @for finding in &wrong { (parts::finding(finding)) }
@@ -124,9 +124,27 @@ fn findings(page: &mut Page, sample: &Sample) {
     );
 }
 
+/// The parts beside the brokers that have a finding, each after a comma.
+fn checked(sample: &Sample) -> String {
+    let has = |check: &str| {
+        sample
+            .findings
+            .iter()
+            .flat_map(|all| all.iter())
+            .any(|it| it.check == check && it.state == State::Fine)
+    };
+    let parts = [
+        ("registry", ", the registry"),
+        ("connectors", ", connectors"),
+        ("rules", ", rules"),
+        ("backup", ", the backup"),
+        ("certificates", ", certificates"),
+    ];
+    parts.into_iter().filter(|(check, _)| has(check)).map(|(_, words)| words).collect()
+}
+
 fn lists(page: &mut Page, visit: &Visit, figures: &Figures) {
-    let mut busiest: Vec<_> =
-        figures.topics.iter().filter(|topic| !Figures::is_internal(&topic.name)).collect();
+    let mut busiest: Vec<_> = figures.topics.iter().filter(|topic| !visit.folds(&topic.name)).collect();
     // `f64` is not `Ord`, so the sort key uses the rate's bits, which for positive numbers sort like the numbers.
     busiest.cold_sort_by_key(|it| std::cmp::Reverse((it.flow.records.map(f64::to_bits), it.flow.size)));
     let busiest: Vec<_> = busiest.iter().take(TOP).map(|topic| topics::item(topic)).collect();

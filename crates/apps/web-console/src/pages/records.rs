@@ -37,7 +37,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
 }
 
 fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
-    let mut request = SearchRequest::of(&visit.query)?;
+    let mut request = SearchRequest::of(&visit.query, visit.parts.text("topic"))?;
     let is_live = visit.query.has("live");
     if is_live {
         request.order = Order::Newest;
@@ -63,7 +63,7 @@ fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
     page.data("next", Some(request.next_after(&search, &reader.offline)).filter(|next| !next.is_empty()));
     page.is_partial = !is_complete(&request, &search, &reader.offline);
     page.data("is_complete", !page.is_partial);
-    let undecoded = visit.login.registry.as_ref().map(|_| ("undecoded", request.matcher.undecoded.get()));
+    let undecoded = visit.services.registry.as_ref().map(|_| ("undecoded", request.matcher.undecoded.get()));
     for (key, tally) in
         [("failed", request.matcher.filter.failures()), ("skipped", request.matcher.filter.skipped())]
             .into_iter()
@@ -169,7 +169,7 @@ pub(super) fn events(
 /// Sends the results of a running search repeatedly, until the search ends or the browser disconnects.
 pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
     events(visit, |visit, sink| {
-        let request = SearchRequest::of(&visit.query)?;
+        let request = SearchRequest::of(&visit.query, visit.parts.text("topic"))?;
         let mut reader = Reader::of_log(visit, request.isolation_level)?;
         let mut search = Search::new(request.ranges(&mut reader)?, request.order, request.limit);
         let offline = reader.offline.clone();

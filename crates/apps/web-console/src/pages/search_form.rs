@@ -46,7 +46,7 @@ const FILTERS: &[Field] = &[
     Field::new("value-as", "Read values as", Kind::Choice(FORMS)),
     Field::new("show", "JSON fields", Kind::Text).hint("For rows and CSV columns, such as id,customer.name"),
     Field::new("expression", "Expression (CEL)", Kind::Lines)
-        .hint("Such as record.value.amount > 100. Also record.key, .keyAsText, .valueAsText, .headers, .partition, .offset, .timestampMs."),
+        .hint("Such as event.data.amount > 100, as in milena consume --condition and in rules. Or about record.value, .key, .keyAsText, .valueAsText, .headers, .partition, .offset, .timestampMs."),
     Field::new("committed", "Only committed transactions", Kind::Flag),
 ];
 
@@ -54,7 +54,7 @@ pub(super) fn of(visit: &Visit) -> Markup {
     let query = &visit.query;
     let path = visit.href(&visit.path);
     let exported = query.clone().without("next").without("live");
-    let has_schemas = visit.cluster.registry.is_some();
+    let has_schemas = visit.services.registry.is_some();
     let offered = |field: &Field| match has_schemas && matches!(field.name, "key-as" | "value-as") {
         true => Field { kind: Kind::Choice(FORMS_WITH_SCHEMAS), ..*field },
         false => *field,

@@ -8,7 +8,7 @@ use crate::html::parts::{bytes_per_second, grouped, measured, rounded};
 use crate::html::{Named, Page, Place, Table, form};
 use crate::query::Query;
 use crate::visit::Visit;
-use crate::watch::{Figures, TopicFigures};
+use crate::watch::TopicFigures;
 
 const COLUMNS: &[Column] = &[
     column("topic", "name"),
@@ -55,7 +55,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     let found: Vec<_> = figures
         .topics
         .iter()
-        .filter(|it| (internal || !Figures::is_internal(&it.name)) && is_found(&it.name))
+        .filter(|it| (internal || !visit.folds(&it.name)) && is_found(&it.name))
         .collect();
     super::groups::warn_if_partial(&mut page, &figures);
     let empty =
@@ -68,10 +68,13 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
             &Query::of("topics", names.join("\n")),
         ));
     }
+    let folded =
+        figures.topics.iter().filter(|it| !internal && visit.folds(&it.name) && is_found(&it.name)).count();
     let partitions: usize = found.iter().map(|topic| topic.partitions()).sum();
     let bytes = found.iter().filter_map(|topic| topic.flow.size).reduce(i64::saturating_add);
     page.html(html! {
-        p.quiet { (words::counted(grouped(found.len()), "topic")) ", " (words::counted(grouped(partitions), "partition")) @if let Some(bytes) = bytes { ", " (words::bytes(bytes)) } }
+        p.quiet { (words::counted(grouped(found.len()), "topic")) ", " (words::counted(grouped(partitions), "partition")) @if let Some(bytes) = bytes { ", " (words::bytes(bytes)) }
+            @if folded > 0 { ". " a href=(visit.here(&visit.query.clone().with("internal", "on"))) { (words::counted(folded, "internal topic")) } " not shown." } }
     });
     let field =
         |at: usize, key: &str| FIELDS.iter().find(|(name, _)| *name == key).map(|(_, of)| of(found[at]));

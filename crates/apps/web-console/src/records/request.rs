@@ -32,7 +32,7 @@ pub(crate) struct SearchRequest {
 }
 
 impl SearchRequest {
-    pub(crate) fn of(query: &Query) -> Result<Self, Failure> {
+    pub(crate) fn of(query: &Query, topic: &str) -> Result<Self, Failure> {
         let offset = query.number("offset")?;
         let from = query.time("from")?;
         let order = match query.get("order") {
@@ -54,6 +54,7 @@ impl SearchRequest {
             header: query.get("header"),
             times: from.unwrap_or(i64::MIN)..query.time("until")?.unwrap_or(i64::MAX),
             expression: query.get("expression"),
+            topic,
         })?;
         Ok(Self {
             matcher: Matcher::new(filter, ChosenFields::parse(query.text("show"))?, query.get("key")),

@@ -117,6 +117,12 @@ impl Figures {
         matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
     }
 
+    /// Whether the topic holds the state of Milena's own parts, under its usual name.
+    pub(crate) fn is_own(topic: &str) -> bool {
+        matches!(topic, "_schemas" | "connect-configs" | "connect-offsets" | "connect-status")
+            || ["__", "_bus.", "_bus_"].iter().any(|prefix| topic.starts_with(prefix))
+    }
+
     pub(crate) fn topic(&self, name: &str) -> Option<&TopicFigures> {
         self.position(name).map(|at| &self.topics[at])
     }

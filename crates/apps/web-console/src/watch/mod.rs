@@ -32,6 +32,7 @@ pub(crate) use self::history::{History, MINUTE_MS, Measure, Subject};
 pub(crate) use self::node::NodeFigures;
 use self::pace::{Depth, REST_MAX, REST_MIN};
 use crate::NodeMetrics;
+use crate::services::ServiceAccess;
 
 /// The time between samples while no user views a page. The time is less than a minute, so that each minute has a sample.
 const INTERVAL_IDLE: Duration = Duration::from_secs(50);
@@ -98,7 +99,7 @@ impl Watch {
         config: ClientConfig,
         password: Option<Secret>,
         history: Arc<Mutex<History>>,
-        metrics: Option<NodeMetrics>,
+        (metrics, services): (Option<NodeMetrics>, Arc<ServiceAccess>),
         runtime: &Handle,
     ) -> Result<Arc<Self>, Failure> {
         let timeout = config.metadata_timeout;
@@ -119,6 +120,7 @@ impl Watch {
                 admin,
                 runtime: &runtime,
                 metrics,
+                services,
                 figures: Arc::default(),
                 thorough_at: None,
                 node: None,
@@ -197,6 +199,7 @@ struct Sampler<'a> {
     admin: Admin,
     runtime: &'a Handle,
     metrics: Option<NodeMetrics>,
+    services: Arc<ServiceAccess>,
     /// The figures of the previous sample; empty if that sample has failed.
     figures: Arc<Figures>,
     /// When the last thorough sample began.
@@ -261,6 +264,7 @@ impl Sampler<'_> {
             self.thorough_at = Some(begun_at);
         }
         let measured = block_in(self.runtime, measure(&self.admin, &before, depth));
+        block_in(self.runtime, self.services.directory().refresh(measured.is_ok().then_some(&self.admin)));
         let is_refused = measured.as_ref().is_err_and(ClientError::is_login_refused);
         let latency_ms = measured.as_ref().ok().map(|(latency_ms, _)| *latency_ms);
         let figures = measured.map_err(Failure::from).map(|(_, figures)| Arc::new(figures));
@@ -282,8 +286,12 @@ impl Sampler<'_> {
         });
         if figures.is_ok() && is_checked {
             let found = block_in(self.runtime, checks::check(&self.admin));
-            let findings =
-                Some(found.unwrap_or_else(|error| vec![Finding::unanswered("brokers", &error)]).into());
+            let mut found = found.unwrap_or_else(|error| vec![Finding::unanswered("brokers", &error)]);
+            found.extend(block_in(
+                self.runtime,
+                checks::check_services(&self.admin, &self.services.for_checks()),
+            ));
+            let findings = Some(found.into());
             let sample = Sample { begun_at, figures, findings, checked_at: begun_at, latency_ms, node };
             self.shared.update(|state| state.latest = Some(Arc::new(sample)));
         }

@@ -40,6 +40,7 @@ mod concurrently;
 pub mod configs;
 mod coordinator;
 mod delegation_tokens;
+mod end_connections;
 mod features;
 pub mod groups;
 mod log_dirs;
@@ -49,6 +50,8 @@ mod quorum;
 mod quotas;
 pub mod restore;
 mod scram;
+#[doc(hidden)]
+pub mod services;
 pub mod topics;
 pub mod transactions;
 mod unregister;

@@ -9,6 +9,7 @@ use waits::{self, Explanation, FactValue, FlightState, Needed, QueueReport, Reco
 use crate::admin::concurrently::concurrently;
 use crate::admin::coordinator::CoordinatorKey;
 use crate::admin::{Admin, Outcomes};
+use crate::call::Call;
 use crate::error::{ClientError, error_code};
 use crate::error_subject::ErrorSubject;
 use crate::network_client::{AutoCreate, NetworkClient};
@@ -252,19 +253,27 @@ async fn call(
     request: &WhyRequest,
     subject: &str,
 ) -> Result<WhyResponse, ClientError> {
-    let connection = client.node(node).await?;
-    let answer = match connection.call_private(request).await {
+    let answer = call_private(client, node, request).await?;
+    match error_code(answer.error_code) {
+        ErrorCode::None => Ok(answer),
+        code => Err(refused(subject, code, answer.error_message)),
+    }
+}
+
+/// Sends one of Milena's own requests.
+pub(super) async fn call_private<R: Call>(
+    client: &NetworkClient,
+    node: NodeId,
+    request: &R,
+) -> Result<R::Response, ClientError> {
+    match client.node(node).await?.call_private(request).await {
         // A node that does not know a request closes the connection. If it accepts a new connection, it is
         // running, and the unknown request was the cause.
         Err(ClientError::Disconnected { address, .. }) => {
             client.node(node).await?;
-            return Err(ClientError::NotMilena { address });
+            Err(ClientError::NotMilena { address })
         }
-        answer => answer?,
-    };
-    match error_code(answer.error_code) {
-        ErrorCode::None => Ok(answer),
-        code => Err(refused(subject, code, answer.error_message)),
+        answer => answer,
     }
 }
 

@@ -16,6 +16,11 @@ impl FromIterator<(String, Secret)> for PlainUsers {
 }
 
 impl PlainUsers {
+    /// Whether the user has a password here.
+    pub fn knows(&self, user: &str) -> bool {
+        self.0.contains_key(user)
+    }
+
     /// Checks the only message of a client.
     pub(super) fn authenticate(&self, message: &[u8]) -> Result<Principal, SaslError> {
         let message = std::str::from_utf8(message).map_err(|_| SaslError::Malformed("expected UTF-8"))?;

@@ -1,6 +1,6 @@
 //! What the connections of a listener do: Kafka's `kafka.server:type=socket-server-metrics`.
 
-use crate::Unit::{Bytes, Count};
+use crate::Unit::{Bytes, Count, Seconds};
 
 const LISTENER: &[&str] = &["listener"];
 
@@ -13,4 +13,5 @@ items! {
     REQUEST_BYTES = counter("kafka_server_socket_server_metrics_incoming_byte_total", LISTENER, Bytes, "bytes received");
     RESPONSES = counter("kafka_server_socket_server_metrics_response_total", LISTENER, Count, "responses sent");
     RESPONSE_BYTES = counter("kafka_server_socket_server_metrics_outgoing_byte_total", LISTENER, Bytes, "bytes sent");
+    CERTIFICATE_EXPIRY = gauge("milena_listener_certificate_expiry_timestamp_seconds", LISTENER, Seconds, "when the listener's certificate expires, since the Unix epoch");
 }

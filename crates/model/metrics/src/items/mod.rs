@@ -36,6 +36,7 @@ pub mod quotas;
 pub mod registry;
 pub mod replicas;
 pub mod requests;
+pub mod services;
 pub mod tiering;
 pub mod topics;
 
@@ -57,6 +58,7 @@ pub const SOURCES: &[(&str, &[&Metric])] = &[
     ("Quotas", quotas::ALL),
     ("Clients that report their own metrics", clients::ALL),
     ("Controller and metadata quorum", controller::ALL),
+    ("Services of the cluster", services::ALL),
     ("Audit trail", audit::ALL),
     ("Process", process::ALL),
     ("Schema registry, at its own listener", registry::ALL),

@@ -23,6 +23,7 @@ pub(crate) mod describe_replicas;
 pub(crate) mod describe_share_group_offsets;
 pub(crate) mod describe_topic_partitions;
 pub(crate) mod describe_transactions;
+pub(crate) mod end_connections;
 pub(crate) mod end_txn;
 pub(crate) mod fetch;
 pub(crate) mod find_coordinator;
@@ -71,9 +72,11 @@ use broker::diskless::Diskless;
 use broker::tiered_storage::TieredStorage;
 use broker::{Broker, loggers};
 use io::BoxFuture;
+use net::server::Connections;
+use net::tls::ServerTls;
 use net::{Answer, Request, Service};
 use protocol::api::{self, Api};
-use types::ErrorCode;
+use types::{ErrorCode, SortedMap};
 
 use self::common::share_members::ShareCall;
 use self::produce::Handling;
@@ -81,7 +84,7 @@ use crate::authorizer::{Operation, Resource};
 use crate::common::described_settings::DescribedSettings;
 use crate::exchange::Handled;
 use crate::routes::{self, Side};
-use crate::{Authorizer, SaslListeners, sasl};
+use crate::{Authorizer, SaslListeners, ServiceDirectory, sasl};
 
 /// Serves the requests of a broker's listeners.
 #[derive(Clone, Debug)]
@@ -92,6 +95,12 @@ pub struct Handlers {
     pub authorizer: Authorizer,
     /// How clients say who they are.
     pub sasl: SaslListeners,
+    /// The listeners that have TLS, by name.
+    pub tls: SortedMap<String, ServerTls>,
+    /// The connections of the listeners.
+    pub connections: Connections,
+    /// The services of the cluster.
+    pub services: Arc<ServiceDirectory>,
 }
 
 impl Service for Handlers {
@@ -157,7 +166,7 @@ pub(crate) async fn dispatch(handlers: &Handlers, request: Request) -> Answer {
 
 /// Handlers that wait are boxed: the future of a call is as large as the largest future in it, and most calls do not wait.
 async fn route(handlers: &Handlers, request: &Request) -> Handled {
-    let Handlers { broker, authorizer, sasl: listeners } = handlers;
+    let Handlers { broker, authorizer, sasl: listeners, .. } = handlers;
     let (controller, config, metadata) = (broker.controller(), broker.config(), broker.metadata());
     let (partitions, groups, transactions) = (broker.partitions(), broker.groups(), broker.transactions());
     let (share_groups, share_coordinator) = (broker.share_groups(), broker.share_coordinator());
@@ -281,7 +290,7 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
         api::DESCRIBE_PRODUCERS => describe_producers::handle(partitions, authorizer, request),
         api::DESCRIBE_TRANSACTIONS => describe_transactions::handle(transactions, authorizer, request),
         api::LIST_TRANSACTIONS => list_transactions::handle(transactions, authorizer, request),
-        api::DESCRIBE_CLUSTER => describe_cluster::handle(metadata, authorizer, request),
+        api::DESCRIBE_CLUSTER => describe_cluster::handle(handlers, request),
         api::DESCRIBE_TOPIC_PARTITIONS => describe_topic_partitions::handle(
             &metadata.image(),
             broker.settings().request_partitions_max,
@@ -338,7 +347,8 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
         api::private::BACKUP => backup::handle(handlers, request),
         api::private::RESTORE => restore::handle(handlers, request),
         api::private::RESTORE_REPLICAS => restore_replicas::handle(handlers, request),
-        api::private::WHY => why::handle(broker, authorizer, request),
+        api::private::WHY => why::handle(handlers, request),
+        api::private::END_CONNECTIONS => end_connections::handle(handlers, request),
         key if Api::by_key(key).is_some_and(|api| api.forwarded) => {
             Box::pin(common::forwarding::pass_on(controller, metadata, request)).await
         }

@@ -11,7 +11,7 @@
 use broker::coordinators::groups::{GroupCoordinator, GroupWhyError};
 use broker::coordinators::transactions::{TransactionCoordinator, TransactionWhyError};
 use broker::partition::TierSummary;
-use broker::{Broker, LogWhy, NodeWhy, PartitionWhy, PartitionWhyError, Partitions};
+use broker::{LogWhy, NodeWhy, PartitionWhy, PartitionWhyError, Partitions};
 use group_coordinator::classic::GroupWhy;
 use net::Request;
 use protocol::private_messages::why_request::WhyRequest;
@@ -20,7 +20,8 @@ use transaction_coordinator::TransactionWhy;
 use types::{ErrorCode, NodeId, PartitionIndex};
 use waits::{Explanation, FactValue, FlightState, QueueReport, Report, TransactionWait};
 
-use crate::authorizer::{Authorizer, CLUSTER_DENIED, Operation, Resource};
+use super::Handlers;
+use crate::authorizer::{CLUSTER_DENIED, Operation, Resource};
 use crate::exchange::{self, Handled};
 
 /// `SubjectType` of a group.
@@ -41,7 +42,8 @@ const STORAGE: i8 = 5;
 type ReportResult = Result<Report, (ErrorCode, String)>;
 
 /// Answers from memory. Nothing waits for a disk or another request.
-pub(crate) fn handle(broker: &Broker, authorizer: &Authorizer, request: &Request) -> Handled {
+pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
+    let Handlers { broker, authorizer, .. } = handlers;
     let body: WhyRequest = exchange::decode(request)?;
     let may_describe = |resource: Resource<'_>| authorizer.allows(request, Operation::Describe, resource);
     let may_see = |topic: &str| {
@@ -77,7 +79,7 @@ pub(crate) fn handle(broker: &Broker, authorizer: &Authorizer, request: &Request
         NODE | STORAGE if is_of_cluster && !may_describe(Resource::Cluster) => {
             Err((ErrorCode::ClusterAuthorizationFailed, CLUSTER_DENIED.to_owned()))
         }
-        NODE => Ok(node(broker, may_see)),
+        NODE => Ok(node(handlers, may_see)),
         STORAGE => {
             let topic = (!is_of_cluster).then_some(body.name.as_str());
             let only = (body.partition >= 0).then_some(PartitionIndex(body.partition));
@@ -203,13 +205,16 @@ fn partition_report(why: &PartitionWhy) -> Report {
     report
 }
 
-fn node(broker: &Broker, may_tell_of: impl Fn(&str) -> bool) -> Report {
+fn node(Handlers { broker, tls, .. }: &Handlers, may_tell_of: impl Fn(&str) -> bool) -> Report {
     let NodeWhy { led, mut defects, stalled_journals, without_journal } = broker.partitions().why_node();
     defects.retain(|(partition, _)| may_tell_of(&partition.topic));
     let mut report = Report::default();
     report.number("partitions led", count(led));
     report.list("stalled journals", stalled_journals);
     report.list("directories without a journal", without_journal);
+    let ends =
+        tls.iter().filter_map(|(name, tls)| Some(format!("{} {name}", tls.certificate_expires_at_ms()?)));
+    report.list("ends of certificates", ends);
     // Before the quorum is looked at: a purge is due before the image shows the lower level.
     let image = broker.metadata().image();
     let features = metadata::OWN_FEATURES.into_iter().filter(|name| image.features.level(name) > 0);

@@ -131,6 +131,16 @@ impl Listeners {
 }
 
 impl SaslListener {
+    /// Whether the user has a password for another mechanism, and none for this one. Such an attempt cannot be a guess.
+    pub(crate) fn is_other_mechanism(&self, user: &str, tried: Mechanism) -> bool {
+        let knows = |mechanism: &EnabledMechanism| match &mechanism.checked_by {
+            CheckedBy::Plain(users) => users.knows(user),
+            CheckedBy::Scram(scram, credentials) => credentials.credential(*scram, user).is_some(),
+            _ => false,
+        };
+        self.mechanisms.iter().any(knows) && !self.mechanism(tried).is_some_and(knows)
+    }
+
     /// The mechanism, if clients may choose it.
     pub(crate) fn mechanism(&self, wanted: Mechanism) -> Option<&EnabledMechanism> {
         self.mechanisms.iter().find(|mechanism| mechanism.mechanism() == wanted)

@@ -9,12 +9,15 @@ use broker::{Broker, GroupPositions, PageContent, Peers};
 use bytes::Bytes;
 use config::{MetricNames, MonitoringConfig};
 use controller_node::ControllerHandle;
+use handlers::ServiceDirectory;
 use io::Blocking;
 use metrics::{Names, Page, items};
 use net::server::Server;
+use net::tls::ServerTls;
 use quorum::QuorumActivity;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
+use types::SortedMap;
 
 use super::cluster;
 use super::process::{self, ServingThreads};
@@ -41,6 +44,10 @@ pub(crate) struct Sources {
     pub(crate) controller: OnceLock<ControllerHandle>,
     /// The audit trail.
     pub(crate) trail: OnceLock<Trail>,
+    /// The listeners that have TLS, by name.
+    pub(crate) tls: OnceLock<SortedMap<String, ServerTls>>,
+    /// The services that the broker knows.
+    pub(crate) services: OnceLock<Arc<ServiceDirectory>>,
 }
 
 impl Sources {
@@ -62,6 +69,8 @@ impl Sources {
             quorum: OnceLock::new(),
             controller: OnceLock::new(),
             trail: OnceLock::new(),
+            tls: OnceLock::new(),
+            services: OnceLock::new(),
         }
     }
 
@@ -113,6 +122,14 @@ impl Sources {
                 page.add(&items::audit::MISSING, &[destination.name()], counters.missing);
                 page.add(&items::audit::WAITING, &[destination.name()], counters.waiting);
             }
+        }
+        for (listener, tls) in self.tls.get().into_iter().flatten() {
+            if let Some(end_ms) = tls.certificate_expires_at_ms() {
+                page.add(&items::listeners::CERTIFICATE_EXPIRY, &[listener], end_ms / 1000);
+            }
+        }
+        if let Some(services) = self.services.get() {
+            services.write_metrics(&mut page);
         }
         if let Some(controller) = self.controller.get() {
             let is_active = controller.is_active();

@@ -106,6 +106,7 @@ impl<T: Transport> Connection<T> {
             | CloseReason::SlowTlsHandshake { .. }
             | CloseReason::FileCut { .. }
             | CloseReason::Evicted
+            | CloseReason::Expelled
             | CloseReason::Io(_) => return reason,
         }
         match poll_fn(|context| self.poll_remaining_answers(context)).await {
@@ -301,8 +302,10 @@ impl<T: Transport> Connection<T> {
             return Poll::Ready(Ok(()));
         }
         self.timer.finish_frame();
-        if let Poll::Ready(Ending::Evict) = self.registration.poll_ending(context) {
-            return Poll::Ready(Err(CloseReason::Evicted));
+        if let Poll::Ready(reason @ (CloseReason::Evicted | CloseReason::Expelled)) =
+            self.poll_ending(context)
+        {
+            return Poll::Ready(Err(reason));
         }
         if self.transport.poll_peer_closed(context).is_ready() {
             self.answers.drop_waiting();
@@ -317,6 +320,7 @@ impl<T: Transport> Connection<T> {
     fn poll_ending(&mut self, context: &mut Context<'_>) -> Poll<CloseReason> {
         self.registration.poll_ending(context).map(|ending| match ending {
             Ending::Evict => CloseReason::Evicted,
+            Ending::Expel => CloseReason::Expelled,
             Ending::Finish => CloseReason::Shutdown,
         })
     }

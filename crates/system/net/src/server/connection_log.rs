@@ -52,6 +52,7 @@ impl ConnectionLog {
             }
             CloseReason::SessionExpired
             | CloseReason::Evicted
+            | CloseReason::Expelled
             | CloseReason::Refused { .. }
             | CloseReason::Io(_) => Level::INFO,
             CloseReason::NotAuthenticated { .. }

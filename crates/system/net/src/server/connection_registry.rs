@@ -14,6 +14,8 @@ use crate::ConnectionContext;
 pub(super) enum Ending {
     /// Close now, because another connection replaces it.
     Evict,
+    /// Close now, because an administrator says so.
+    Expel,
     /// Answer the requests that have started, then close: the server shuts down.
     Finish,
 }
@@ -31,7 +33,7 @@ struct State {
 }
 
 struct Entry {
-    listener: Arc<str>,
+    context: Arc<ConnectionContext>,
     shared: Arc<ConnectionState>,
 }
 
@@ -70,7 +72,7 @@ impl ConnectionRegistry {
     }
 
     /// Adds a connection; [`ConnectionRegistry::remove`] removes it.
-    pub(super) fn enter(&self, context: &ConnectionContext) -> Registration {
+    pub(super) fn enter(&self, context: &Arc<ConnectionContext>) -> Registration {
         let shared = Arc::<ConnectionState>::default();
         let registration = Registration { shared: shared.clone(), waker: None, origin: self.origin };
         registration.used(Instant::now());
@@ -78,7 +80,7 @@ impl ConnectionRegistry {
         if state.is_finishing {
             shared.end(Ending::Finish);
         }
-        state.connections.insert(context.id, Entry { listener: context.listener.clone(), shared });
+        state.connections.insert(context.id, Entry { context: context.clone(), shared });
         registration
     }
 
@@ -99,11 +101,21 @@ impl ConnectionRegistry {
         for _ in leaving..count {
             let entries = state.connections.values();
             let oldest = entries
-                .filter(|entry| !is_leaving(entry) && protected != Some(&*entry.listener))
+                .filter(|entry| !is_leaving(entry) && protected != Some(&*entry.context.listener))
                 .min_by_key(|entry| entry.shared.last_used_ms.load(Ordering::Relaxed));
             let Some(oldest) = oldest else { return };
             oldest.shared.end(Ending::Evict);
         }
+    }
+
+    /// The number of connections that `is_meant` chooses. They are closed if `closes`.
+    pub(super) fn expel(&self, is_meant: &dyn Fn(&ConnectionContext) -> bool, closes: bool) -> usize {
+        let state = self.state.lock();
+        let meant = Vec::from_iter(state.connections.values().filter(|entry| is_meant(&entry.context)));
+        if closes {
+            meant.iter().for_each(|entry| entry.shared.end(Ending::Expel));
+        }
+        meant.len()
     }
 
     /// Ends all connections, and those that are added later.

@@ -30,8 +30,8 @@ mod tests;
 use std::future::poll_fn;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 use std::task::Poll;
 use std::time::Duration;
 
@@ -64,6 +64,22 @@ pub struct Server {
     shared: Arc<Shared>,
     /// The tasks that accept connections. Each waits for its connections before it ends.
     accepting: Arc<Mutex<Vec<Task<()>>>>,
+}
+
+/// The connections of a [`Server`], for its service. It does not keep the server; the default has none.
+#[derive(Clone, Debug, Default)]
+pub struct Connections(Weak<Shared>);
+
+impl Connections {
+    /// The number of connections that `is_meant` chooses.
+    pub fn count(&self, is_meant: &dyn Fn(&ConnectionContext) -> bool) -> usize {
+        self.0.upgrade().map_or(0, |shared| shared.registry.expel(is_meant, false))
+    }
+
+    /// Closes those connections at once, and returns their number.
+    pub fn end(&self, is_meant: &dyn Fn(&ConnectionContext) -> bool) -> usize {
+        self.0.upgrade().map_or(0, |shared| shared.registry.expel(is_meant, true))
+    }
 }
 
 /// What all connections share.
@@ -169,6 +185,11 @@ impl Server {
     /// Open connections on all listeners.
     pub fn connections(&self) -> usize {
         self.shared.registry.len()
+    }
+
+    /// A handle by which a service ends connections.
+    pub fn open_connections(&self) -> Connections {
+        Connections(Arc::downgrade(&self.shared))
     }
 
     /// Changes the rates at which addresses may open connections.

@@ -75,7 +75,9 @@ impl State {
         }
         let json = match (method, path.trim_start_matches("/connectors/shop")) {
             (_, "/") => json!({"kafka_cluster_id": "k"}),
-            (_, "/connector-plugins?connectorsOnly=false") => json!([{"class": "a.Shop", "type": "source"}]),
+            (_, "/connector-plugins?connectorsOnly=false&summaries=true") => {
+                json!([{"class": "a.Shop", "type": "source"}])
+            }
             (_, "/connector-plugins/Shop/config") => {
                 json!([{"name": "pin", "type": "PASSWORD", "required": true}])
             }

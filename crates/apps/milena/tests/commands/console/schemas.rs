@@ -170,7 +170,7 @@ fn alone<T>(node: &Node, options: &[&str], ask: impl Fn(&Visitor) -> T) -> T {
 }
 
 #[test]
-fn a_console_alone_uses_only_a_named_registry_and_says_when_it_is_away() {
+fn a_console_alone_finds_the_registry_and_says_when_a_named_one_is_away() {
     let [registry, away] = [(); 2].map(|()| ports::reserve().to_string());
     let (node, visitor) = node_with(&[&format!("--override=milena.registry.listener={registry}")]);
     fill(&visitor);
@@ -184,7 +184,7 @@ fn a_console_alone_uses_only_a_named_registry_and_says_when_it_is_away() {
             visitor.get("/topics/t/records").body.contains("Schemas"),
         )
     };
-    assert_eq!(alone(&node, &[], ask), ([404, 404, 200, 200], None, false));
+    assert_eq!(alone(&node, &[], ask), ([200; 4], Some(1), true));
     assert_eq!(alone(&node, &["--registry", &registry], ask), ([200; 4], Some(1), true));
     assert_eq!(alone(&node, &["--registry", &away], ask), ([502, 200, 502, 200], Some(2), true));
 }

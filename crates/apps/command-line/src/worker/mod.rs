@@ -1,4 +1,12 @@
 //! `milena connect`: becomes the program `milena-connect`, so that signals and the exit code need no forwarding.
+//!
+//! | file | content |
+//! |---|---|
+//! | `of_node` | the settings of the worker of `milena start --all` |
+//! | `child` | its process, which is started again if it dies |
+
+mod child;
+mod of_node;
 
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
@@ -7,6 +15,10 @@ use std::process::Command;
 use clap::{Args, ValueHint};
 use terminal::failure::Failure;
 
+pub(crate) use self::child::ChildWorker;
+pub(crate) use self::of_node::NodeWorker;
+
+const BUILD: &str = "cargo build --release --package milena-connect";
 const PROGRAM: &str = "milena-connect";
 
 /// Options of `milena connect`. The worker checks their values.
@@ -27,6 +39,10 @@ pub struct ConnectArguments {
     /// The settings of the worker, such as Kafka's connect-distributed.properties.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) config: Option<PathBuf>,
+
+    /// Set a key, and override the file of --config; may be repeated.
+    #[arg(long = "override", value_name = "KEY=VALUE")]
+    pub(crate) overrides: Vec<String>,
 }
 
 /// Returns only if the worker cannot be started.
@@ -35,6 +51,7 @@ pub(crate) fn exec(arguments: &ConnectArguments) -> Result<(), Failure> {
     let mut worker = Command::new(&program);
     worker.args(arguments.bootstrap_server.iter().flat_map(|it| ["-b", it]));
     worker.args(arguments.listener.iter().flat_map(|it| ["--listener", it]));
+    worker.args(arguments.overrides.iter().flat_map(|it| ["--override", it]));
     if let Some(file) = &arguments.config {
         worker.arg("--config").arg(file);
     }
@@ -50,7 +67,6 @@ pub(crate) fn program() -> Result<PathBuf, Failure> {
     let in_path = std::env::split_paths(&folders).map(|folder| folder.join(PROGRAM));
     beside.into_iter().chain(in_path).find(|path| path.is_file()).ok_or_else(|| {
         let missing = format!("the program {PROGRAM} is neither beside milena nor in PATH");
-        Failure::not_found("connect", missing)
-            .with("in Milena's sources, cargo build --release --package milena-connect builds it")
+        Failure::not_found("connect", missing).with(format!("in Milena's sources, {BUILD} builds it"))
     })
 }

@@ -1,6 +1,5 @@
 //! The audit trail of a server that runs alone. It writes the topic with the server's own login, never with that of a visitor.
 
-use std::path::Path;
 use std::time::Duration;
 
 use audit::Settings;
@@ -13,37 +12,20 @@ use terminal::failure::Failure;
 use tokio::runtime::Runtime;
 use types::PartitionIndex;
 
-use super::file;
-use super::service::{client_config, has_sasl};
+use crate::client_settings::{client_config, has_sasl};
 
 const STOP_TIME: Duration = Duration::from_secs(3);
 const WRITE_TIME: Duration = Duration::from_secs(10);
 
 /// Writes what waits when it is dropped, which must happen outside a runtime. A trail that is off has no threads.
-pub(crate) struct OwnTrail(Option<(TrailDriver, Runtime)>);
+pub struct OwnTrail(Option<(TrailDriver, Runtime)>);
 
 impl OwnTrail {
-    /// [`Self::start`] with a file that has no other settings.
-    pub(crate) fn of_file(path: Option<&Path>, client: Option<&[(String, String)]>) -> Result<Self, Failure> {
-        let properties = path
-            .map(file::parse)
-            .transpose()
-            .map_err(|it| Failure::usage("config-file", it))?
-            .unwrap_or_default();
-        if let Some((key, _)) = properties.iter().find(|(key, _)| !Settings::KEYS.contains(key)) {
-            return Err(Failure::usage(
-                "config-value",
-                format!("{key} is none of {}", Settings::KEYS.join(", ")),
-            ));
-        }
-        Self::start(&properties, client)
-    }
-
-    /// `client` has the settings for the cluster; `None` if there are several.
-    pub(super) fn start(
-        properties: &Properties,
-        client: Option<&[(String, String)]>,
-    ) -> Result<Self, Failure> {
+    /// Starts the trail of the keys `milena.audit.*`. `client` has the settings for the cluster; `None` if there are several.
+    ///
+    /// # Errors
+    /// If a setting cannot be used.
+    pub fn start(properties: &Properties, client: Option<&[(String, String)]>) -> Result<Self, Failure> {
         let wrong = |error: audit::SettingError| Failure::usage("config-value", error);
         let settings = Settings::read(&|key| properties.get(key).map(str::to_owned)).map_err(wrong)?;
         if settings.kinds.is_empty() {
@@ -53,7 +35,7 @@ impl OwnTrail {
             let help = "for a file only, set milena.audit.file and an empty milena.audit.topic";
             Failure::usage("config-conflict", format!("cannot write the audit topic: {reason}; {help}"))
         })?;
-        let (runtime, entropy) = (connection::runtime()?, connection::entropy()?);
+        let (runtime, entropy) = (crate::runtime()?, crate::entropy()?);
         let entered = runtime.enter();
         let setup = Setup {
             node: None,
@@ -84,13 +66,14 @@ impl OwnTrail {
     }
 
     /// Returns if a task of the trail has panicked.
-    pub(crate) async fn failed(&mut self) -> Failure {
+    pub async fn failed(&mut self) -> Failure {
         let Some((driver, _)) = &mut self.0 else { return std::future::pending().await };
         let panic = driver.failed().await;
         Failure::runtime("node-failed", format!("the audit trail has failed: {panic}"))
     }
 
-    pub(crate) fn trail(&self) -> Trail {
+    /// Where events go.
+    pub fn trail(&self) -> Trail {
         self.0.as_ref().map(|(driver, _)| driver.trail().clone()).unwrap_or_default()
     }
 }
@@ -98,7 +81,7 @@ impl OwnTrail {
 impl Drop for OwnTrail {
     fn drop(&mut self) {
         if let Some((driver, runtime)) = self.0.take() {
-            connection::block_on(&runtime, driver.stop(STOP_TIME));
+            crate::block_on(&runtime, driver.stop(STOP_TIME));
             runtime.shutdown_background();
         }
     }
@@ -130,7 +113,7 @@ impl Writer for TopicWriter {
                     value: Some(line.as_bytes()),
                     headers: &[],
                 };
-                deliveries.push(record_formats::sending::send(&self.producer, record).await.map_err(text)?);
+                deliveries.push(self.producer.send(record).await.map_err(text)?);
             }
             self.producer.flush().await;
             for delivery in deliveries {

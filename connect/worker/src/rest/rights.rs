@@ -1,0 +1,67 @@
+//! Who may send a request. The brokers tell the rights of a user.
+//!
+//! | request | needs |
+//! |---|---|
+//! | `/metrics` | a login |
+//! | any other GET | Describe on the cluster |
+//! | any other method | Alter on the cluster |
+//! | for the connectors of a team, and for plug-ins | or Alter on the topics of the team |
+
+use client::admin::Admin;
+use client::admin::acls::AclOperation;
+
+use crate::error::Error;
+use crate::settings::Teams;
+
+/// The connectors that a request may be about.
+pub(super) enum Reach {
+    All,
+    /// Those of the teams with these prefixes.
+    Teams(Vec<String>),
+}
+
+impl Reach {
+    /// Fails if the user may not send requests to this path at all.
+    pub(super) async fn of(user: &Admin, teams: &Teams, path: &str, only_reads: bool) -> Result<Self, Error> {
+        let needed = if only_reads { AclOperation::Describe } else { AclOperation::Alter };
+        let has = |operations: u32, operation: AclOperation| operations >> operation.code() & 1 == 1;
+        if path.trim_end_matches('/') == "/metrics"
+            || has(user.authorized_cluster_operations().await?.unwrap_or(0), needed)
+        {
+            return Ok(Self::All);
+        }
+        let mut own = Vec::new();
+        if !teams.is_empty() && !path.starts_with("/admin") {
+            let allowed = user.authorized_operations_on_names(&teams.guards()).await?;
+            own.extend(
+                allowed.into_iter().filter(|(_, it)| has(*it, AclOperation::Alter)).map(|(prefix, _)| prefix),
+            );
+        }
+        match own.is_empty() {
+            true => {
+                Err(Error::Status(403, format!("this request needs the right {needed:?} on the cluster")))
+            }
+            false => Ok(Self::Teams(own)),
+        }
+    }
+
+    pub(super) fn covers(&self, teams: &Teams, connector: &str) -> bool {
+        match self {
+            Self::All => true,
+            Self::Teams(own) => {
+                !bus::is_router_name(connector)
+                    && teams.of(connector).is_some_and(|team| own.contains(&team.guard()))
+            }
+        }
+    }
+
+    pub(super) fn check(&self, teams: &Teams, connector: &str) -> Result<(), Error> {
+        match self {
+            Self::Teams(own) if !self.covers(teams, connector) => Err(Error::Status(
+                403,
+                format!("the names of your connectors begin with {}", own.join(" or ")),
+            )),
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! The file of a console: its listener, TLS and single sign-on.
+
+use std::path::Path;
+
+use config::ConsoleListener;
+use terminal::config_providers;
+use terminal::failure::Failure;
+use types::ColdCollect;
+use web_api::ServerTls;
+use web_console::SignOn;
+
+use crate::http::file::parse;
+
+#[derive(Default)]
+pub(super) struct ConsoleFile {
+    /// The settings of a node and the command line override it.
+    pub listener: Option<ConsoleListener>,
+    pub tls: Option<ServerTls>,
+    pub sign_on: Option<SignOn>,
+}
+
+impl ConsoleFile {
+    /// # Errors
+    /// If a key is unknown, because the console would be more open than its operator believes; or if a value cannot be used.
+    pub(super) fn read(path: Option<&Path>) -> Result<Self, Failure> {
+        let Some(path) = path else { return Ok(Self::default()) };
+        let mut file = parse(path).map_err(|reason| Failure::usage("config-file", reason))?;
+        let wrong = |reason: String| Failure::usage("config-value", reason).about(path.display());
+        config_providers::resolve(&mut file, &std::env::vars_os().cold_collect())
+            .map_err(|error| wrong(error.to_string()))?;
+        let is_known = |key: &str| {
+            key == "listener"
+                || key.starts_with("ssl.")
+                || key.starts_with("config.providers")
+                || SignOn::knows(key)
+        };
+        if let Some((key, _)) = file.iter().find(|(key, _)| !is_known(key)) {
+            return Err(wrong(format!(
+                "{key} is no key of the console, which has listener, ssl.* and oidc.*"
+            )));
+        }
+        let has_tls = file.iter().any(|(key, _)| key.starts_with("ssl."));
+        let tls = has_tls
+            .then(|| web_api::read_tls(&|key| file.get(key).map(str::to_owned)))
+            .transpose()
+            .map_err(wrong)?;
+        let listener = file.get("listener").map(|text| ConsoleListener::parse(text.trim())).transpose();
+        let listener = listener.map_err(|expected| wrong(format!("listener: expected {expected}")))?;
+        Ok(Self { listener, tls, sign_on: SignOn::read(&file).map_err(wrong)? })
+    }
+}

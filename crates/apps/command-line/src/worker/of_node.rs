@@ -1,0 +1,109 @@
+//! The worker of `milena start --all`. It is a client like any other: it never has the node's certificate or password.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+
+use clap::ValueEnum;
+use config::{NodeConfig, Properties};
+use node::ServedNode;
+use terminal::failure::Failure;
+use terminal::log_format::LogFormat;
+
+use super::child::{ChildWorker, Launch};
+use crate::http::sockets;
+use crate::http::way_in::{self, Proof, WayIn};
+use crate::start_arguments::StartArguments;
+
+/// A worker that waits for its node.
+pub(crate) struct NodeWorker {
+    /// `None` if the program is not there.
+    program: Option<PathBuf>,
+    arguments: Vec<OsString>,
+    way_in: WayIn,
+    /// Settings that the worker's own file overrides.
+    defaults: Properties,
+    host_names: Vec<String>,
+    /// Then it has the host under which clients know the node.
+    is_on_every_interface: bool,
+}
+
+impl NodeWorker {
+    /// `None` unless the command line asks for a worker, or the settings name its listener.
+    ///
+    /// # Errors
+    /// If the worker could not log in at the node.
+    pub(crate) fn prepare(
+        config: &NodeConfig,
+        start: &StartArguments,
+        format: LogFormat,
+    ) -> Result<Option<Self>, Failure> {
+        let own = &config.connect;
+        if !start.all && own.listener.is_none() {
+            return Ok(None);
+        }
+        let way_in = WayIn::choose(config, "connect", "the worker", Proof::PasswordOrToken)?;
+        let (mut arguments, mut defaults) = (vec![OsString::from("--of-node")], Properties::default());
+        let mut add = |option: &str, value: OsString| arguments.extend([option.into(), value]);
+        way_in.client.iter().for_each(|(key, value)| defaults.set(key, value));
+        if config.protocol(&way_in.listener).uses_sasl() {
+            if own.file.is_none() && !config::services_read_variables() {
+                let reason = "the brokers require a login, so the worker needs a user of its own in the file of milena.connect.config";
+                return Err(Failure::usage("config-conflict", reason).with(
+                    "milena security create writes such files: put NAME.services beside NAME.properties",
+                ));
+            }
+            add("--override", "milena.logins=always".into());
+            // The working directory of such a node may have keys.
+            defaults.set("milena.files.directories", "");
+        }
+        for key in ["milena.audit.kinds", "milena.audit.topic"]
+            .iter()
+            .filter(|_| config.properties.get("milena.audit.topic") != Some(""))
+        {
+            config.properties.get(key).iter().for_each(|value| defaults.set(*key, *value));
+        }
+        own.file.iter().for_each(|file| add("--config", file.into()));
+        own.listener.iter().for_each(|listener| add("--listener", sockets::written(listener).into()));
+        start
+            .free_listener()
+            .iter()
+            .for_each(|listener| defaults.set("listeners", sockets::written(listener)));
+        let files = [&start.config, &config.registry.file, &config.rest.file, &config.console.file]
+            .into_iter()
+            .flatten();
+        for path in files.chain(&config.log_dirs).chain([&config.metadata_log_dir]) {
+            add("--withhold", path.into());
+        }
+        // The node's own first lines must stay readable.
+        add("--log-level", start.log.log_level.as_deref().unwrap_or("warn,connect_worker::rest=info").into());
+        format.to_possible_value().iter().for_each(|format| add("--log-format", format.get_name().into()));
+        Ok(Some(Self {
+            program: super::program().ok(),
+            arguments,
+            way_in,
+            defaults,
+            host_names: own.host_names.clone(),
+            is_on_every_interface: own.listener.as_ref().is_some_and(|it| it.host.is_none()),
+        }))
+    }
+
+    /// Starts the process; `None` if there is no program.
+    ///
+    /// # Errors
+    /// If the system has no threads.
+    pub(crate) fn start(self, node: &ServedNode) -> std::io::Result<Option<ChildWorker>> {
+        let Self { program, arguments, way_in, mut defaults, host_names, is_on_every_interface } = self;
+        let address = way_in.address(node);
+        if is_on_every_interface {
+            defaults.set("rest.advertised.host.name", address.rsplit_once(':').unwrap_or_default().0);
+        }
+        defaults.set("bootstrap.servers", address);
+        defaults.set("milena.host.names", [host_names, way_in::host_names(node)].concat().join(","));
+        program.map(|program| ChildWorker::start(Launch { program, arguments, defaults })).transpose()
+    }
+
+    /// What stands in the place of the address if there is no program.
+    pub(crate) fn absence() -> String {
+        format!("not built: {}", super::BUILD)
+    }
+}

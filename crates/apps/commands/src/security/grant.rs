@@ -1,0 +1,107 @@
+//! `milena security grant`. Users and ACLs are in the metadata, so a cluster can get them only when it runs.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use clap::{Args, ValueHint};
+use client::admin::acls::AclOperation::{self, All, Create, Delete, Describe, DescribeConfigs, Read, Write};
+use client::admin::acls::PatternType::{self, Literal, Prefixed};
+use client::admin::acls::ResourceType::{self, Cluster, Group, Topic, TransactionalId};
+use client::admin::acls::{Acl, CLUSTER_NAME, PermissionType, WILDCARD};
+use client::admin::{ScramAlteration, ScramMechanism, ScramPassword};
+use terminal::failure::Failure;
+use terminal::output::{Report, Value, View};
+
+use super::create::read;
+use super::services::{CONNECT, PASSWORDS, REGISTRY};
+use crate::arguments::ChangeArguments;
+use crate::{connect, missing};
+
+type Resources = (ResourceType, PatternType, &'static str);
+
+const OF_STORE: &[AclOperation] = &[Read, Write, Create, DescribeConfigs];
+const ANNOUNCE: &str = "announce its address";
+
+/// A user, the operations, the resources, and the purpose. No right is on a topic of an application.
+#[rustfmt::skip]
+const RIGHTS: [(&str, &[AclOperation], Resources, &str); 15] = [
+    (REGISTRY, OF_STORE, (Topic, Literal, "_schemas"), "keep the schemas"),
+    (REGISTRY, &[Read], (Group, Literal, "schema-registry"), "elect its leader"),
+    (REGISTRY, &[Write], (Cluster, Literal, CLUSTER_NAME), ANNOUNCE),
+    (CONNECT, OF_STORE, (Topic, Literal, "connect-configs"), "keep the connectors"),
+    (CONNECT, OF_STORE, (Topic, Literal, "connect-offsets"), "keep the offsets of sources"),
+    (CONNECT, OF_STORE, (Topic, Literal, "connect-status"), "keep the states"),
+    (CONNECT, &[Read, Delete], (Group, Prefixed, "connect-"), "share its work, and run sinks"),
+    (CONNECT, &[Write], (TransactionalId, Prefixed, "connect-"), "write in transactions"),
+    (CONNECT, OF_STORE, (Topic, Literal, "_bus_rules"), "keep the rules"),
+    (CONNECT, OF_STORE, (Topic, Literal, "_bus_status"), "keep the states of rules"),
+    (CONNECT, &[All], (Topic, Prefixed, "_bus."), "keep the queues of buses"),
+    (CONNECT, &[Write], (TransactionalId, Prefixed, "_bus"), "change the rules"),
+    (CONNECT, &[Describe], (Cluster, Literal, CLUSTER_NAME), "check the rights of the authors of rules"),
+    (CONNECT, &[Write], (Topic, Literal, audit::DEFAULT_TOPIC), "record changes, if the audit trail is on"),
+    (CONNECT, &[Write], (Cluster, Literal, CLUSTER_NAME), ANNOUNCE),
+];
+
+#[derive(Args, Clone, Debug)]
+pub struct GrantArguments {
+    /// The directory of milena security create. Without a context and --command-config, its admin.properties is used.
+    #[arg(short, long, value_name = "DIR", default_value = "security", value_hint = ValueHint::DirPath)]
+    pub directory: PathBuf,
+
+    #[command(flatten)]
+    pub change: ChangeArguments,
+}
+
+pub(super) fn grant(GrantArguments { directory, change }: &GrantArguments) -> Result<(), Failure> {
+    let (path, mut users) = (directory.join(PASSWORDS), BTreeMap::new());
+    let passwords = read(&path)?.unwrap_or_default();
+    for user in [REGISTRY, CONNECT] {
+        let missing = || {
+            Failure::usage(
+                "security",
+                format!("{} has no password of {user}; milena security create writes it", path.display()),
+            )
+        };
+        let password =
+            ScramPassword { text: passwords.get(user).ok_or_else(missing)?.into(), iterations: 4096 };
+        users.insert(
+            user.to_owned(),
+            vec![ScramAlteration { mechanism: ScramMechanism::Sha512, password: Some(password) }],
+        );
+    }
+    let (mut acls, mut items) = (Vec::new(), Vec::new());
+    for (user, operations, (resource_type, pattern_type, name), purpose) in RIGHTS {
+        acls.extend(operations.iter().map(|&operation| Acl {
+            resource_type,
+            pattern_type,
+            resource_name: name.to_owned(),
+            principal: format!("User:{user}"),
+            host: WILDCARD.to_owned(),
+            operation,
+            permission_type: PermissionType::Allow,
+        }));
+        let operations = Vec::from_iter(operations.iter().map(|it| format!("{it:?}"))).join(", ");
+        let right = format!(
+            "{operations} on {resource_type:?} {name}{}",
+            if pattern_type == Prefixed { "*" } else { "" }
+        );
+        let fields =
+            [("name", user), ("right", &right), ("purpose", purpose), ("outcome", &change.done("allowed"))];
+        items.push(Value::object(fields.map(|(name, text)| (name, text.into()))));
+    }
+    if !change.dry_run {
+        let mut ask = change.ask.clone();
+        if connect::settings_file(&ask.cluster)?.is_none() {
+            ask.cluster.command_config = Some(directory.join("admin.properties"));
+        }
+        ask.ask(async |admin| {
+            // A service that can log in finds its rights in place.
+            Failure::of_all(
+                admin.create_acls(&acls).await?.into_values().filter_map(Result::err).map(Failure::from),
+            )?;
+            Failure::of_all(missing::settle(admin, admin.alter_scram_credentials(&users).await?).await.1)
+        })?;
+    }
+    Report::many(items, View::Sentences("{name} {outcome} to {purpose}: {right}"))
+        .print(&change.ask.output.output)
+}
