@@ -173,7 +173,52 @@ groups:
           summary: "Streams groups of {{ $labels.job }} get no tasks"
           description: "Topics of their applications are missing, or have the wrong numbers of partitions."
           action: milena explain StreamsGroupNotReady
-      # The alerts for event buses need the workers of milena-connect in the scrape job of their cluster.
+      - alert: ServiceDown
+        expr: 'max by (job, kind, url) (milena_service_up{job=~"milena.*"}) == 0'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The service {{ $labels.kind }} at {{ $labels.url }} is down"
+          description: "It has stopped announcing itself to the brokers."
+          action: milena explain ServiceDown
+      - alert: CertificateExpires
+        expr: |-
+          min by (job, instance, listener) (milena_listener_certificate_expiry_timestamp_seconds{job=~"milena.*"}) - time() < 30 * 86400
+          or min by (job, url) (milena_service_certificate_expiry_timestamp_seconds{job=~"milena.*"}) - time() < 30 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "A certificate of {{ or $labels.url $labels.instance }} has less than 30 days left"
+          description: "After its end, new connections fail."
+          action: milena explain CertificateExpires
+      # The next alerts need the registries and the workers of milena-connect in the scrape job of their cluster.
+      - alert: RegistryFault
+        expr: |-
+          max by (job, instance) (
+            milena_registry_topic_fault{job=~"milena.*"} + milena_registry_conflicts{job=~"milena.*"}
+            + (1 - milena_registry_has_leader{job=~"milena.*"})
+          ) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The schema registry {{ $labels.instance }} needs attention"
+          description: "It has no leader, its topic is damaged, or it skips versions of another registry."
+          action: milena explain RegistryFault
+      - alert: ConnectorFailed
+        expr: |-
+          max by (job, connector) (
+            kafka_connect_connector_status{job=~"milena.*", status="failed"}
+            or kafka_connect_connector_task_status{job=~"milena.*", status="failed"}
+          ) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The connector {{ $labels.connector }} has failed"
+          description: "It moves no records, or not all of them, until it is restarted."
+          action: milena explain ConnectorFailed
       - alert: BusNearsRetention
         # Only a running router reports the retention. The lag ends when the offsets expire, by default after a week.
         expr: |-

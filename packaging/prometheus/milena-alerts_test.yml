@@ -322,3 +322,34 @@ tests:
               summary: "A fault stops the backup on a"
               description: "The cluster does not own its objects in the store, or a lost log waits. Producers are refused."
               action: milena explain BackupFault
+  - name: a service that one broker hears is up, and each lasting fault of a service is an alert
+    interval: 1m
+    input_series:
+      - series: 'milena_service_up{job="milena", instance="a", kind="connect", url="http://w:8083"}'
+        values: 0x9
+      - series: 'milena_service_up{job="milena", instance="b", kind="connect", url="http://w:8083"}'
+        values: 1x3 0x5
+      - series: 'milena_registry_topic_fault{job="milena", instance="r"}'
+        values: 0x9
+      - series: 'milena_registry_conflicts{job="milena", instance="r"}'
+        values: 0x9
+      - series: 'milena_registry_has_leader{job="milena", instance="r"}'
+        values: 1 0 1 1 0x5
+      - series: 'kafka_connect_connector_task_status{job="milena", instance="w", connector="lake", task="0", status="failed"}'
+        values: 0x3 1x5
+      # 30 days and 5 minutes.
+      - series: 'milena_listener_certificate_expiry_timestamp_seconds{job="milena", instance="a", listener="CLIENT"}'
+        values: 2592300x9
+      - series: 'milena_service_certificate_expiry_timestamp_seconds{job="milena", instance="a", url="https://w:8083"}'
+        values: 2592300x9
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertstate="firing"})'
+        eval_time: 3m
+        exp_samples: []
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="ServiceDown"}', value: 1}
+          - {labels: '{alertname="RegistryFault"}', value: 1}
+          - {labels: '{alertname="ConnectorFailed"}', value: 1}
+          - {labels: '{alertname="CertificateExpires"}', value: 2}
