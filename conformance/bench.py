@@ -81,7 +81,8 @@ http        the HTTP API (harness/costs/http_costs.py): the CPU time of writing 
 registry    the schema registry beside a warm Apicurio, in a table of its own (harness/costs/registry_costs.py): the CPU time of
             a GET by id and of registering a known schema, and the memory, with 10,000 schemas (--schemas N: so many); Milena's
             start with ten times as many
-services    CPU and memory of an idle node, with and without the schema registry and the HTTP API
+services    CPU and memory of an idle node, with and without the schema registry and the HTTP API; the start and the memory of
+            `milena start --all` (harness/costs/connect/whole_costs.py)
 validation  CPU-seconds for a gigabyte that kcat produces to topics with and without confluent.value.schema.validation: records
             of 100 B and 1 KB, plain and with lz4, in alternating rounds of N/10 megabytes (harness/costs/validation_costs.py)
 clients     Milena's client library beside librdkafka: CPU-seconds (user and system) of a program that produces or consumes,
@@ -146,7 +147,7 @@ from harness.costs import (
     throughput,
     validation_costs,
 )
-from harness.costs.connect import bus_costs, lake_costs, matching_costs, postgres_costs, stage, worker_costs
+from harness.costs.connect import bus_costs, lake_costs, matching_costs, postgres_costs, stage, whole_costs, worker_costs
 from harness.costs.counts import metrics_costs
 from harness.costs.floors import librdkafka_costs, sync_floor, tls_floor
 from harness.costs.replicated import comparison
@@ -285,9 +286,10 @@ def http(kind: type[brokers.Node], megabytes: int) -> Iterator[http_costs.Figure
 
 
 def services(kind: type[brokers.Node], _: int) -> Iterator[throughput.Figure]:
-    """What the schema registry and the HTTP API cost while nobody uses them."""
+    """What the services cost while nobody uses them."""
     if kind is brokers.Milena:
         yield from registry_costs.idle()
+        yield from whole_costs.measured()
 
 
 def validation(kind: type[brokers.Node], megabytes: int) -> Iterator[throughput.Figure]:

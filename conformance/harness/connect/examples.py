@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from harness import processes
 from harness.checks import equal, true
 from harness.connect import rest, workers
-from harness.nodes import brokers
+from harness.nodes import brokers, whole
 
 
 def blocks() -> dict[str, str]:
@@ -34,7 +34,7 @@ class TypedWorker(workers.MilenaWorker):
 class Terminal:
     """A shell in the scratch directory of a node, with a context for that node. `variables` need a PATH."""
 
-    def __init__(self, node: brokers.Node, variables: Mapping[str, str]):
+    def __init__(self, node: brokers.Node | whole.Whole, variables: Mapping[str, str]):
         self.node, self.left = node, blocks()
         programs = node.scratch / "programs"
         programs.mkdir()
@@ -62,7 +62,7 @@ class Terminal:
         self.environment["MILENA_CONNECT"] = worker.id
 
     def type(self, command: str, output: str) -> None:
-        if re.search(r"localhost:8083|\bconnector\b", command):
+        if "localhost:8083" in command:
             command = command.replace("localhost:8083", self.environment["MILENA_CONNECT"])
         shell = ["env", "-C", self.node.scratch, "bash", "-c", command]
         attempts: list[subprocess.CompletedProcess] = []

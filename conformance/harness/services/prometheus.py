@@ -27,6 +27,8 @@ class Prometheus:
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="milena-conformance-"))
         self.port = processes.free_port()
         self.process = None
+        # The alerts for which `await_alert` has waited with success.
+        self.fired: set[str] = set()
         rules = self.scratch / "rules.yml"
         rules.write_text(re.sub(r"^ +for: .*\n", "", RULES.read_text(), flags=re.MULTILINE))
         jobs = [{"job_name": job, "static_configs": [{"targets": found}]} for job, found in targets.items()]
@@ -78,6 +80,7 @@ class Prometheus:
     def await_alert(self, name: str, seconds: float = 90) -> None:
         """Waits until an alert fires."""
         processes.wait_until(lambda: name in self.firing(), seconds, f"{name} fires", pause=0.2)
+        self.fired.add(name)
 
 
 def alerts() -> list[str]:

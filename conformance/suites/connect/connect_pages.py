@@ -28,8 +28,8 @@ def run(world: Any) -> None:
             terminal.follow("parquet", {"5432": str(database.port)})
         commands(terminal, database)
         with case("no example is left out"):
-            of_buses = ("bus", "eventbridge")
-            equal([name for name in terminal.left if not name.startswith(of_buses)], [], "the examples that were not run")
+            of_others = ("bus", "eventbridge", "quickstart", "sql-")
+            equal([name for name in terminal.left if not name.startswith(of_others)], [], "the examples that were not run")
 
 
 def commands(terminal: Terminal, database: Postgres) -> None:

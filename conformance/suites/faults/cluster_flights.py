@@ -74,7 +74,7 @@ def created_again(cluster: Cluster, topic: str, sent: list[tuple[bytes | None, b
 
 
 def milena_producer(cluster, topic):
-    """The command of the quickstart."""
+    """The command of the tutorial."""
     server = ("--bootstrap-server", cluster.bootstrap)
     return [brokers.Milena.binary(), "produce", topic, *server, "--key-separator", "\t", "--timeout", "2m"]
 

@@ -5,8 +5,10 @@ It needs Debian's package prometheus, and root for a small disk.
 
 import contextlib
 import http.server
+import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import tempfile
 import threading
@@ -19,6 +21,7 @@ from harness.clients.libraries import CLIENTS
 from harness.nodes import brokers, kafka, moves
 from harness.nodes.clusters import Cluster
 from harness.nodes.diskless import DisklessCluster
+from harness.nodes.whole import Secured, Whole
 from harness.services import prometheus
 from suites.console.parts import queues, stock
 from suites.faults.full_disk import Small
@@ -58,7 +61,7 @@ def run(world):
                 with case("a collector gets the numbers of the page"):
                     collected(collector)
                 fired = faults(server, cluster, disks, crowded)
-    fired |= diskless_faults() | backup_faults()
+    fired |= diskless_faults() | backup_faults() | service_faults()
     with case("each alert has fired, except those of buses"):
         equal(sorted(fired), sorted(name for name in prometheus.alerts() if not name.startswith("Bus")), "alerts")
 
@@ -135,6 +138,37 @@ def diskless_faults():
             moved.rename(cluster.store.root)
             processes.wait_until(is_silent, 90, "silence", pause=0.3)
     return fired
+
+
+def service_faults() -> set[str]:
+    """The services of a node fail one after the other; the names of the alerts that have fired."""
+    names = {"ConnectorFailed", "RegistryFault", "ServiceDown", "CertificateExpires"}
+    with Whole() as node, Secured("--days", "20") as old:
+        page = processes.free_port()
+        old.add("localhost", {"milena.http.listener": f"127.0.0.1:{page}"})
+        targets = [node.start().addresses[name].split("/")[2] for name in ("metrics", "registry", "connect")]
+        with prometheus.Prometheus({"milena": targets, "milena-old": [f"127.0.0.1:{page}"]}) as server:
+            with case("no alert of services fires while all is well"):
+                is_well = lambda: len(server.series("milena_service_up == 1")) == 3 and server.firing().isdisjoint(names)
+                processes.wait_until(is_well, 90, "silence", pause=0.3)
+            with case("alert ConnectorFailed"):
+                node.milena("produce", "broken", stdin=b"no JSON\n")
+                node.attempt("connector", "create", "stuck", "connector.class=FileStreamSink", "file=out", "topics=broken")
+                server.await_alert("ConnectorFailed")
+            with case("alert RegistryFault"):
+                node.milena("config", "set", "topic", "_schemas", "cleanup.policy=delete", "--yes")
+                server.await_alert("RegistryFault")
+            with case("alert ServiceDown"):
+                (worker,) = node.workers()
+                os.kill(worker, signal.SIGSTOP)
+                try:
+                    server.await_alert("ServiceDown")
+                finally:
+                    os.kill(worker, signal.SIGCONT)
+            with case("alert CertificateExpires"):
+                old.start()
+                server.await_alert("CertificateExpires")
+            return names & server.fired
 
 
 def backup_faults() -> set[str]:

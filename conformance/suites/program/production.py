@@ -13,6 +13,7 @@ import subprocess
 
 from harness import processes
 from harness.checks import case, equal, true
+from harness.connect import workers
 from harness.faults.networks import Place
 from harness.nodes import brokers, kafka
 
@@ -26,14 +27,15 @@ FILES = ("/etc", "/usr", "/var")
 SUDO = '#!/bin/sh\nexec "$@"\n'
 SYSTEMCTL = """#!/bin/sh
 set -e
-[ "$*" = "restart --no-block milena" ]
+[ "$*" = "restart --no-block milena" ] || [ "$*" = "restart milena" ]
 if [ -e /var/milena.pid ]; then
     kill "$(cat /var/milena.pid)"
     while [ -e "/proc/$(cat /var/milena.pid)/exe" ]; do sleep 0.1; done
 fi
 install -d -o milena -g milena -m 750 /var/lib/milena
 cd /
-setpriv --reuid=milena --regid=milena --init-groups --no-new-privs env -i COMMAND >>/var/milena.log 2>&1 &
+setpriv --reuid=milena --regid=milena --init-groups --no-new-privs env -i $(grep -s ^MILENA_ /etc/default/milena) COMMAND \\
+    </dev/null >>/var/milena.log 2>&1 &
 echo $! >/var/milena.pid
 """
 
@@ -42,13 +44,20 @@ def run(world) -> None:
     with Machines() as machines:
         page = blocks()
         install = next(block for block in page if "scp " in block)
-        with case("the commands of the page make a cluster with users and metrics"):
+        with case("the commands of the page make a cluster with users, services and metrics"):
             for block in page:
                 machines.type(block)
                 if "milena ctx set" in block:
                     machines.await_nodes(3)
             for host in HOSTS:
                 machines.type(f"curl --fail --silent --show-error http://{host}:9404/readyz")
+        with case("every machine has all services with TLS, and none of them serves a stranger"):
+            found = machines.type("milena doctor --all")
+            for host in HOSTS:
+                true(all(f"runs at https://{host}:{port}" in found for port in (8081, 8082, 8083)), found)
+                for place in ("8081/subjects", "8082/topics", "8083/connectors", f"9080/api/clusters/{host}:9092"):
+                    curl = f"curl --silent --output /dev/null --cacert security/authority.pem https://{host}:{place}"
+                    equal(machines.type(f"{curl} --write-out '%{{http_code}}'"), "401", f"the status of {place}")
         with case("nobody but the service can read the private key of a node"):
             for host in HOSTS:
                 found = machines.places[host].run("stat --format '%U %G %a' /etc/milena/server.properties")
@@ -151,7 +160,8 @@ class Machines:
         command = re.search("^ExecStart=(.*)$", unit, re.MULTILINE)[1]
         self.provide(name, {"sudo": SUDO, "systemctl": SYSTEMCTL.replace("COMMAND", command)})
         place.run(
-            f"install -m 755 {pathlib.Path(brokers.Milena.binary()).resolve()} /usr/bin/milena; mkdir -p /etc/milena {HOME}\n"
+            f"install -m 755 {pathlib.Path(brokers.Milena.binary()).resolve()} {workers.binary()} /usr/bin\n"
+            f"mkdir -p /etc/milena {HOME}\n"
             "useradd --system --user-group --home-dir /var/lib/milena --shell /usr/sbin/nologin milena"
         )
         self.introduce()
@@ -164,7 +174,10 @@ class Machines:
         cases = "".join(f"{name}) pid={place.holder.pid} ;;\n" for name, place in self.places.items())
         enter = f"case $host in\n{cases}*) exit 255 ;;\nesac\nexec nsenter --target=$pid --net --mount"
         ssh = f'#!/bin/sh\n[ "$1" != -t ] || shift\nhost=$1; shift\n{enter} sh -c "cd {HOME}; $*"\n'
-        scp = f'#!/bin/sh\nhost=${{2%%:*}}\n{enter} install -m 600 /dev/stdin "{HOME}/${{2#*:}}" <"$1"\n'
+        # The copy passes a directory that all machines have.
+        copy = f'sh -c \'cp -r "$0/copy" "$1" && rm -r "$0"\' "$between" "{HOME}/${{2#*:}}"'
+        stage = 'host=${2%%:*} between=$(mktemp -d)\ncp -r "$1" $between/copy'
+        scp = f'#!/bin/sh\n[ "$1" != -r ] || shift\n{stage}\n{enter} {copy}\n'
         self.provide(ADMINISTRATOR, {"ssh": ssh, "scp": scp})
 
     def provide(self, name: str, programs: dict[str, str]) -> None:
