@@ -52,9 +52,11 @@ def run(world) -> None:
             for host in HOSTS:
                 machines.type(f"curl --fail --silent --show-error http://{host}:9404/readyz")
         with case("every machine has all services with TLS, and none of them serves a stranger"):
-            found = machines.type("milena doctor --all")
+            lines = [f"runs at https://{host}:{port}" for host in HOSTS for port in (8081, 8082, 8083)]
+            are_found = lambda found: all(line in found for line in lines)
+            processes.wait_until(lambda: are_found(machines.type("milena doctor --all || true")), 60, "all services", pause=0.5)
+            equal(machines.type("milena topic describe _schemas -o 'template={replication_factor}'"), "3\n", "replicas")
             for host in HOSTS:
-                true(all(f"runs at https://{host}:{port}" in found for port in (8081, 8082, 8083)), found)
                 for place in ("8081/subjects", "8082/topics", "8083/connectors", f"9080/api/clusters/{host}:9092"):
                     curl = f"curl --silent --output /dev/null --cacert security/authority.pem https://{host}:{place}"
                     equal(machines.type(f"{curl} --write-out '%{{http_code}}'"), "401", f"the status of {place}")

@@ -54,7 +54,9 @@ async fn load_and_follow(topic: &Topic, loading: &watch::Sender<Loading>) -> Res
     let name = &topic.settings.topic;
     let cluster = topic.admin.describe_cluster(FencedBrokers::Excluded).await?;
     let Some(described) = topic.describe().await? else {
-        topic.create(cluster.nodes.len()).await?;
+        // A broker that restarts counts, because the registry may lack the right to add replicas later. Kafka lists it since 4.0.
+        let registered = topic.admin.describe_cluster(FencedBrokers::Included).await;
+        topic.create(registered.map_or(cluster.nodes.len(), |it| it.nodes.len())).await?;
         return Err(Problem::Passing(format!("{name} is being created")));
     };
     topic.check(&described).await?;
