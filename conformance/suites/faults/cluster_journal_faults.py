@@ -53,6 +53,7 @@ def run(world):
         for topic, damage in DAMAGES.items():
             returns_first(plain, topic, damage)
         shortened(plain)
+        flushed_later(plain)
 
 
 def write(cluster: Cluster, records: Records) -> None:
@@ -192,3 +193,14 @@ def shortened(cluster: Cluster) -> None:
         leader.start()
         cluster.start_some(others)
         has_all(cluster, leader, records)
+
+
+def flushed_later(cluster: Cluster) -> None:
+    with case("a replica joins an idle log again whose topic got flush.messages=1 while its end was only in the journal"):
+        cluster.create_topic("flushed-later", [[node.node_id for node in cluster.brokers]])
+        records: Records = {"flushed-later": []}
+        write(cluster, records)
+        change = ["config", "set", "topic", "flushed-later", "flush.messages=1", "-b", cluster.bootstrap]
+        with cluster.down(cluster.brokers[1]):
+            processes.run([brokers.Milena.binary(), *change])
+        has_all(cluster, cluster.brokers[1], records)

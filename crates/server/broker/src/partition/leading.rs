@@ -82,9 +82,14 @@ impl Partition {
         noted.map_err(|error| refusal(error, &leadership, request.current_leader_epoch))?;
         let (log_start_now, log_end_now) = offsets_of(&leadership);
         let has_proposal = !had_proposal && leadership.proposal().is_some();
-        let is_refusing = leadership.isr().contains(&replica.id)
-            && leadership.followers().iter().any(|it| it.id() == replica.id && it.is_refusing());
+        let is_in_sync = leadership.isr().contains(&replica.id);
+        let is_refusing =
+            is_in_sync && leadership.followers().iter().any(|it| it.id() == replica.id && it.is_refusing());
         drop(leadership);
+        if !is_in_sync && !self.has_sync_failed() {
+            // It joins only a leader that has synced what is committed. After a change of `flush.messages`, nothing else may ask for that.
+            self.sync_if_due();
+        }
         if is_refusing {
             // Nothing is acknowledged as long as it is in the ISR.
             let progress = self.time_passed();

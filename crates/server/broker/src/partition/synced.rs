@@ -9,11 +9,11 @@ use types::Offset;
 use super::Partition;
 
 impl Partition {
-    /// Up to where this replica has the records. If every append is flushed, only what is flushed counts, even for
-    /// the only replica.
+    /// Up to where this replica has the records. If every append is flushed, only what is durable counts, even for
+    /// the only replica. That includes what the journal took before the topic got this setting.
     pub(super) fn replicated_end(&self, leadership: &Leadership, log_end: Offset) -> Offset {
         if self.log.config().flush_messages == 1 {
-            return self.log.recovery_point().min(log_end);
+            return self.log.durable_end().min(log_end);
         }
         leadership.replicated_end(self.context.durability, self.log.durable_end(), log_end)
     }
