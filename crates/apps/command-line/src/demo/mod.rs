@@ -120,6 +120,10 @@ fn fly(bootstrap: &str) -> io::Result<()> {
         if number % ROUND == 0 {
             run(CONSUME)?;
         }
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "the pace of the flights; this thread waits for nothing"
+        )]
         std::thread::sleep(PAUSE);
     }
     producer.wait().map(drop)
