@@ -55,7 +55,8 @@ def run(world) -> None:
             lines = [f"runs at https://{host}:{port}" for host in HOSTS for port in (8081, 8082, 8083)]
             are_found = lambda found: all(line in found for line in lines)
             processes.wait_until(lambda: are_found(machines.type("milena doctor --all || true")), 60, "all services", pause=0.5)
-            equal(machines.type("milena topic describe _schemas -o 'template={replication_factor}'"), "3\n", "replicas")
+            for topic in ("_schemas", "connect-configs"):
+                equal(machines.type(f"milena topic describe {topic} -o 'template={{replication_factor}}'"), "3\n", topic)
             for host in HOSTS:
                 for place in ("8081/subjects", "8082/topics", "8083/connectors", f"9080/api/clusters/{host}:9092"):
                     curl = f"curl --silent --output /dev/null --cacert security/authority.pem https://{host}:{place}"

@@ -108,9 +108,9 @@ impl<T: Table> Log<T> {
     }
 }
 
-/// By default, a topic gets 3 replicas, or as many as there are brokers.
+/// By default, a topic gets 3 replicas, or as many as there are brokers. One that restarts counts, if the cluster lists it (KIP-1073).
 async fn prepare(admin: &Admin, topic: &NewTopic) -> Result<(), Fault> {
-    let brokers = admin.describe_cluster(FencedBrokers::Excluded).await?.nodes.len();
+    let brokers = admin.describe_cluster(FencedBrokers::Included).await?.nodes.len();
     let replication_factor = topic.replication_factor.or(Some(brokers.clamp(1, 3) as i16));
     create_missing(admin, &NewTopic { replication_factor, ..topic.clone() }).await?;
     let described = admin.describe_configs(&[ConfigResource::new(ResourceType::Topic, &topic.name)]).await?;

@@ -52,11 +52,10 @@ pub(crate) async fn read(topic: Topic, loading: watch::Sender<Loading>) {
 /// Fails only before the table is published. Returns `Ok` when the published table has lost its topic.
 async fn load_and_follow(topic: &Topic, loading: &watch::Sender<Loading>) -> Result<(), Problem> {
     let name = &topic.settings.topic;
-    let cluster = topic.admin.describe_cluster(FencedBrokers::Excluded).await?;
+    // A broker that restarts gets a replica, because the registry may lack the right to add one later.
+    let cluster = topic.admin.describe_cluster(FencedBrokers::Included).await?;
     let Some(described) = topic.describe().await? else {
-        // A broker that restarts counts, because the registry may lack the right to add replicas later. Kafka lists it since 4.0.
-        let registered = topic.admin.describe_cluster(FencedBrokers::Included).await;
-        topic.create(registered.map_or(cluster.nodes.len(), |it| it.nodes.len())).await?;
+        topic.create(cluster.nodes.len()).await?;
         return Err(Problem::Passing(format!("{name} is being created")));
     };
     topic.check(&described).await?;
