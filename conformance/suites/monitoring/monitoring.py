@@ -146,7 +146,8 @@ def service_faults() -> set[str]:
     with Whole() as node, Secured("--days", "20") as old:
         page = processes.free_port()
         old.add("localhost", {"milena.http.listener": f"127.0.0.1:{page}"})
-        targets = [node.start().addresses[name].split("/")[2] for name in ("metrics", "registry", "connect")]
+        addresses = node.start().addresses
+        targets = [addresses[name].split("/")[2] for name in ("metrics", "registry", "connect")]
         with prometheus.Prometheus({"milena": targets, "milena-old": [f"127.0.0.1:{page}"]}) as server:
             with case("no alert of services fires while all is well"):
                 is_well = lambda: len(server.series("milena_service_up == 1")) == 3 and server.firing().isdisjoint(names)
@@ -156,7 +157,7 @@ def service_faults() -> set[str]:
                 node.attempt("connector", "create", "stuck", "connector.class=FileStreamSink", "file=out", "topics=broken")
                 server.await_alert("ConnectorFailed")
             with case("alert RegistryFault"):
-                node.milena("config", "set", "topic", "_schemas", "cleanup.policy=delete", "--yes")
+                node.milena("config", "set", "topic", "_schemas", "cleanup.policy=delete")
                 server.await_alert("RegistryFault")
             with case("alert ServiceDown"):
                 (worker,) = node.workers()
