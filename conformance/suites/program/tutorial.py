@@ -1,7 +1,7 @@
 """The transcript of docs/tutorial.md over all 336,776 flights of 2013 instead of one day's.
 
 `cargo test` compares what each command prints; here it counts that the three consumers of the group share all flights:
-each is seen once, by whoever has its partition, with an airplane's flights in order at one of them.
+each is seen once, by the consumer of its partition, with an airplane's flights in order at one of them.
 """
 
 import collections

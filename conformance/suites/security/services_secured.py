@@ -49,7 +49,7 @@ def run(world: Any) -> None:
             node.milena("rule", "create", "all", "--bus", "events", "--to", "late", "--pattern", '{"data":{"n":[1]}}', *ADMIN)
             node.milena("produce", "events", *ADMIN, stdin=b'{"n":1}\n')
             node.until('{"n":1}', "consume", "late", "--from-beginning", "--exit-at-end", *ADMIN)
-        with case("the audit trail names who has changed a connector"):
+        with case("the audit trail names the user who changed a connector"):
             events = node.until("/connectors", "audit", "--principal", "ann", "-o", "json", *ADMIN)
             true("shop-in" in events and "in.txt" not in events, f"it has the name, and no setting: {events[-600:]}")
         disconnect(node)

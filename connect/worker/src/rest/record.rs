@@ -1,4 +1,4 @@
-//! Who has changed what: a line in the log, and an event in the audit trail. No setting goes into either.
+//! Records each change with its user: a line in the log, and an event in the audit trail. No setting goes into either.
 
 use std::net::IpAddr;
 use std::sync::Arc;

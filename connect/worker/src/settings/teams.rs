@@ -1,6 +1,6 @@
 //! Teams that manage their own connectors. The connectors of the team `shop` are those whose names begin with `shop-`.
 //!
-//! *Invariant:* whoever has created it, a team's connector has only the team's login, files and classes, and no secret of the worker.
+//! *Invariant:* a team's connector has only the team's login, files and classes, and no secret of the worker, even if an administrator created it.
 
 use std::collections::BTreeSet;
 

@@ -172,7 +172,7 @@ fn run(launch: &mut Launch, control: &Control, state: &watch::Sender<State>) -> 
     let lines =
         child.stdout.iter_mut().flat_map(|output| BufReader::new(output).lines().map_while(Result::ok));
     for (reached, url) in [State::Listening, State::Ready].into_iter().zip(lines) {
-        // A free port stays the same for later processes.
+        // A restarted worker reuses the port of the first one.
         if launch.defaults.get("listeners").is_some() {
             launch
                 .defaults

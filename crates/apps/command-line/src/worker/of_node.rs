@@ -102,7 +102,7 @@ impl NodeWorker {
         program.map(|program| ChildWorker::start(Launch { program, arguments, defaults })).transpose()
     }
 
-    /// What stands in the place of the address if there is no program.
+    /// The text that replaces the worker's address if the program is missing.
     pub(crate) fn absence() -> String {
         format!("not built: {}", super::BUILD)
     }

@@ -31,7 +31,7 @@ struct Column {
     twofold: Option<String>,
     /// Why the column cannot be read, unless it turns out to be text.
     doubt: Option<String>,
-    /// The same for a date such as `01/02/2000`, unless the other dates show the order.
+    /// Why a date such as `01/02/2000` cannot be read, unless the other dates show the order.
     date_doubt: Option<String>,
     /// The orders that its dates have shown.
     date_orders: Vec<DateOrder>,
