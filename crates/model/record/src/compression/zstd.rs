@@ -109,9 +109,22 @@ fn encoder(out: Vec<u8>, level: i32, size: Option<usize>) -> io::Result<write::E
 }
 
 pub fn reader(compressed: &[u8], window_log_max: u32) -> io::Result<Reader<'_>> {
+    refuse_drafts(compressed)?;
     let mut decoder = read::Decoder::with_buffer(compressed)?;
     decoder.window_log_max(window_log_max)?;
     Ok(BufReader::with_capacity(BUFFER_SIZE, decoder))
+}
+
+/// Another library links the decoders for the formats before 1.0, which ignore the limit on the window. Most consumers lack them.
+fn refuse_drafts(mut frames: &[u8]) -> io::Result<()> {
+    loop {
+        if let [0x1e..=0x27, 0xb5, 0x2f, 0xfd, ..] | [0xfd, 0x2f, 0xb5, 0x1e, ..] = frames {
+            return Err(io::Error::other("a frame in a draft of Zstandard's format"));
+        }
+        // The decoder reports every other fault.
+        let Ok(size @ 1..) = zstd::zstd_safe::find_frame_compressed_size(frames) else { return Ok(()) };
+        frames = &frames[size..];
+    }
 }
 
 /// Creates frames from complete data.
@@ -171,6 +184,14 @@ mod tests {
         let frame = frame(20);
         let mut out = Vec::new();
         assert!(reader(&frame[..frame.len() - 3], 27).and_then(|mut r| r.read_to_end(&mut out)).is_err());
+    }
+
+    #[test]
+    fn a_frame_of_a_draft_is_refused_at_any_place() {
+        let draft = [0x27, 0xb5, 0x2f, 0xfd, 0, 0x88, 0xc0, 0, 0];
+        assert!(reader(&draft, 23).is_err());
+        assert!(reader(&[&frame(20)[..], &draft].concat(), 23).is_err());
+        assert!(reader(&[frame(20), frame(20)].concat(), 23).is_ok());
     }
 
     #[test]
