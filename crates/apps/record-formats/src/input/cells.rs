@@ -13,7 +13,7 @@ const READ_BYTES: usize = 64 << 10;
 /// Reads one row after the other.
 pub(super) struct Rows<R> {
     text: R,
-    separator: u8,
+    pub(super) separator: u8,
     /// The maximum size of a row in bytes.
     size_max: usize,
     buffer: Vec<u8>,
@@ -23,12 +23,16 @@ pub(super) struct Rows<R> {
     pub(super) number: u64,
     /// Whether the last row ended with a carriage return. A line feed after it belongs to the same line end.
     is_after_return: bool,
+    /// Whether a space after a separator belongs to the separator.
+    pub(super) is_spaced: bool,
 }
 
 /// Where in a cell the next byte is.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Within {
     Start,
+    /// After the space of a separator.
+    Spaced,
     Plain,
     Quoted,
     /// After a quote in a quoted cell: its end, or the first of two quotes that stand for one.
@@ -39,7 +43,7 @@ impl<R: Read> Rows<R> {
     /// Reads the rows after the row `number`.
     pub(super) fn new(text: R, separator: u8, number: u64, size_max: usize) -> Self {
         let buffer = Vec::with_capacity(READ_BYTES);
-        Self { text, separator, size_max, buffer, next: 0, number, is_after_return: false }
+        Self { text, separator, size_max, buffer, next: 0, number, is_after_return: false, is_spaced: false }
     }
 
     /// Reads the next row; false at the end of the input.
@@ -73,7 +77,8 @@ impl<R: Read> Rows<R> {
             }
             within = match (within, byte) {
                 (Within::Quoted, b'"') => Within::Quote,
-                (Within::Start, b'"') => Within::Quoted,
+                (Within::Start | Within::Spaced, b'"') => Within::Quoted,
+                (Within::Start, b' ') if self.is_spaced && !row.is_empty() => Within::Spaced,
                 (Within::Quoted, _) | (Within::Quote, b'"') => {
                     cell.push(byte);
                     Within::Quoted
@@ -94,7 +99,7 @@ impl<R: Read> Rows<R> {
                         row.len() + 1
                     ));
                 }
-                (Within::Start | Within::Plain, _) => {
+                (Within::Start | Within::Spaced | Within::Plain, _) => {
                     cell.push(byte);
                     Within::Plain
                 }
@@ -152,6 +157,15 @@ mod tests {
             ]
         );
         assert!(rows("").is_empty());
+    }
+
+    #[test]
+    fn one_space_may_belong_to_the_separator() {
+        let mut rows = Rows::new(&b" a, \"b, c\",  d"[..], b',', 0, 40);
+        let mut row = ByteRecord::new();
+        rows.is_spaced = true;
+        assert!(rows.read(&mut row).unwrap());
+        assert_eq!(row, vec![" a", "b, c", " d"]);
     }
 
     #[test]

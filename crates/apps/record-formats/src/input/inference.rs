@@ -1,5 +1,6 @@
 //! `milena produce --csv --infer-schema`: the schema of Avro that takes every row of a table, and changes no value.
 
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use schemas::json::{Comments, Json};
@@ -11,6 +12,8 @@ use crate::datetime::{self, CellTime, DateOrder};
 
 /// A double keeps so many decimal digits.
 const DOUBLE_DIGITS: usize = 15;
+/// So many numbers of a column are compared with the later ones.
+const FRACTIONS_MAX: usize = 1000;
 
 /// What the rows so far say about the columns.
 #[derive(Debug)]
@@ -35,6 +38,8 @@ struct Column {
     date_doubt: Option<String>,
     /// The orders that its dates have shown.
     date_orders: Vec<DateOrder>,
+    /// The length in which each number with a fraction was first written, by its bits.
+    fractions: BTreeMap<u64, usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -92,7 +97,10 @@ impl Inference {
             && orders.iter().all(|it| *it == orders[0])
         {
             self.spelling.date_order = Some(orders[0]);
-            self.columns.iter_mut().for_each(|column| column.date_doubt = None);
+            // Columns of one table can come from different programs.
+            for column in self.columns.iter_mut().filter(|column| !column.date_orders.is_empty()) {
+                column.date_doubt = None;
+            }
         }
         let names = field_names(&Vec::from_iter(self.columns.iter().map(|it| &*it.name)));
         let mut fields = Vec::new();
@@ -163,21 +171,28 @@ impl Column {
             Some(number) => number.json(cell, &mut self.mark).map_err(|doubt| (Kind::Double, doubt))?,
             None => return self.time_of(cell, spelling),
         };
-        let digits = json
-            .split(['e', 'E'])
-            .next()
-            .unwrap_or_default()
-            .trim_matches(['-', '0', '.'])
-            .replace('.', "")
-            .len();
         Ok(match json.parse::<i64>() {
             Ok(_) if json.len() > DOUBLE_DIGITS => Kind::LargeLong,
             Ok(_) => Kind::Long,
             // `12E3` may be a code.
             Err(_) if !json.contains('.') && !json.contains(['+', '-']) => Kind::Text,
-            Err(_) if digits <= DOUBLE_DIGITS + 2 && json.parse().is_ok_and(f64::is_finite) => Kind::Double,
+            Err(_) if self.is_kept_by_double(&json) => Kind::Double,
             Err(_) => Kind::Text,
         })
+    }
+
+    /// Whether a double gives the digits back, and differs from those of the other cells: `1.1` and `1.10` are versions.
+    fn is_kept_by_double(&mut self, json: &str) -> bool {
+        let number: f64 = json.parse().unwrap_or(f64::NAN);
+        let mut is_distinct = true;
+        if number.fract() != 0.0 && !json.contains(['e', 'E']) {
+            let bits = number.to_bits();
+            is_distinct = self.fractions.get(&bits).is_none_or(|length| *length == json.len());
+            if self.fractions.len() < FRACTIONS_MAX {
+                self.fractions.insert(bits, json.len());
+            }
+        }
+        is_distinct && number.is_finite() && digits(json) == digits(&format!("{number:e}"))
     }
 
     fn time_of(&self, cell: &str, spelling: &Spelling) -> Result<Kind, (Kind, String)> {
@@ -209,6 +224,11 @@ impl Column {
             _ => Ok(kind),
         }
     }
+}
+
+/// The significant digits of a number.
+fn digits(number: &str) -> String {
+    number.split(['e', 'E']).next().unwrap_or_default().trim_matches(['-', '0', '.']).replace('.', "")
 }
 
 /// The order that a date such as `13/04/2026` shows.
@@ -256,6 +276,10 @@ mod tests {
             ("9007199254740993;1", Kind::LargeLong),
             ("9007199254740993;1.5", Kind::Text),
             ("12345678901234567890123", Kind::Text),
+            ("0.30000000000000004;1.50", Kind::Double),
+            ("0.30000000000000005", Kind::Text),
+            ("1e-400", Kind::Text),
+            ("1.1;1.9;1.10", Kind::Text),
             ("TRUE;false", Kind::Boolean),
             ("f;t", Kind::Text),
             ("21.11.2026;3.7.1961", Kind::Date),
@@ -268,6 +292,13 @@ mod tests {
         ] {
             assert!(schema(cells).is_ok_and(|it| it.contains(wanted.avro())), "{cells}");
         }
+    }
+
+    #[test]
+    fn the_dates_of_one_column_do_not_decide_another() {
+        let mut inference = Inference::new(Spelling::default());
+        inference.add_row(r#"{"a":"13/04/2026","b":"01/02/2026"}"#);
+        assert!(inference.finish("t").is_err_and(|doubt| doubt.starts_with("the column b")));
     }
 
     #[test]

@@ -62,6 +62,7 @@ fn read_rows(rows: &mut Rows<impl Read>, format: &RowFormat, parsed: &Parsed) ->
         );
         return Err((number, told));
     }
+    rows.is_spaced = rows.separator != b' ' && names.iter().skip(1).all(|name| name.starts_with(b" "));
     let mut ahead = read_ahead(rows, &names)?;
     let header = Header::new(&names, format).map_err(|reason| (number, reason))?;
     while let Some((number, row)) =
