@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::admin::Admin;
 use client::{ClientConfig, NetworkClient};
 use connect_model::settings::Config;
-use connection::services::{ListedService, Presence, REGISTRY, Survey};
+use connection::services::{ListedService, Presence, REGISTRY, Survey, has_topic};
 use connector::clients::pairs;
 use registry_client::{Login, RegistryClient, Settings};
 use tokio::sync::Mutex;
@@ -94,7 +94,9 @@ impl RegistryFinder {
         };
         let sighting = match (self.ask().await, before) {
             // The client has the schemas that it has read.
-            (Sighting::Found(new), Some(Sighting::Found(old))) if new.keys == old.keys => {
+            (Sighting::Found(new), Some(Sighting::Found(old)))
+                if (&new.keys, new.takes_logins) == (&old.keys, old.takes_logins) =>
+            {
                 Sighting::Found(old.clone())
             }
             // A registry that has stopped, and brokers that have just started, must not make rules pass over events.
@@ -133,11 +135,8 @@ impl RegistryFinder {
                 Presence::Found => Sighting::Missing("the cluster has several schema registries".into()),
             };
         }
-        let has_topic = async || {
-            admin.describe_topics(&["_schemas".into()]).await.is_ok_and(|it| it.values().all(Result::is_ok))
-        };
         let reason = "the cluster knows no schema registry".to_owned();
-        if self.created_at.elapsed() < START_TIME && has_topic().await {
+        if self.created_at.elapsed() < START_TIME && has_topic(&admin, "_schemas").await {
             Sighting::Awaited(reason)
         } else {
             Sighting::Missing(reason)

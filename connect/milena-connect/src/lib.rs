@@ -138,8 +138,8 @@ fn config(arguments: &Arguments) -> Result<Config, Failure> {
         file.overlay(parse_file(path, Properties::parse_unicode)?);
     }
     let mut config = Config::from_iter(file.iter().map(|(key, value)| (key.to_owned(), value.to_owned())));
-    if config::services_read_variables() {
-        variables::apply(&Vec::from_iter(config::variables()), &mut config);
+    if let Some(variables) = terminal::service_variables() {
+        variables::apply(&variables, &mut config);
     }
     config.extend(arguments.overrides.iter().cloned());
     if !arguments.bootstrap_server.is_empty() {

@@ -6,7 +6,8 @@ use std::time::Duration;
 use bus::Sighting;
 use client::NetworkClient;
 use client::admin::Admin;
-use connection::services::{self, Announcer};
+use client::admin::services::{ServiceList, is_alive};
+use connection::services::{self, Announcer, ListedService};
 use connector::{Catalog, Fault};
 use io::{BoxFuture, TaskSet};
 use terminal::failure::Failure;
@@ -47,12 +48,15 @@ pub async fn run(
         (watch::Sender::new(Phase::Starting("the topics are being read".into())), watch::Sender::new(()));
     let announcer = Announcer {
         admin: Admin::new(NetworkClient::new(settings.clients.own_config.clone())),
-        service: services::announcement(
-            services::CONNECT,
-            &settings.member.group_id,
-            &settings.listeners.advertised,
-            settings.listeners.logins.is_some(),
-        )?,
+        service: ListedService {
+            topic: settings.config_topic.name.clone(),
+            ..services::announcement(
+                services::CONNECT,
+                &settings.member.group_id,
+                &settings.listeners.advertised,
+                settings.listeners.logins.is_some(),
+            )?
+        },
         tls: settings.listeners.all.iter().find_map(|listener| listener.http.tls.clone()),
     };
     // These end by themselves only with an error.
@@ -73,11 +77,7 @@ pub async fn run(
     let is_announced = announced.subscribe();
     services.spawn(async move {
         let on_told = || _ = announced.send_replace(true);
-        tokio::select! {
-            biased;
-            _ = stopped.changed() => announcer.leave().await,
-            never = announcer.run(&on_told) => match never {},
-        }
+        announcer.run(Box::pin(async move { _ = stopped.changed().await }), &on_told).await;
         Ok(())
     });
     let failure = |fault: Fault| Failure::runtime("worker-failed", fault);
@@ -110,7 +110,10 @@ async fn open(
     loop {
         let cause = match Box::pin(Worker::open(settings.clone(), catalog.clone())).await {
             Err(Fault { cause, remedy: None, .. }) => cause,
-            opened => return opened.map(|(worker, readers)| (Arc::new(worker), readers)),
+            opened => {
+                let (worker, readers) = opened?;
+                return refuse_other_group(&worker).await.map(|()| (Arc::new(worker), readers));
+            }
         };
         // A topic that was just created needs a moment, which is not worth a warning.
         if pause == RETRY_TIME_MAX && reported.replace(cause.clone()).as_ref() != Some(&cause) {
@@ -119,6 +122,22 @@ async fn open(
         phase.send_replace(Phase::Starting(cause));
         sleep(pause).await;
         pause = RETRY_TIME_MAX.min(pause * 2);
+    }
+}
+
+/// Two groups with one config topic would each run every connector. Apache Kafka's brokers know no workers.
+async fn refuse_other_group(worker: &Worker) -> Result<(), Fault> {
+    let WorkerSettings { config_topic, member, .. } = &*worker.settings;
+    let lists = worker.admin.exchange_services(&ServiceList::default()).await.unwrap_or_default().1;
+    let mut running = lists.iter().flat_map(|list| &list.services).filter(|it| is_alive(it));
+    match running.find(|it| it.topic == config_topic.name && it.group != member.group_id) {
+        None => Ok(()),
+        Some(ListedService { url, group, topic, .. }) => Err(Fault::lasting(
+            format!(
+                "the worker at {url} uses {topic} for the group {group}, so each connector would run twice"
+            ),
+            format!("set group.id={group}, or give this group three topics of its own with *.storage.topic"),
+        )),
     }
 }
 

@@ -28,6 +28,9 @@ impl<T> Plugin<T> {
     pub fn find<'a>(plugins: &'a [Self], config: &Config, key: &str) -> Result<&'a Self, Problems> {
         let name = config.get(key).ok_or_else(|| Problems::of(key, "needs a value"))?.trim();
         plugins.iter().find(|plugin| names_class(name, plugin.class)).ok_or_else(|| {
+            if name.contains(['"', '\'']) {
+                return Problems::of(key, "this class is not supported: remove the quotes from its name");
+            }
             let mut classes = plugins.iter().map(|plugin| plugin.class);
             let with_side = format!("{}$Value", simple(name));
             let near = |name| spelling::nearest(name, classes.clone().map(simple));

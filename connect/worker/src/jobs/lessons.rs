@@ -23,6 +23,8 @@ pub(super) struct Lessons {
     pub(super) compacted: BTreeSet<Box<str>>,
     /// The topics that the task leaves out, each with its refusal.
     pub(super) topics: BTreeMap<Box<str>, Fault>,
+    /// When the job began to wait for the cluster to know a schema registry.
+    pub(super) lacks_registry_since: Option<tokio::time::Instant>,
     /// By topic; `None` until a batch is refused.
     taken: Option<BTreeMap<Text, Taken>>,
 }

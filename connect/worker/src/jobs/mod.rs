@@ -125,8 +125,21 @@ async fn attempt(
     if order.work != Work::Dismiss
         && let Some(Sighting::Awaited(reason) | Sighting::Missing(reason)) = worker.registry_of(config).await
     {
-        return Err(Fault::temporary(reason));
+        // The settings cannot be read as a whole without the registry.
+        let limit = config
+            .get("errors.retry.timeout")
+            .and_then(|text| text.trim().parse().ok())
+            .map(Duration::from_millis);
+        let waited = lessons.lacks_registry_since.get_or_insert_with(Instant::now).elapsed();
+        return Err(match limit.is_some_and(|limit| waited >= limit) {
+            true => Fault::lasting(
+                reason,
+                "start the schema registry, or name it for the converter, then restart",
+            ),
+            false => Fault::temporary(reason),
+        });
     }
+    lessons.lacks_registry_since = None;
     let (number, share, commits) = match &order.work {
         Work::Plan { .. } => {
             return handle

@@ -28,6 +28,7 @@ mod log;
 mod man;
 mod membership;
 mod open_listeners;
+mod open_secrets;
 mod ready_file;
 mod remedy;
 mod run;

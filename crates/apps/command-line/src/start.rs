@@ -4,8 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::ValueEnum;
-use config::{ConfigWarning, TakenId};
+use config::{ConfigWarning, NodeConfig, TakenId};
+use io::Disk;
 use node::NodeError;
+use storage::log_dirs::{DataDirectory, DataDirectoryError};
 use terminal::failure::{Failure, with_help};
 use terminal::log_format::LogFormat;
 use terminal::loggers::LogFilter;
@@ -18,7 +20,7 @@ use crate::console::NodeConsole;
 use crate::http::NodeServices;
 use crate::settings::{self, NodeSettings, SettingsError};
 use crate::start_arguments::StartArguments;
-use crate::{join, open_listeners, ready_file, run};
+use crate::{join, open_listeners, open_secrets, ready_file, run};
 
 /// How long a node that did not get its id may take to let go of its directory.
 const RELEASE: Duration = Duration::from_secs(10);
@@ -91,8 +93,11 @@ fn serve(
         .map_err(|error| Failure::usage(error.code(), with_help(error.code(), &error, &error.help())))?;
     warn(&warnings);
     open_listeners::warn(&config);
-    let console = NodeConsole::prepare(&config, arguments)?;
-    let mut services = NodeServices::prepare(&config, arguments, format)?;
+    open_secrets::warn(&config);
+    let console =
+        NodeConsole::prepare(&config, arguments).map_err(|it| running_node(&config).unwrap_or(it))?;
+    let mut services = NodeServices::prepare(&config, arguments, format)
+        .map_err(|it| running_node(&config).unwrap_or(it))?;
     config.lifecycle.taken_id = taken_id;
     if let Some(path) = &options.ready_file {
         ready_file::clear(path)
@@ -113,6 +118,12 @@ fn serve(
         _ => runtime.shutdown_background(),
     }
     services.outcome().map(|()| ended)
+}
+
+/// A node that has one of the directories. It also has the ports of the services, which are opened first.
+fn running_node(config: &NodeConfig) -> Option<Failure> {
+    let locked = config.log_dirs.iter().find(|path| DataDirectory::is_locked(&Disk::Real, path))?;
+    Some(failure(&DataDirectoryError::Locked(locked.clone()).into()))
 }
 
 fn failure(error: &NodeError) -> Failure {

@@ -15,7 +15,7 @@ use types::ColdCollect;
 use crate::start_arguments::StartArguments;
 
 /// The variable with the settings file, if `--config` is not set.
-const CONFIG_VARIABLE: &str = "MILENA_CONFIG";
+pub(crate) const CONFIG_VARIABLE: &str = "MILENA_CONFIG";
 /// The variable with the path where users of the official image mount their file. If it exists, it overrides the file of
 /// `MILENA_CONFIG`.
 pub(crate) const MOUNT_VARIABLE: &str = "MILENA_CONFIG_MOUNT";

@@ -129,11 +129,14 @@ pub(crate) fn context(arguments: &ClusterArguments) -> Result<Option<Context>, F
 
 /// A client of the same cluster with short timeouts, for requests to every node: missing nodes must not delay the answer.
 pub fn with_short_timeouts(admin: &Admin) -> Admin {
-    const METADATA_TIMEOUT: Duration = Duration::from_millis(500);
-    const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+    with_timeouts(admin, Duration::from_millis(500), Duration::from_secs(5))
+}
+
+/// A client of the same cluster that waits at most so long for metadata and for each request.
+pub(crate) fn with_timeouts(admin: &Admin, metadata: Duration, request: Duration) -> Admin {
     let mut config = admin.client().config().clone();
-    config.metadata_timeout = config.metadata_timeout.min(METADATA_TIMEOUT);
-    config.request_timeout = config.request_timeout.min(REQUEST_TIMEOUT);
+    config.metadata_timeout = config.metadata_timeout.min(metadata);
+    config.request_timeout = config.request_timeout.min(request);
     Admin::new(NetworkClient::new(config))
 }
 

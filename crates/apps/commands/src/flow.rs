@@ -50,19 +50,22 @@ pub async fn stages(admin: &Admin, services: &Services) -> (Vec<Stage>, Vec<Fail
     }
     let (mut stages, mut failures) = (Vec::new(), Vec::new());
     for worker in &services.workers {
-        failures.extend(add(worker, &mut stages).await.err());
+        let added = add(worker, &mut stages, &mut failures).await;
+        failures.extend(added.err());
     }
     (stages, failures)
 }
 
-async fn add(worker: &Worker, stages: &mut Vec<Stage>) -> Result<(), Failure> {
+async fn add(worker: &Worker, stages: &mut Vec<Stage>, gaps: &mut Vec<Failure>) -> Result<(), Failure> {
     let mut sources = 0;
     for connector in worker.connectors().await? {
         if let Some(bus) = connector.bus() {
-            let rules = worker.get(&format!("/buses/{}/rules", segment(bus))).await;
-            let rules =
-                rules.or_else(|failure| if failure.is_denied() { Ok(Json::Null) } else { Err(failure) })?;
-            stages.extend(rules.as_array().unwrap_or_default().iter().map(|rule| of_rule(worker, bus, rule)));
+            match worker.get(&format!("/buses/{}/rules", segment(bus))).await {
+                Ok(rules) => stages.extend(
+                    rules.as_array().unwrap_or_default().iter().map(|rule| of_rule(worker, bus, rule)),
+                ),
+                Err(failure) => gaps.push(failure.about(format_args!("the bus {bus}"))),
+            }
             continue;
         }
         let kind = if connector.kind == "sink" { StageKind::Sink } else { StageKind::Source };
@@ -92,6 +95,13 @@ async fn add(worker: &Worker, stages: &mut Vec<Stage>) -> Result<(), Failure> {
             waiting: 0,
             name: connector.name,
         });
+    }
+    if sources > SOURCES_MAX {
+        let reason = format!(
+            "only {SOURCES_MAX} of the {sources} sources at {} are shown with their topics",
+            worker.url()
+        );
+        gaps.push(Failure::runtime("worker-failed", reason));
     }
     Ok(())
 }

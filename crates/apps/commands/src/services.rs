@@ -4,9 +4,9 @@
 
 use std::time::Duration;
 
+use client::ClientConfig;
 use client::admin::Admin;
 use client::settings::{ClientKind, ConfigKey};
-use client::{ClientConfig, NetworkClient};
 use connection::services::{self, ListedService, Presence, Survey, Surveyed};
 use connection::{block_on, librdkafka, no_threads};
 use schemas::json::{Comments, Json};
@@ -98,7 +98,9 @@ pub(crate) async fn choose(
     kind: &ServiceKind,
 ) -> Result<Choice, Failure> {
     let survey = match admin {
-        Some(admin) => Survey::take(&impatient(admin)).await.ok(),
+        Some(admin) => {
+            Survey::take(&crate::connect::with_timeouts(admin, SURVEY_TIME, SURVEY_TIME)).await.ok()
+        }
         None => None,
     };
     let guesses = Vec::from_iter(kind.guesses(servers));
@@ -116,13 +118,6 @@ pub(crate) async fn choose(
         log_output::print(format_args!("warning: {warning}"));
     }
     Ok(choice)
-}
-
-fn impatient(admin: &Admin) -> Admin {
-    let mut config = admin.client().config().clone();
-    config.metadata_timeout = config.metadata_timeout.min(SURVEY_TIME);
-    config.request_timeout = config.request_timeout.min(SURVEY_TIME);
-    Admin::new(NetworkClient::new(config))
 }
 
 fn is_among(url: &str, guesses: &[String]) -> bool {

@@ -9,7 +9,7 @@ use client::ClientError;
 use client::admin::Admin;
 pub use client::admin::services::ListedService;
 use client::admin::services::{INTERVAL, ServiceList, is_alive};
-use io::TaskSet;
+use io::{BoxFuture, TaskSet};
 use net::tls::ServerTls;
 use terminal::failure::Failure;
 use tokio::time::{sleep, timeout};
@@ -101,6 +101,12 @@ impl Survey {
     }
 }
 
+/// Whether the cluster has the topic of a service, which may then run without having announced itself.
+#[io::boxed]
+pub async fn has_topic(admin: &Admin, name: &str) -> bool {
+    admin.describe_topics(&[name.to_owned()]).await.is_ok_and(|topics| topics.values().all(Result::is_ok))
+}
+
 async fn presence(service: &ListedService) -> Presence {
     match HttpAddress::parse(&format!("{}{}", service.url, web::INSTANCE_PATH)) {
         _ if !is_alive(service) => Presence::Silent,
@@ -158,9 +164,18 @@ pub struct Announcer {
 }
 
 impl Announcer {
-    /// Announces the service until the future is dropped, and calls `on_told` whenever brokers have answered.
+    /// Announces the service, and calls `on_told` whenever brokers have answered. After `stop`, it takes at most a second to tell them
+    /// that the service ends on purpose.
     #[io::boxed]
-    pub async fn run(&self, on_told: &(dyn Fn() + Sync)) -> std::convert::Infallible {
+    pub async fn run(&self, stop: BoxFuture<'static, ()>, on_told: &(dyn Fn() + Sync)) {
+        tokio::select! {
+            biased;
+            () = stop => drop(timeout(LEAVE_TIME, self.tell(true)).await),
+            never = self.repeat(on_told) => match never {},
+        }
+    }
+
+    async fn repeat(&self, on_told: &(dyn Fn() + Sync)) -> std::convert::Infallible {
         let mut was_refused = false;
         loop {
             let told = timeout(INTERVAL, self.tell(false)).await.ok().and_then(Result::ok);
@@ -177,11 +192,6 @@ impl Announcer {
             }
             sleep(if told.is_some() { INTERVAL } else { INTERVAL / 5 }).await;
         }
-    }
-
-    /// Tells the brokers that the service stops on purpose. Takes at most a second.
-    pub async fn leave(&self) {
-        _ = timeout(LEAVE_TIME, self.tell(true)).await;
     }
 
     /// Returns whether a broker has refused.

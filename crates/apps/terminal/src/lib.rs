@@ -27,5 +27,8 @@ pub mod missing_right;
 pub mod output;
 pub mod parent;
 pub mod properties_file;
+mod service_variables;
 pub mod settings_error;
 pub mod stop_signals;
+
+pub use service_variables::service_variables;

@@ -202,6 +202,7 @@ impl ServiceAccess {
             registry: own.registry.as_ref().map(|it| it.client.clone()),
             workers: own.workers.clone(),
             are_lent: true,
+            unusable: Vec::new(),
         }
     }
 }

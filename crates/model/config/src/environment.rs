@@ -40,16 +40,6 @@ pub fn key_of_variable(variable: &str) -> Option<String> {
     Some(key_of_name(name.strip_prefix("CFG_").filter(|name| !name.is_empty()).unwrap_or(name)))
 }
 
-/// Whether the services read variables, as they do in the images. Elsewhere, a variable with their prefix may have another purpose.
-pub fn services_read_variables() -> bool {
-    std::env::var_os("MILENA_SERVICE_VARIABLES").is_some_and(|value| value == "true")
-}
-
-/// The variables of this process that are UTF-8.
-pub fn variables() -> impl Iterator<Item = (String, String)> {
-    std::env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()))
-}
-
 /// The settings in the variables with this prefix, such as `SCHEMA_REGISTRY_`, as Confluent's images read them. Those for the Java
 /// machine and its log are left out, and so are the addresses that Kubernetes adds for each of its services.
 pub fn settings_of_variables(

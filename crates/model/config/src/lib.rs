@@ -68,8 +68,7 @@ pub use described_config::DescribedConfig;
 pub use dynamic_key::{DynamicEffect, DynamicKey, dynamic_keys};
 pub use dynamic_validation::DynamicConfigError;
 pub use environment::{
-    BITNAMI_CLIENT_AUTH, CLUSTER_ID_VARIABLE, CLUSTER_ID_VARIABLES, key_of_variable, services_read_variables,
-    settings_of_variables, variables,
+    BITNAMI_CLIENT_AUTH, CLUSTER_ID_VARIABLE, CLUSTER_ID_VARIABLES, key_of_variable, settings_of_variables,
 };
 pub use group_keys::GroupKey;
 pub use group_layers::{GroupConfig, GroupConfigError, GroupLayers, GroupOverrides};

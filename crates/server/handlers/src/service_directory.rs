@@ -63,7 +63,7 @@ impl ServiceDirectory {
     /// Notes an announcement. Returns whether it is the first of this process; `None` if the directory is full or a text is unusable.
     pub(crate) fn announce(&self, service: ListedService, now: Instant) -> Option<bool> {
         let is_usable = |text: &&String| text.len() <= TEXT_BYTES_MAX && !text.contains(char::is_control);
-        let texts = [&service.kind, &service.group, &service.url, &service.instance];
+        let texts = [&service.kind, &service.group, &service.url, &service.instance, &service.topic];
         if !texts.iter().all(is_usable) || !service.unknown_tagged_fields.is_empty() {
             return None;
         }

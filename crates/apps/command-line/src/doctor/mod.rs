@@ -76,10 +76,12 @@ pub(crate) fn doctor(arguments: &DoctorArguments) -> Result<(), Failure> {
             let of_services = async {
                 let services =
                     Services::of_shell(&apart, &ask.cluster, &arguments.registry, &arguments.workers).await?;
-                Ok::<_, Failure>(checks::check_services(&apart, &services).await)
+                Ok::<_, Failure>((checks::check_services(&apart, &services).await, services.unsurveyed()))
             };
             let (of_services, checked) = tokio::join!(of_services, checks::check(&admin));
-            findings.extend(of_services?);
+            let (of_services, unsurveyed) = of_services?;
+            // A cluster that does not answer at all has its own error.
+            findings.extend(of_services.into_iter().chain(unsurveyed.filter(|_| checked.is_ok())));
             if let Err(ClientError::Timeout { address, .. }) = &checked {
                 let settings =
                     node.config.filter(|_| is_own_cluster).or_else(|| listening_node::settings(address));

@@ -54,8 +54,8 @@ impl ServiceFile {
     /// If the file cannot be read, or asks for a protection that the service does not have.
     pub(super) fn read(kind: &Kind, path: Option<&Path>, overrides: &[String]) -> Result<Self, String> {
         let mut properties = path.map(parse).transpose()?.unwrap_or_default();
-        if config::services_read_variables() {
-            for (key, value) in config::settings_of_variables(kind.variables, &mut config::variables()) {
+        if let Some(variables) = terminal::service_variables() {
+            for (key, value) in config::settings_of_variables(kind.variables, &mut variables.into_iter()) {
                 // The service would join the cluster at the default address.
                 if key.contains("bootstrap") && !key.ends_with(SERVERS) {
                     return Err(format!(

@@ -43,8 +43,13 @@ pub(crate) struct Kind {
 impl Kind {
     /// The failure for a setting that cannot be used.
     pub(super) fn refusal(&self, reason: impl std::fmt::Display) -> Failure {
-        let Self { name, title, .. } = self;
-        let help = format!("correct the file of milena.{name}.config, or of milena {name} --config");
+        let Self { name, title, variables, .. } = self;
+        let help = match terminal::service_variables() {
+            Some(_) => format!(
+                "correct the variable {variables}… with this key, or the file of milena.{name}.config"
+            ),
+            None => format!("correct the file of milena.{name}.config, or of milena {name} --config"),
+        };
         Failure::usage("config-value", with_help("config-value", &format!("{title}: {reason}"), &help))
     }
 }

@@ -136,11 +136,7 @@ impl Prepared {
             });
             let stop = Box::pin(async move {
                 let Some(announcer) = announcer else { return drop(stopped.await) };
-                tokio::select! {
-                    biased;
-                    _ = stopped => announcer.leave().await,
-                    never = announcer.run(&|| {}) => match never {},
-                }
+                announcer.run(Box::pin(async { drop(stopped.await) }), &|| {}).await;
             });
             start(Serving { sockets, http, client, logins, trail, host, port, registry_url, stop }).await
         });

@@ -103,11 +103,9 @@ fn listener<'a>(config: &'a NodeConfig, title: &str, proof: Proof) -> Result<&'a
     if !names.iter().any(|name| config.protocol(name).uses_sasl() || certificates(name).is_some()) {
         return Ok(first);
     }
-    let (with_tokens, mechanisms) = match proof {
-        Proof::Password => (None, "SCRAM or PLAIN"),
-        Proof::PasswordOrToken | Proof::Token => {
-            (with_mechanism(|it| it == "OAUTHBEARER"), "SCRAM, PLAIN or OAUTHBEARER")
-        }
+    let (with_tokens, mechanisms) = match proof == Proof::Password {
+        true => (None, "SCRAM or PLAIN"),
+        false => (with_mechanism(|it| it == "OAUTHBEARER"), "SCRAM, PLAIN or OAUTHBEARER"),
     };
     with_mechanism(takes_password).or(with_tokens).ok_or_else(|| {
         format!("{title} of a secured node needs a listener with {mechanisms} that requires no certificate")

@@ -13,6 +13,7 @@ use super::child::{ChildWorker, Launch};
 use crate::http::sockets;
 use crate::http::way_in::{self, Proof, WayIn};
 use crate::start_arguments::StartArguments;
+use crate::written_settings::{CONFIG_VARIABLE, MOUNT_VARIABLE};
 
 /// A worker that waits for its node.
 pub(crate) struct NodeWorker {
@@ -46,7 +47,7 @@ impl NodeWorker {
         let mut add = |option: &str, value: OsString| arguments.extend([option.into(), value]);
         way_in.client.iter().for_each(|(key, value)| defaults.set(key, value));
         if config.protocol(&way_in.listener).uses_sasl() {
-            if own.file.is_none() && !config::services_read_variables() {
+            if own.file.is_none() && terminal::service_variables().is_none() {
                 let reason = "the brokers require a login, so the worker needs a user of its own in the file of milena.connect.config";
                 return Err(Failure::usage("config-conflict", reason).with(
                     "milena security create writes such files: put NAME.services beside NAME.properties",
@@ -68,8 +69,11 @@ impl NodeWorker {
             .free_listener()
             .iter()
             .for_each(|listener| defaults.set("listeners", sockets::written(listener)));
+        let named = [CONFIG_VARIABLE, MOUNT_VARIABLE]
+            .map(|name| std::env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from));
         let files = [&start.config, &config.registry.file, &config.rest.file, &config.console.file]
             .into_iter()
+            .chain(&named)
             .flatten();
         for path in files.chain(&config.log_dirs).chain([&config.metadata_log_dir]) {
             add("--withhold", path.into());

@@ -19,7 +19,9 @@ pub(super) async fn check(worker: &Worker) -> Vec<Finding> {
         _ => return Vec::new(),
     };
     let mut findings = Vec::new();
-    for report in reports.iter().filter(|report| count(report, "rules") + count(report, "dead_letters") > 0) {
+    let is_used =
+        |report: &&Json| ["rules", "dead_letters", "lost"].iter().any(|name| count(report, name) > 0);
+    for report in reports.iter().filter(is_used) {
         let bus = line(text(report, "name"));
         let finding = |state, what: String| Finding::new(CHECK, state, format!("the bus {bus} {what}"));
         let before = findings.len();

@@ -44,9 +44,7 @@ pub(super) async fn check(admin: &Admin, asked: &[NodeDescription]) -> Result<Ve
             Ok(answer) => {
                 let is_problem =
                     |wait: &&Explanation| !is_settled(group) || BLOCKED_WHEN_SETTLED.contains(&&*wait.code);
-                // Every new group waits for more members.
-                let problems =
-                    answer.waits.iter().filter(is_problem).filter(|it| &*it.code != "group.initial-delay");
+                let problems = answer.waits.iter().filter(is_problem).filter(|wait| !is_usual_delay(wait));
                 findings.extend(problems.map(|wait| waiting(&group.group, &group.state, wait)));
             }
             // Apache Kafka cannot explain the other groups either.
@@ -75,6 +73,11 @@ pub(super) async fn check(admin: &Admin, asked: &[NodeDescription]) -> Result<Ve
         findings.push(Finding::new("groups", State::Fine, text));
     }
     Ok(findings)
+}
+
+/// Every new group waits a few seconds for more members.
+fn is_usual_delay(wait: &Explanation) -> bool {
+    &*wait.code == "group.initial-delay" && wait.left_ms.is_none_or(|left_ms| left_ms <= 10_000)
 }
 
 async fn why(admin: &Admin, group: &GroupListing) -> Result<Report, ClientError> {

@@ -1,7 +1,7 @@
 //! The registry, the HTTP APIs and the workers of a cluster. A part that cannot be asked is named, and never counts as healthy.
 
 use client::admin::Admin;
-use connection::services::{CONNECT, Presence, REGISTRY, Survey, Surveyed};
+use connection::services::{CONNECT, Presence, REGISTRY, Survey, Surveyed, has_topic};
 use io::Clock;
 use registry_client::{RegistryClient, Settings};
 use terminal::failure::Failure;
@@ -26,13 +26,15 @@ pub struct Services {
     pub workers: Vec<Worker>,
     /// Whether a program lends these clients to its user, who then has to prove the right to see connectors.
     pub are_lent: bool,
+    /// The parts whose addresses or settings cannot be used.
+    pub unusable: Vec<(&'static str, Failure)>,
 }
 
 impl Services {
     /// Those that the command line names, or else those of the cluster.
     ///
     /// # Errors
-    /// If their addresses or settings cannot be used.
+    /// If the command line names no usable brokers.
     #[io::boxed]
     pub async fn of_shell(
         admin: &Admin,
@@ -57,8 +59,11 @@ impl Services {
             found.settings.retries = 0;
             found.client()
         };
-        let of_workers =
-            match (WorkerSettings::if_named(cluster, &workers.named(cluster)?)?, survey.groups(CONNECT)) {
+        let of_workers = async {
+            let settings = match (
+                WorkerSettings::if_named(cluster, &workers.named(cluster)?)?,
+                survey.groups(CONNECT),
+            ) {
                 (Some(named), _) => named,
                 (None, groups) if groups.is_empty() => WorkerSettings::new(
                     Vec::from_iter(guess(admin, &workers::KIND, &survey, &servers).await),
@@ -68,8 +73,24 @@ impl Services {
                     WorkerSettings::announced(&groups, crate::registry::of_file(cluster).unwrap_or_default())
                 }
             };
-        let workers = of_workers.workers(Registry::of, &servers, cluster.timeout)?;
-        Ok(Self { registry: has_registry.then(client).transpose()?, workers, survey, are_lent: false })
+            settings.workers(Registry::of, &servers, cluster.timeout)
+        };
+        let mut services = Self::default();
+        match of_workers.await {
+            Ok(workers) => services.workers = workers,
+            Err(failure) => services.unusable.push((workers::KIND.title, failure)),
+        }
+        match has_registry.then(client).transpose() {
+            Ok(client) => services.registry = client,
+            Err(failure) => services.unusable.push((crate::registry::KIND.title, failure)),
+        }
+        Ok(Self { survey, ..services })
+    }
+
+    /// A warning if the cluster has not said which services it has.
+    pub fn unsurveyed(&self) -> Option<Finding> {
+        let text = "the brokers have not said which services the cluster has, so only named ones were asked";
+        self.survey.cluster_id.is_empty().then(|| Finding::new(CHECK, State::Warning, text))
     }
 
     /// Fails if the user may not see the connectors that the workers would show.
@@ -84,7 +105,7 @@ impl Services {
 /// The usual address, if the cluster has the topic of such a service, and the service there names this cluster.
 async fn guess(admin: &Admin, kind: &ServiceKind, survey: &Survey, servers: &[String]) -> Option<String> {
     let url = kind.guesses(servers).next().filter(|_| !survey.cluster_id.is_empty())?;
-    has_topic(admin, kind).await.then_some(())?;
+    has_topic(admin, topic_of(kind)).await.then_some(())?;
     matches!(kind.look_at(&url).await, AtGuess::OfCluster(id) if id == survey.cluster_id).then_some(url)
 }
 
@@ -92,19 +113,13 @@ fn topic_of(kind: &ServiceKind) -> &'static str {
     if kind.name == REGISTRY { schemas_topic::NAME } else { "connect-configs" }
 }
 
-async fn has_topic(admin: &Admin, kind: &ServiceKind) -> bool {
-    admin
-        .describe_topics(&[topic_of(kind).to_owned()])
-        .await
-        .is_ok_and(|topics| topics.values().all(Result::is_ok))
-}
-
 /// Checks the services.
 #[io::boxed]
 pub async fn check_services(admin: &Admin, services: &Services) -> Vec<Finding> {
-    let Services { survey, registry: client, workers, .. } = services;
+    let Services { survey, registry: client, workers, unusable, .. } = services;
     let mut findings =
         Vec::from_iter(survey.services.iter().flat_map(|service| of_announcement(service, survey)));
+    findings.extend(unusable.iter().map(|(title, failure)| Finding::unasked(CHECK, title, failure)));
     if let Some(client) = client {
         findings.push(registry::check(client).await);
     }
@@ -119,9 +134,9 @@ pub async fn check_services(admin: &Admin, services: &Services) -> Vec<Finding> 
     for (kind, is_asked) in
         [(&crate::registry::KIND, client.is_some()), (&workers::KIND, !workers.is_empty())]
     {
-        let is_named =
-            survey.services.iter().any(|it| it.listed.kind == kind.name && it.presence != Presence::Found);
-        if !is_asked && !is_named && !survey.cluster_id.is_empty() && has_topic(admin, kind).await {
+        let is_named = unusable.iter().any(|(title, _)| *title == kind.title)
+            || survey.services.iter().any(|it| it.listed.kind == kind.name && it.presence != Presence::Found);
+        if !is_asked && !is_named && !survey.cluster_id.is_empty() && has_topic(admin, topic_of(kind)).await {
             let text = format!(
                 "{} was not asked: the cluster has its topic {}, but knows no address",
                 kind.title,

@@ -1,8 +1,8 @@
 //! `milena user disconnect`.
 
 use clap::Args;
+use client::ClientError;
 use client::admin::{Admin, Effect, FencedBrokers};
-use client::{AutoCreate, ClientError};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View, words};
 
@@ -47,9 +47,8 @@ pub(super) async fn at_all_brokers(
 ) -> Result<(usize, Vec<Failure>), ClientError> {
     let (admin, principal, mut count, mut failures) =
         (with_short_timeouts(admin), format!("User:{user}"), 0, Vec::new());
-    admin.client().refresh(&[], AutoCreate::Forbidden).await?;
     for node in admin.describe_cluster(FencedBrokers::Included).await?.nodes {
-        match admin.end_connections(node.id, &principal, effect).await {
+        match admin.end_connections(&node, &principal, effect).await {
             Ok(ended) => count += ended,
             Err(error) => failures.push(Failure::from(error).about(format_args!("node {}", node.id))),
         }

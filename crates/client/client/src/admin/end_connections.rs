@@ -2,9 +2,8 @@
 
 use protocol::Request;
 use protocol::private_messages::end_connections_request::EndConnectionsRequest;
-use types::NodeId;
 
-use super::{Admin, Effect, whole};
+use super::{Admin, Effect, NodeDescription, whole};
 use crate::error::ClientError;
 
 impl Admin {
@@ -16,7 +15,7 @@ impl Admin {
     #[io::boxed]
     pub async fn end_connections(
         &self,
-        node: NodeId,
+        node: &NodeDescription,
         principal: &str,
         effect: Effect,
     ) -> Result<usize, ClientError> {
@@ -25,7 +24,9 @@ impl Admin {
             is_dry_run: effect.is_validate_only(),
             ..Default::default()
         };
-        let answer = super::why::call_private(self.client(), node, &request).await?;
+        // A fenced broker is not in the metadata.
+        let address = node.address();
+        let answer = super::why::call_private(|| self.client().connection(&address), &request).await?;
         whole(EndConnectionsRequest::API, answer.error_code).map(|()| answer.connections as usize)
     }
 }

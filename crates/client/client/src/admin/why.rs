@@ -1,6 +1,8 @@
 //! Asks a node what a group, transaction or partition is waiting for. Only Milena supports this request:
 //! Kafka has no such API, and nodes do not list it in ApiVersions.
 
+use std::sync::Arc;
+
 use protocol::private_messages::why_request::WhyRequest;
 use protocol::private_messages::why_response::{Fact, Wait, WhyResponse};
 use types::{ColdCollect, ErrorCode, NodeId, PartitionIndex, TopicPartition};
@@ -9,6 +11,7 @@ use waits::{self, Explanation, FactValue, FlightState, Needed, QueueReport, Reco
 use crate::admin::concurrently::concurrently;
 use crate::admin::coordinator::CoordinatorKey;
 use crate::admin::{Admin, Outcomes};
+use crate::broker_connection::BrokerConnection;
 use crate::call::Call;
 use crate::error::{ClientError, error_code};
 use crate::error_subject::ErrorSubject;
@@ -253,24 +256,23 @@ async fn call(
     request: &WhyRequest,
     subject: &str,
 ) -> Result<WhyResponse, ClientError> {
-    let answer = call_private(client, node, request).await?;
+    let answer = call_private(|| client.node(node), request).await?;
     match error_code(answer.error_code) {
         ErrorCode::None => Ok(answer),
         code => Err(refused(subject, code, answer.error_message)),
     }
 }
 
-/// Sends one of Milena's own requests.
-pub(super) async fn call_private<R: Call>(
-    client: &NetworkClient,
-    node: NodeId,
+/// Sends one of Milena's own requests over a connection that `connect` opens.
+pub(super) async fn call_private<R: Call, F: Future<Output = Result<Arc<BrokerConnection>, ClientError>>>(
+    connect: impl Fn() -> F,
     request: &R,
 ) -> Result<R::Response, ClientError> {
-    match client.node(node).await?.call_private(request).await {
+    match connect().await?.call_private(request).await {
         // A node that does not know a request closes the connection. If it accepts a new connection, it is
         // running, and the unknown request was the cause.
         Err(ClientError::Disconnected { address, .. }) => {
-            client.node(node).await?;
+            connect().await?;
             Err(ClientError::NotMilena { address })
         }
         answer => answer,
