@@ -135,6 +135,7 @@ SUITES = [
     "connect_worker",
     "connect_faults",
     "connect_postgres",
+    "connect_mysql",
     "connect_redis",
     "connect_search",
     "connect_sql",

@@ -39,3 +39,10 @@ def built() -> pathlib.Path:
     project = PlugIns("kafka/connect-plug-ins")
     project.build()
     return project.built
+
+
+def of_project(name: str) -> pathlib.Path:
+    """A `plugin.path` with one plug-in: the libraries of a project in `kafka/`."""
+    project = maven.Project(f"kafka/{name}")
+    project.build()
+    return pathlib.Path(project.built)

@@ -14,6 +14,8 @@ USER = DATABASE = "shop"
 # These packages have no service, so they start no server for the whole machine.
 PACKAGES = ["mariadb-server-core", "mariadb-client-core"]
 SETTINGS = {"bind-address": "127.0.0.1", "innodb-log-file-size": "16M", "innodb-flush-log-at-trx-commit": 2}
+# For the source of changes. The server's own zone must not matter.
+BINLOG = {"log-bin": "binlog", "binlog-format": "ROW", "server-id": 1, "sync-binlog": 0, "default-time-zone": "+05:30"}
 
 
 class MariaDb(brokers.Node):

@@ -10,6 +10,7 @@ from harness.services.mariadb import DATABASE, USER, MariaDb
 PACKAGES = ["mysql-server=9.6", "mysql-client=9.6"]
 # The X protocol would listen on every interface.
 SETTINGS = {"bind-address": "127.0.0.1", "mysqlx": "OFF", "performance-schema": "OFF", "secure-file-priv": "NULL"}
+GTIDS: dict[str, object] = {"gtid-mode": "ON", "enforce-gtid-consistency": "ON"}
 FAST = {"innodb-redo-log-capacity": "16M", "innodb-flush-log-at-trx-commit": 2}
 
 
@@ -34,7 +35,7 @@ class MySql(MariaDb):
     def server(self, more: dict[str, object]) -> list[str]:
         own = {"datadir": self.data, "socket": self.scratch / "socket", "port": self.port, "user": getpass.getuser()}
         options = (f"--{key}={value}" for key, value in (SETTINGS | FAST | own | more).items())
-        return [str(self.scratch / "programs/bin/mysqld"), "--no-defaults", "--skip-log-bin", *options]
+        return [str(self.scratch / "programs/bin/mysqld"), "--no-defaults", *([] if "log-bin" in more else ["--skip-log-bin"]), *options]
 
     def client(self) -> list[str]:
         return [str(self.scratch / "programs/bin/mysql"), "--no-defaults", "--no-login-paths"]

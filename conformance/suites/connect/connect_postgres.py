@@ -4,8 +4,10 @@ from typing import Any
 
 from harness.checks import case
 from harness.connect import workers
+from harness.scenes import is_named
 from harness.services.postgres import Postgres
-from suites.connect.postgres import (
+from suites.connect.changes import snapshots
+from suites.connect.changes.postgres import (
     contents,
     corners,
     failovers,
@@ -17,8 +19,9 @@ from suites.connect.postgres import (
     oracle,
     publications,
     slots,
+    toast,
 )
-from suites.connect.postgres.stage import Stage
+from suites.connect.changes.postgres.stage import Stage
 
 BROKER = {"group.min.session.timeout.ms": 2000, "group.initial.rebalance.delay.ms": 0}
 SERVER = {"max_replication_slots": 30, "max_wal_senders": 30, "timezone": "Asia/Kolkata", "datestyle": "German"}
@@ -27,11 +30,13 @@ SERVER |= {"max_prepared_transactions": 1}
 
 
 def run(world: Any) -> None:
-    for play in [beside_debezium] if world.ci else [beside_debezium, with_own_publications, alone]:
+    for play in [beside_debezium] if world.ci else [beside_debezium, with_own_publications, alone, reading_again]:
+        if not is_named(play.__name__):
+            continue
         title = f"{play.__name__.replace('_', ' ')}: everything starts, and all was tried"
         with case(title), world.Node(overrides=BROKER) as node, Postgres(**SERVER) as database:
             play(world, Stage(node, database))
-    if world.ci:
+    if world.ci or not is_named("full_disk"):
         return
     with world.Node(overrides=BROKER) as node:
         full_disk.play(node)
@@ -62,3 +67,9 @@ def alone(world: Any, stage: Stage) -> None:
         logins.play(stage)
     faults.play(stage, kills=world.amount(100, 4))
     faults.without_transactions(stage)
+
+
+def reading_again(_world: Any, stage: Stage) -> None:
+    with stage.worker:
+        snapshots.play(stage)
+        toast.play(stage)

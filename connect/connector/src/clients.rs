@@ -8,7 +8,6 @@ use client::settings::{ClientKind, ConfigKey, SettingError};
 use client::{ClientError, ErrorCause, ErrorCode};
 use connect_model::settings::{Config, Problems, below};
 use security::jaas::{JaasConfig, LoginModule};
-use types::spelling::or_nearest;
 
 use crate::fault::Fault;
 
@@ -25,8 +24,11 @@ pub fn pairs(config: &Config) -> impl Iterator<Item = (&str, &str)> {
 /// The mistake in a setting of a client, without the value. Users write the key after `prefix`.
 pub fn problem(prefix: &str, error: SettingError) -> Problems {
     let problems = match error {
-        SettingError::Unknown { key, nearest, .. } => {
-            Problems::of(&key, format!("this key is not supported{}", or_nearest(nearest)))
+        SettingError::Unknown { key, nearest, .. } => Problems::unknown(&key, nearest.as_slice()),
+        SettingError::NotServed { key: key @ "interceptor.classes", value, .. }
+            if value.split(',').all(|class| class.trim().starts_with("io.confluent.monitoring.")) =>
+        {
+            Problems::idle(key, "These classes only report to Confluent's monitoring.")
         }
         SettingError::Missing { key } => Problems::of(key, "needs a value"),
         SettingError::Invalid { key, reason, .. } => Problems::of(key, reason),

@@ -23,7 +23,7 @@ pub use class::{Alterations, Catalog, Class, Connector, Context, Kind, Plan, Tas
 pub use directories::Directories;
 pub use fault::{Fault, Step};
 pub use lookup::{Lookup, Visit};
-pub use notices::Notices;
+pub use notices::{Gauge, Notices};
 pub use offsets::Offsets;
 pub use sink::{Feedback, Flush, Notes, Origin, Positions, Sink, SinkRecord};
 pub use source::{Batch, Commit, Durable, Outlet, Source};

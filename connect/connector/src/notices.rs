@@ -19,8 +19,24 @@ const WARNINGS_MAX: usize = 1000;
 #[derive(Clone, Debug, Default)]
 pub struct Notices(Arc<Mutex<Board>>);
 
+/// A figure of a source, for the worker's metrics.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Gauge {
+    /// The age of the last change that was read, in milliseconds; 0 while there is none to read.
+    LagMs,
+    /// The bytes of the server's log that are not read yet.
+    UnreadBytes,
+    /// The bytes of log that the server retains.
+    RetainedBytes,
+    /// The tables that snapshots have yet to finish.
+    SnapshotTables,
+    /// The rows that were read of the first of them.
+    SnapshotRows,
+}
+
 #[derive(Debug, Default)]
 struct Board {
+    gauges: [Option<i64>; 5],
     job: String,
     drops: BTreeMap<&'static str, Drops>,
     warnings: BTreeMap<String, String>,
@@ -70,6 +86,16 @@ impl Notices {
         }
     }
 
+    /// Sets a line about `subject` that needs no action. It counts as a warning, but for its level in the log.
+    pub fn note(&self, subject: &str, text: impl Display) {
+        let board = &mut *self.0.lock();
+        if board.warnings.len() < WARNINGS_MAX
+            && board.warnings.insert(subject.into(), text.to_string()).is_none()
+        {
+            tracing::info!(job = board.job, subject, %text, "a note");
+        }
+    }
+
     /// Ends the warning about `subject`, if there is one.
     pub fn clear(&self, subject: &str) {
         let mut board = self.0.lock();
@@ -85,6 +111,16 @@ impl Notices {
             format!("dropped {count}: {reason} (last: {last_place})")
         });
         drops.chain(board.warnings.iter().map(|(subject, text)| format!("{subject}: {text}"))).collect()
+    }
+
+    /// Sets a figure.
+    pub fn measure(&self, gauge: Gauge, value: i64) {
+        self.0.lock().gauges[gauge as usize] = Some(value);
+    }
+
+    /// The figures, in the order of [`Gauge`].
+    pub fn gauges(&self) -> [Option<i64>; 5] {
+        self.0.lock().gauges
     }
 
     /// The sum of the counts of all reasons.

@@ -1,5 +1,6 @@
 //! The command line of the worker, and the list of its connectors.
 
+mod check;
 #[cfg(test)]
 mod reference_test;
 mod variables;
@@ -10,7 +11,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use config::Properties;
-use connect_model::settings::Config;
+use connect_model::settings::{Config, Level, Remark};
 use connect_model::transforms::Chain;
 use connect_worker::{COMMON_KEYS, NewConnector, SINK_KEYS, SOURCE_KEYS, WorkerSettings};
 use connector::Catalog;
@@ -46,6 +47,9 @@ struct Arguments {
     /// A file or directory of that node, which connectors may not use.
     #[arg(long, hide = true)]
     withhold: Vec<PathBuf>,
+    /// For `milena connector check`: judge the settings on standard input, and end.
+    #[arg(long, hide = true)]
+    check: bool,
     /// Connectors to create or to update, as JSON or as properties.
     #[arg(value_name = "CONNECTOR-FILE")]
     connectors: Vec<PathBuf>,
@@ -57,6 +61,7 @@ fn catalog() -> Catalog {
     let classes = [
         &basic_connectors::CLASSES[..],
         &postgres_connector::CLASSES,
+        &mysql_connector::CLASSES,
         &sql_connectors::CLASSES,
         &lake_connectors::CLASSES,
         #[cfg(feature = "iceberg")]
@@ -69,6 +74,12 @@ fn catalog() -> Catalog {
     .concat();
     let absent = Vec::from_iter(cfg!(not(feature = "iceberg")).then_some((ICEBERG, ICEBERG_ADVICE)));
     Catalog { classes, wrappers: vec![&redis_connectors::DEDUPE], absent }
+}
+
+async fn with_plug_ins(settings: &WorkerSettings) -> Catalog {
+    let (mut catalog, keys) = (catalog(), [COMMON_KEYS, SOURCE_KEYS, SINK_KEYS, Chain::KEYS].concat());
+    plug_ins::discover(&settings.plugin_path, &keys, &mut catalog).await;
+    catalog
 }
 
 /// Runs a worker with the arguments of the process, until a signal stops it or it fails.
@@ -85,8 +96,18 @@ fn run(arguments: &Arguments) -> Result<(), Failure> {
         Vec::from_iter(arguments.config.iter().chain(&arguments.connectors).chain(&arguments.withhold));
     let parent =
         arguments.of_node.then(Parent::of_this_process).transpose().map_err(connection::no_threads)?;
-    let mut settings = WorkerSettings::read(&config(arguments)?, &own_files)
-        .map_err(|problems| Failure::usage("setting", problems))?;
+    let mut remarks = Vec::new();
+    let settings = WorkerSettings::read(&config(arguments)?, &own_files, &mut remarks);
+    for Remark { level, key, message } in remarks {
+        match level {
+            Level::Note => tracing::info!(key, "{message}"),
+            Level::Warning => tracing::warn!(key, "{message}"),
+        }
+    }
+    let mut settings = settings.map_err(|problems| Failure::usage("setting", problems))?;
+    if arguments.check {
+        return check::run(&settings);
+    }
     let mut own_trail = settings.start_trail()?;
     if arguments.of_node {
         settings.on_progress = print_url;
@@ -102,8 +123,7 @@ fn run(arguments: &Arguments) -> Result<(), Failure> {
         .build()
         .map_err(connection::no_threads)?;
     let ended = connection::block_on(&runtime, async {
-        let (mut catalog, keys) = (catalog(), [COMMON_KEYS, SOURCE_KEYS, SINK_KEYS, Chain::KEYS].concat());
-        plug_ins::discover(&settings.plugin_path, &keys, &mut catalog).await;
+        let catalog = with_plug_ins(&settings).await;
         let mut signals = StopSignals::listen().map_err(connection::no_threads)?;
         parent.into_iter().for_each(|parent| signals.stop_with(parent));
         let stop = Box::pin(async move { signals.stop().await });

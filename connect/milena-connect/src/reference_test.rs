@@ -2,7 +2,7 @@
 //! `MILENA_WRITE_DOCS=1` writes them.
 
 use connect_model::settings::{Key, Plugin, reference};
-use connect_worker::{COMMON_KEYS, JAVA_KEYS, METRICS, SINK_KEYS, SOURCE_KEYS, WORKER_KEYS};
+use connect_worker::{COMMON_KEYS, METRICS, SINK_KEYS, SOURCE_KEYS, WORKER_KEYS};
 use connector::Class;
 
 const MARK: &str =
@@ -20,7 +20,7 @@ fn connector(class: &Class, earlier: &[&Class]) -> String {
     }
     let splits = earlier.iter().map(|other| {
         let rows = Vec::from_iter(other.plugin.keys.chunks(1).map(reference));
-        let is_shared = |key: &Key| rows.contains(&reference(&[*key]));
+        let is_shared = |key: &Key| !key.name.is_empty() && rows.contains(&reference(&[*key]));
         (other.plugin.class, class.plugin.keys.iter().copied().partition::<Vec<_>, _>(is_shared))
     });
     let mut similar = splits.filter(|(_, (shared, own))| shared.len() >= 10 && !own.is_empty());
@@ -62,10 +62,6 @@ fn connector_keys() -> String {
 
 fn worker_keys_and_metrics() -> String {
     let mut text = format!("\n## Settings of the worker\n\n{}", reference(WORKER_KEYS));
-    text += &format!(
-        "\nWithout effect, and named in a warning: `{}`.\n",
-        JAVA_KEYS.join("`, `").replace(".`", ".*`")
-    );
     text += "\n## Metrics\n\n| at `/metrics` | labels | meaning |\n|---|---|---|\n";
     text.extend(METRICS.iter().chain(&bus::METRICS).map(|metric| {
         format!("| `{}` | {} | {} |\n", metric.name, metric.labels.join(", "), metric.meaning)

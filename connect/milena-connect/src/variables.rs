@@ -22,8 +22,6 @@ const OF_DEBEZIUM: [(&str, &str); 15] = [
 ];
 const HOST: &str = "rest.host.name";
 const PORT: &str = "rest.port";
-/// The beginnings of keys that compose files set for the start scripts of those images, for Confluent's monitoring, or for workers of long ago.
-const FOREIGN: [&str; 4] = ["cub.kafka.", "confluent.monitoring.", "internal.", "zookeeper.connect"];
 
 /// Adds the settings. A worker that variables point at brokers listens on every interface, as it does in those images.
 pub(crate) fn apply(variables: &[(String, String)], config: &mut Config) {
@@ -32,37 +30,12 @@ pub(crate) fn apply(variables: &[(String, String)], config: &mut Config) {
         OF_DEBEZIUM.iter().filter_map(|(name, key)| Some(((*key).to_owned(), value(name)?.1.clone()))),
     );
     told.extend(config::settings_of_variables("CONNECT_", &mut variables.iter().cloned()));
-    let ignored = Vec::from_iter(told.keys().filter(|key| has_no_effect(key, &told)).cloned());
-    for key in ignored {
-        tracing::warn!(key, "the variable of this key has no effect, and is ignored");
-        told.remove(&key);
-    }
     let (host, port) = (told.remove(HOST), told.remove(PORT));
     if host.is_some() || port.is_some() || told.contains_key("bootstrap.servers") {
         let url = format!("http://{}:{}", host.unwrap_or_default(), port.as_deref().unwrap_or("8083"));
         config.entry("listeners".into()).or_insert(url);
     }
     config.extend(told);
-}
-
-/// Whether a worker would move the same records with this key and without it.
-fn has_no_effect(key: &str, all: &Config) -> bool {
-    let is_class = |converter: &str, names: &[&str]| {
-        all.get(converter).is_some_and(|class| names.iter().any(|name| class.trim().ends_with(name)))
-    };
-    if let Some(converter) = key.strip_suffix(".schema.registry.url").filter(|it| it.ends_with(".converter"))
-    {
-        return is_class(converter, &["StringConverter", "ByteArrayConverter", "JsonConverter"]);
-    }
-    if let Some(converter) = key.strip_suffix(".schemas.enable") {
-        return all.contains_key(converter) && !is_class(converter, &["JsonConverter"]);
-    }
-    let only_monitors =
-        || all[key].split(',').all(|class| class.trim().starts_with("io.confluent.monitoring."));
-    FOREIGN
-        .iter()
-        .any(|start| key.trim_start_matches("producer.").trim_start_matches("consumer.").starts_with(start))
-        || key.ends_with(".interceptor.classes") && only_monitors()
 }
 
 #[cfg(test)]
@@ -79,27 +52,8 @@ mod tests {
     fn the_variables_of_both_images_set_the_same_keys() {
         let wanted = "bootstrap.servers=k:9092 group.id=g listeners=http://:8083";
         assert_eq!(read("BOOTSTRAP_SERVERS=k:9092 GROUP_ID=g"), wanted);
-        assert_eq!(
-            read(
-                "GROUP_ID=1 CONNECT_BOOTSTRAP_SERVERS=k:9092 CONNECT_GROUP_ID=g CONNECT_ZOOKEEPER_CONNECT=z"
-            ),
-            wanted
-        );
+        assert_eq!(read("GROUP_ID=1 CONNECT_BOOTSTRAP_SERVERS=k:9092 CONNECT_GROUP_ID=g"), wanted);
         assert_eq!(read("CONNECT_REST_PORT=28083"), "listeners=http://:28083");
         assert_eq!(read("PATH=/bin"), "");
-    }
-
-    #[test]
-    fn only_variables_that_change_no_record_are_ignored() {
-        let ignored = "CONNECT_KEY_CONVERTER_SCHEMA_REGISTRY_URL=r CONNECT_KEY_CONVERTER_SCHEMAS_ENABLE=false CONNECT_CUB_KAFKA_TIMEOUT=9 \
-            CONNECT_PRODUCER_INTERCEPTOR_CLASSES=io.confluent.monitoring.A";
-        assert_eq!(
-            read(&format!("KEY_CONVERTER=a.StringConverter {ignored}")),
-            "key.converter=a.StringConverter"
-        );
-        assert_eq!(
-            read("CONNECT_PRODUCER_INTERCEPTOR_CLASSES=a.Mask"),
-            "producer.interceptor.classes=a.Mask"
-        );
     }
 }

@@ -35,10 +35,11 @@ macro_rules! keys {
             Key::int("http.read.timeout.ms", "How long its answer may take.").default("30000"),
             Key::boolean("latest.compatibility.strict", "Each record is checked against the registered schema.").refused_unless(&["true", "false"]),
             Key::boolean("id.compatibility.strict", "Each record is checked against the registered schema.").refused_unless(&["true", "false"]),
-            Key::int("schemas.cache.config", "The cache has a fixed limit.").refused_unless(&["1000"]),
-            Key::int("max.schemas.per.subject", "The cache has a fixed limit.").refused_unless(&["1000"]),
+            Key::int("schemas.cache.config", "The cache has a fixed limit.").idle(),
+            Key::int("max.schemas.per.subject", "The cache has a fixed limit.").idle(),
             Key::boolean("scrub.invalid.names", "Names are written as they are.").refused_unless(&["false"]),
             Key::boolean("generalized.sum.type.support", "Each language has its own names for unions.").refused_unless(&["false"]),
+Key::original(include_str!("confluent.keys")),
             $($own),*
         ]
     };

@@ -2,13 +2,16 @@
 
 use std::sync::Arc;
 
-use connect_model::settings::{Config, names_class};
+use connect_model::settings::{Config, Problems, Remark, names_class};
 use connect_model::topics::{ConfigRecord, KeyOrder, TargetState};
 use connection::worker_refusals;
+use connector::Catalog;
 use serde_json::Value;
 
-use crate::definition::{CLASS, class_named};
+use crate::conversion::RegistryChoice;
+use crate::definition::{CLASS, Definition, class_named};
 use crate::error::Error;
+use crate::settings::WorkerSettings;
 use crate::topics::Configs;
 use crate::worker::Worker;
 
@@ -67,11 +70,28 @@ impl NewConnector {
         Ok(Self { initial_state, ..Self::named(name, patched(Config::new(), &body["config"])?)? })
     }
 
-    pub(crate) fn named(name: &str, mut config: Config) -> Result<Self, String> {
+    /// A connector with this name.
+    ///
+    /// # Errors
+    /// The settings have another name.
+    pub fn named(name: &str, mut config: Config) -> Result<Self, String> {
         if config.entry("name".into()).or_insert_with(|| name.into()) != name {
             return Err("the setting name differs from the name of the connector".into());
         }
         Ok(Self { name: name.to_owned(), config, order: KeyOrder::default(), initial_state: None })
+    }
+
+    /// Checks the settings without a cluster. `remarks` gets those for keys that are not read as written.
+    ///
+    /// # Errors
+    /// What a worker with these settings would refuse.
+    pub fn check(
+        &self,
+        worker: &WorkerSettings,
+        catalog: &Catalog,
+        remarks: &mut Vec<Remark>,
+    ) -> Result<(), Problems> {
+        Definition::read(worker, catalog, &self.config, &RegistryChoice::Later, remarks).map(drop)
     }
 
     /// Validates and writes the settings. Returns whether the connector is new.

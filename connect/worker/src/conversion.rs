@@ -231,9 +231,11 @@ impl Format {
     ) -> Result<Self, Problems> {
         let (key, prefix) = (role.key(), format!("{}.", role.key()));
         let has_own = connector.get(key).is_some_and(|class| !class.trim().is_empty());
-        if !has_own && let Some(stray) = below(connector, &prefix).keys().next() {
-            return Err(Problems::of(stray, format!("has no effect unless the connector also sets {key}"))
-                .prefixed(&prefix));
+        if !has_own {
+            let message = format!("has no effect unless the connector also sets {key}");
+            let strays =
+                below(connector, &prefix).into_keys().flat_map(|stray| Problems::stray(&stray, &message).0);
+            Problems(strays.collect()).prefixed(&prefix).or(())?;
         }
         let config = if has_own { connector } else { worker };
         if role != Role::Header

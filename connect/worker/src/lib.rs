@@ -21,7 +21,7 @@ pub use changes::NewConnector;
 pub use definition::keys::{COMMON_KEYS, SINK_KEYS, SOURCE_KEYS};
 pub use rest::METRICS;
 pub use run::run;
-pub use settings::{JAVA_KEYS, WORKER_KEYS, WorkerSettings};
+pub use settings::{WORKER_KEYS, WorkerSettings};
 
 /// The version of the worker and of all its classes.
 const VERSION: &str = env!("CARGO_PKG_VERSION");

@@ -16,8 +16,6 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::changes::{NewConnector, Precondition};
-use crate::conversion::RegistryChoice;
-use crate::definition::Definition;
 use crate::loggers::Levels;
 use crate::rest::{Api, Phase};
 use crate::settings::WorkerSettings;
@@ -39,9 +37,9 @@ pub async fn run(
     log: LogFilter,
     stop: BoxFuture<'static, ()>,
 ) -> Result<(), Failure> {
-    for NewConnector { name, config, .. } in &connectors {
-        Definition::read(&settings, &catalog, config, RegistryChoice::Later)
-            .map_err(|problems| Failure::usage("setting", problems).about(name))?;
+    for connector in &connectors {
+        let checked = connector.check(&settings, &catalog, &mut Vec::new());
+        checked.map_err(|problems| Failure::usage("setting", problems).about(&connector.name))?;
     }
     let (settings, levels, mut stop) = (Arc::new(settings), Arc::new(Levels::new(log)), stop);
     let (phase, stopping) =

@@ -10,7 +10,7 @@ use client::admin::Admin;
 use client::producer::{Producer, ProducerConfig};
 use client::{Clock, NetworkClient};
 use connect_model::assignment::Job;
-use connect_model::settings::{Config, Problems};
+use connect_model::settings::{Config, Problems, Remark};
 use connect_model::topics::{StatusRecord, TopicUse};
 use connector::clients::cluster_id;
 use connector::{Catalog, Fault};
@@ -87,6 +87,13 @@ impl Worker {
     }
 
     pub(crate) async fn define(&self, config: &Config) -> Result<(Definition, Conversion), Problems> {
+        self.define_with_remarks(config).await.0
+    }
+
+    pub(crate) async fn define_with_remarks(
+        &self,
+        config: &Config,
+    ) -> (Result<(Definition, Conversion), Problems>, Vec<Remark>) {
         let registry = match self.registry_of(config).await {
             Some(Sighting::Found(announced)) => RegistryChoice::Announced(announced, None),
             Some(Sighting::Awaited(reason) | Sighting::Missing(reason)) => RegistryChoice::Missing(reason),
@@ -94,7 +101,11 @@ impl Worker {
         };
         let _turn = self.definitions.acquire().await;
         let (settings, catalog, config) = (self.settings.clone(), self.catalog.clone(), config.clone());
-        Blocking::Threads.run(move || Definition::read(&settings, &catalog, &config, registry)).await
+        let read = move || {
+            let mut remarks = Vec::new();
+            (Definition::read(&settings, &catalog, &config, &registry, &mut remarks), remarks)
+        };
+        Blocking::Threads.run(read).await
     }
 
     /// The cluster's registry; `None` unless a converter of the connector needs it.

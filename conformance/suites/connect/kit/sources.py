@@ -2,10 +2,11 @@
 
 import contextlib
 from collections.abc import Iterable, Iterator
+from typing import Any
 
 from harness.clients import kcat, wire
 from harness.nodes import brokers
-from harness.services import mosquitto, postgres
+from harness.services import mariadb, mosquitto, postgres
 from suites.connect.kit.adapter import Config, Outage, Source, Sqlite, deaf
 from suites.connect.kit.items import SCALE, Item, Row, unpacked
 from suites.connect.parts import files, plain
@@ -151,7 +152,7 @@ class AivenSqlSource(SqlSource):
 
 class Postgres(Limited):
     connector = "io.debezium.connector.postgresql.PostgresConnector"
-    server = postgres.Postgres
+    server: Any = postgres.Postgres
     converter = Limited.converter | {"key.converter": "JsonConverter"}
 
     def prepare(self) -> Config:
@@ -185,6 +186,44 @@ class Postgres(Limited):
             yield
         finally:
             self.server.start()
+
+
+class BinlogServer(mariadb.MariaDb):
+    def __init__(self) -> None:
+        super().__init__(mariadb.BINLOG)
+
+
+class MySql(Postgres):
+    connector = "io.debezium.connector.mysql.MySqlConnector"
+    server: Any = BinlogServer
+
+    def prepare(self) -> Config:
+        self.recreate()
+        login = {"hostname": "127.0.0.1", "port": str(self.server.port), "user": mariadb.USER, "password": self.server.password}
+        config = {f"database.{key}": value for key, value in login.items()} | {"enable.time.adjuster": "false"}
+        config |= {"topic.prefix": self.name, "table.include.list": f"{mariadb.DATABASE}.{self.name}", "include.schema.changes": "false"}
+        return config | {"time.precision.mode": "connect"} | routed(self.name)
+
+    def takes(self, item: Item) -> bool:
+        """The server has no NaN, infinity or negative zero."""
+        return item.kind != "double" or repr(item.value) not in ("nan", "inf", "-inf", "-0.0")
+
+    def feed(self, items: Iterable[Item]) -> None:
+        def constant(value: object) -> str:
+            if isinstance(value, str | bytes):
+                return f"x'{(value.encode() if isinstance(value, str) else value).hex()}'"
+            return str(value) if isinstance(value, bool) else f"'{str(value).removesuffix('+00:00')}'"
+
+        self.server.sql("".join(f'insert into {self.name} (id, "{it.kind}") values ({it.id}, {constant(it.value)});' for it in items))
+
+    def recreate(self) -> None:
+        columns = f'id int primary key, "long" bigint, "double" double, "decimal" decimal(60, {SCALE}), text longtext, bytes longblob, '
+        columns += "flag bit, day date, instant datetime(3)"
+        self.server.sql(f"drop table if exists {self.name}; create table {self.name} ({columns}) charset utf8mb4")
+
+
+class MariaDb(MySql):
+    connector = "io.debezium.connector.mariadb.MariaDbConnector"
 
 
 class PlugInSource(Source):
@@ -224,4 +263,4 @@ class PlugInSource(Source):
         moved.rename(self.file)
 
 
-ADAPTERS = [FileSource, Mirror, MqttSource, HttpSource, SqlSource, AivenSqlSource, Postgres, PlugInSource]
+ADAPTERS = [FileSource, Mirror, MqttSource, HttpSource, SqlSource, AivenSqlSource, Postgres, MySql, MariaDb, PlugInSource]

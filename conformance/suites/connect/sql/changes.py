@@ -5,8 +5,8 @@ from collections.abc import Iterator, Mapping
 
 from harness.checks import case, equal
 from harness.connect.workers import Worker
-from suites.connect.postgres import columns, workload
-from suites.connect.postgres.stage import SCHEMAS
+from suites.connect.changes.postgres import columns, workload
+from suites.connect.changes.stage import SCHEMAS
 from suites.connect.sinks.pipe import committed, of_page
 from suites.connect.sql.site import Site
 

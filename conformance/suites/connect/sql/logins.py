@@ -5,8 +5,8 @@ import secrets
 
 from harness.checks import case, equal, search, true
 from harness.security import certificates
-from suites.connect.postgres import logins
-from suites.connect.postgres.stage import Stage
+from suites.connect.changes.postgres import logins
+from suites.connect.changes.postgres.stage import Stage
 from suites.connect.sql.site import CREATE, SINK, Database, Site, row
 
 

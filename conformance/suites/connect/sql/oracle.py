@@ -7,7 +7,7 @@ from harness.checks import case, equal
 from harness.clients import maven
 from harness.connect import workers
 from suites.connect.parts import plain
-from suites.connect.postgres import columns, workload
+from suites.connect.changes.postgres import columns, workload
 from suites.connect.sql import changes
 from suites.connect.sql.site import Database, Site
 

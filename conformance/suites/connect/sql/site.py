@@ -14,7 +14,7 @@ from harness.services.mariadb import MariaDb
 from harness.services.mysql import MySql
 from harness.services.postgres import Postgres
 from suites.connect.parts import plain
-from suites.connect.postgres.stage import JSON
+from suites.connect.changes.stage import JSON
 from suites.connect.sinks.pipe import IMPATIENT, Bench, Pipe
 
 SINK = {"connector.class": "io.confluent.connect.jdbc.JdbcSinkConnector", "value.converter": JSON}

@@ -23,7 +23,7 @@ struct Row {
 impl Form {
     /// Adds a group of keys, each with `prefix` before its name. Families of keys have no place in a form.
     pub fn add(&mut self, group: &str, prefix: &str, keys: &[Key]) {
-        for (order, key) in (1..).zip(keys.iter().filter(|key| !key.is_family())) {
+        for (order, key) in (1..).zip(keys.iter().filter(|key| !key.is_family() && !key.name.is_empty())) {
             self.0.push(Row {
                 name: format!("{prefix}{}", key.name),
                 group: group.to_owned(),

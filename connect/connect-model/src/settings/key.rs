@@ -1,5 +1,6 @@
 //! The definition of a key.
 
+use super::original::{self, Entry, Standing};
 use super::typed::FromSetting;
 use crate::Text;
 
@@ -39,15 +40,15 @@ pub struct Key {
     pub(super) doc: &'static str,
     pub(super) choices: &'static [&'static str],
     pub(super) range: Option<(i64, i64)>,
-    /// If not, only `choices` pass, and `doc` is the reason.
-    pub(super) is_served: bool,
+    /// Unless it is served, `doc` is the reason.
+    pub(super) standing: Standing,
 }
 
 macro_rules! constructors {
     ($($function:ident $kind:ident),*) => {$(
         #[doc = concat!("A key of the type `", stringify!($kind), "`; `doc` is its meaning, in sentences.")]
         pub const fn $function(name: &'static str, doc: &'static str) -> Self {
-            Self { name, kind: KeyType::$kind, default: None, is_required: false, doc, choices: &[], range: None, is_served: true }
+            Self { name, kind: KeyType::$kind, default: None, is_required: false, doc, choices: &[], range: None, standing: Standing::Served }
         }
     )*};
 }
@@ -74,7 +75,22 @@ impl Key {
     /// Refuses a key of Java's class, with `doc` as the reason and the advice to remove it. The values `harmless` pass: Java's
     /// default, and values that describe what happens anyway.
     pub const fn refused_unless(self, harmless: &'static [&'static str]) -> Self {
-        Self { choices: harmless, is_served: false, ..self }
+        Self { choices: harmless, standing: Standing::Unserved, ..self }
+    }
+
+    /// Accepts a key of Java's class with a note, because no value changes a record. `doc` is the reason.
+    pub const fn idle(self) -> Self {
+        Self { standing: Standing::Idle, ..self }
+    }
+
+    /// Stands for all further keys of Java's class over its releases. `text` is a file with the ending `.keys`, whose form
+    /// `settings/original.rs` describes. The key has no name.
+    pub const fn original(text: &'static str) -> Self {
+        Self { standing: Standing::Former, ..Self::string("", text) }
+    }
+
+    pub(super) fn entries(&self) -> impl Iterator<Item = Entry> + use<> {
+        original::entries(if self.name.is_empty() { self.doc } else { "" })
     }
 
     /// Allows only integers from `min` to `max`, inclusive.
@@ -84,7 +100,7 @@ impl Key {
 
     /// Whether this is the definition of the key `name`.
     pub fn covers(&self, name: &str) -> bool {
-        name == self.name || self.is_family() && name.starts_with(self.name)
+        !name.is_empty() && name == self.name || self.is_family() && name.starts_with(self.name)
     }
 
     pub(super) fn is_family(&self) -> bool {
@@ -94,7 +110,7 @@ impl Key {
     /// The normal form of a value, or what is wrong with the value.
     pub(super) fn checked(&self, text: &str) -> Result<String, String> {
         let text = crate::java::trim(text);
-        if !self.is_served {
+        if self.standing == Standing::Unserved {
             let harmless = self.choices.iter().find(|choice| choice.eq_ignore_ascii_case(text));
             let refusal = || format!("is not supported with this value; remove the key. {}", self.doc);
             return harmless.map(|value| (*value).to_owned()).ok_or_else(refusal);

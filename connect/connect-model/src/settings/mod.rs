@@ -14,6 +14,8 @@
 
 mod form;
 mod key;
+mod leniency;
+mod original;
 mod plugin;
 mod problems;
 mod reading;
@@ -23,6 +25,7 @@ mod typed;
 
 pub use form::Form;
 pub use key::{Key, KeyType};
+pub use leniency::{Fix, Level, Remark, leniently};
 pub use plugin::{Plugin, names_class};
 pub use problems::{Problem, Problems};
 pub use reading::Settings;

@@ -2,6 +2,8 @@
 
 use std::fmt::{self, Display};
 
+use super::leniency::Fix;
+
 /// A mistake in one setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
@@ -9,6 +11,8 @@ pub struct Problem {
     pub key: String,
     /// What is wrong. It does not repeat the value, which can be a secret from a config provider.
     pub message: String,
+    /// How a lenient reading goes on.
+    pub fix: Option<Fix>,
 }
 
 /// All mistakes that were found.
@@ -18,12 +22,17 @@ pub struct Problems(pub Vec<Problem>);
 impl Problems {
     /// One mistake.
     pub fn of(key: &str, message: impl Display) -> Self {
-        Self(vec![Problem { key: key.to_owned(), message: message.to_string() }])
+        Self(vec![Problem { key: key.to_owned(), message: message.to_string(), fix: None }])
     }
 
     /// Adds a mistake.
     pub fn add(&mut self, key: &str, message: impl Display) {
         self.0.extend(Self::of(key, message).0);
+    }
+
+    /// Adds other mistakes.
+    pub fn join(&mut self, others: Self) {
+        self.0.extend(others.0);
     }
 
     /// Returns the value of a result, or adds its mistakes.
@@ -33,7 +42,10 @@ impl Problems {
 
     /// Puts `prefix` before each key.
     pub fn prefixed(mut self, prefix: &str) -> Self {
-        self.0.iter_mut().for_each(|problem| problem.key.insert_str(0, prefix));
+        for Problem { key, fix, .. } in &mut self.0 {
+            let successors = fix.iter_mut().flat_map(|fix| &mut fix.successors).map(|(key, _)| key);
+            successors.chain([key]).for_each(|key| key.insert_str(0, prefix));
+        }
         self
     }
 
@@ -50,7 +62,7 @@ impl Problems {
 impl Display for Problems {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let lines: Vec<_> =
-            self.0.iter().map(|Problem { key, message }| format!("{key}: {message}")).collect();
+            self.0.iter().map(|Problem { key, message, .. }| format!("{key}: {message}")).collect();
         out.write_str(&lines.join("\n"))
     }
 }

@@ -2,15 +2,14 @@
 
 use std::fmt;
 
-use types::spelling;
-
 use super::key::Key;
+use super::original::Standing;
 use super::problems::Problems;
 use super::typed::FromSetting;
 use super::{Config, below};
 
-/// A suggestion is costly, so only the first mistakes get one.
-const SUGGESTIONS_MAX: usize = 20;
+/// The search for a similar key is costly, so further unknown keys are only refused.
+const UNKNOWN_MAX: usize = 100;
 
 /// Checked settings, with their defaults. `Debug` shows no values.
 #[derive(Clone)]
@@ -23,20 +22,40 @@ impl Settings {
     /// Checks all of `config`.
     ///
     /// # Errors
-    /// Every key that is unknown, invalid, or required and missing.
+    /// Every key that is unknown, invalid, not read here, or required and missing. [`super::leniently`] gets past some of them.
     pub fn read(keys: &[Key], config: &Config) -> Result<Self, Problems> {
         let (mut values, mut problems) = (Config::new(), Problems::default());
+        let (entries, mut unknown) = (Vec::from_iter(keys.iter().flat_map(Key::entries)), 0);
         for (name, text) in config {
+            let text = crate::java::trim(text);
             let key = keys.iter().filter(|key| key.covers(name)).max_by_key(|key| key.name.len());
-            match key.map(|key| key.checked(text)) {
-                Some(Ok(value)) => values.extend([(name.clone(), value)]),
-                Some(Err(message)) => problems.add(name, message),
-                None => {
-                    let candidates = if problems.0.len() < SUGGESTIONS_MAX { keys } else { &[] };
-                    let nearest = spelling::nearest(name, candidates.iter().map(|key| key.name));
-                    problems.add(name, format!("this key is not supported{}", spelling::or_nearest(nearest)));
+            let entry = entries
+                .iter()
+                .rev()
+                .filter(|entry| entry.covers(name, text))
+                .max_by_key(|entry| entry.name.len());
+            // The longer name decides. With the same name, an entry is for the values that the key refuses.
+            let key = key.filter(|key| entry.is_none_or(|entry| entry.name.len() <= key.name.len()));
+            match (key.map(|key| (key, key.checked(text))), entry) {
+                (Some((key, _)), _) if key.standing == Standing::Idle => {
+                    problems.join(Problems::idle(name, key.doc))
+                }
+                (Some((_, Ok(value))), _) => values.extend([(name.clone(), value)]),
+                (Some((key, Err(_))), Some(entry)) if entry.name == key.name => {
+                    problems.join(entry.problem(name, text))
+                }
+                (Some((_, Err(message))), _) => problems.add(name, message),
+                (None, Some(entry)) => problems.join(entry.problem(name, text)),
+                (None, None) if unknown == UNKNOWN_MAX => problems.add(name, "this key is not supported"),
+                (None, None) => {
+                    unknown += 1;
+                    let known = keys.iter().map(|key| key.name).chain(entries.iter().map(|entry| entry.name));
+                    problems.join(Problems::unknown(name, &Vec::from_iter(known)));
                 }
             }
+        }
+        if unknown == UNKNOWN_MAX {
+            problems.0.iter_mut().for_each(|problem| problem.fix = None);
         }
         for key in keys.iter().filter(|key| !config.contains_key(key.name)) {
             values.extend(key.default.map(|text| (key.name.to_owned(), text.to_owned())));

@@ -1,21 +1,37 @@
 //! The reference of keys, in Markdown.
 
 use super::key::Key;
+use super::original::Standing;
 
 /// A table with a row for each key, or a sentence if there is no key.
 pub fn reference(keys: &[Key]) -> String {
-    if keys.is_empty() {
-        return "It has no settings.\n".to_owned();
+    let rows: String = keys.iter().filter(|key| !key.name.is_empty()).map(row).collect();
+    let mut text = match rows.is_empty() {
+        true => "It has no settings.\n".to_owned(),
+        false => format!("| key | values | default | meaning |\n|---|---|---|---|\n{rows}"),
+    };
+    for (standing, title) in [
+        (Standing::Former, "Of earlier releases, each read as its successor"),
+        (Standing::Idle, "Without effect"),
+        (Standing::Unserved, "Refused unless they have their default"),
+    ] {
+        let entries = keys.iter().flat_map(Key::entries).filter(|entry| entry.standing == standing);
+        let names = Vec::from_iter(entries.map(|entry| entry.shown()));
+        if !names.is_empty() {
+            text += &format!("\n{title}: {}.\n", names.join(", "));
+        }
     }
-    let rows: String = keys.iter().map(row).collect();
-    format!("| key | values | default | meaning |\n|---|---|---|---|\n{rows}")
+    text
 }
 
 fn row(key: &Key) -> String {
     let name = format!("`{}{}`", key.name, if key.is_family() { "*" } else { "" });
     let values = match (key.range, key.choices) {
-        (_, [] | [""]) if !key.is_served => "refused".to_owned(),
-        (_, harmless) if !key.is_served => format!("only `{}`", harmless.join("`, `")).replace("``", "empty"),
+        _ if key.standing == Standing::Idle => "without effect".to_owned(),
+        (_, [] | [""]) if key.standing == Standing::Unserved => "refused".to_owned(),
+        (_, harmless) if key.standing == Standing::Unserved => {
+            format!("only `{}`", harmless.join("`, `")).replace("``", "empty")
+        }
         (Some((min, max)), _) => format!("{min} to {max}"),
         (None, []) => key.kind.name().to_lowercase(),
         (None, choices) => format!("`{}`", choices.join("`, `")),

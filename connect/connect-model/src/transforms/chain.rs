@@ -10,6 +10,7 @@ use crate::{DataError, Record, Text};
 const ALIASES_MAX: usize = 128;
 
 const TYPE: Key = Key::class("type", "The class.").required();
+const VERSION: Key = Key::original("idle A worker has one version of each class.\n  plugin.version");
 const TRANSFORM_KEYS: &[Key] = &[
     TYPE,
     Key::string("predicate", "The alias of the predicate that selects the records for this transform."),
@@ -122,7 +123,7 @@ impl Chain {
 impl<T> Part<T> {
     fn new(alias: &Text, own: &Config, plugins: &[Plugin<T>], common: &[Key]) -> Result<Self, Problems> {
         let plugin = Plugin::find(plugins, own, TYPE.name)?;
-        let settings = Settings::read(&[common, plugin.keys].concat(), own)?;
+        let settings = Settings::read(&[common, plugin.keys, &[VERSION]].concat(), own)?;
         Ok(Self {
             alias: alias.clone(),
             class: plugin.class,
@@ -165,10 +166,14 @@ fn parts<T>(
             .filter_map(|(alias, own)| Some((key.strip_prefix(alias.as_str())?.strip_prefix('.')?, own)));
         match owners.min_by_key(|(rest, _)| rest.len()) {
             Some((rest, own)) => own.extend([(rest.to_owned(), value)]),
-            None => problems.add(
-                &format!("{list}.{key}"),
-                format!("has no effect, because its alias is not in the list {list}"),
-            ),
+            None => {
+                let message = format!("has no effect, because its alias is not in the list {list}");
+                let protects = key.ends_with(".type")
+                    && ["Mask", "ReplaceField", "Filter"].iter().any(|it| value.contains(it));
+                let problem =
+                    if protects { Problems::of(&key, message) } else { Problems::stray(&key, message) };
+                problems.join(problem.prefixed(&format!("{list}.")));
+            }
         }
     }
     let built = aliases.iter().zip(&configs).map(|(alias, own)| {

@@ -13,6 +13,7 @@ pub(super) const FIELD_KEYS: &[Key] = &[
     Key::list("exclude", "The fields to remove, even if `include` has them.").default(""),
     Key::list("include", "If not empty, the only fields to keep.").default(""),
     Key::list("renames", "Entries `old:new`.").default(""),
+    Key::original("former\n  whitelist=include blacklist=exclude"),
     NULLS,
 ];
 pub(super) const METADATA_KEYS: &[Key] =

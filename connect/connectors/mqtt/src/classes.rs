@@ -29,9 +29,10 @@ macro_rules! keys {
         Key::password("mqtt.ssl.key.store.password", "The password of that file."),
         Key::string("mqtt.ssl.key.store.type", "The format of that file.").one_of(STORES).default("JKS"),
         Key::password("mqtt.ssl.key.password", "The password of the private key."),
-        Key::long("max.retry.time.ms", "A task waits for its server without end.").refused_unless(&["30000"]),
-        Key::password("confluent.license", "No licence is needed.").refused_unless(&[""]),
-        Key::password("confluent.topic.", "No licence is stored.").refused_unless(&[]),
+        Key::long("max.retry.time.ms", "A task waits for its server without end.").idle(),
+        Key::password("confluent.license", "No licence is needed.").idle(),
+        Key::password("confluent.topic.", "No licence is stored.").idle(),
+Key::original(include_str!("confluent.keys")),
     ]};
 }
 
@@ -76,8 +77,7 @@ pub(crate) static SOURCE: Class = Class {
             Key::int("records.buffer.queue.max.batch.size", "The most messages in a batch.")
                 .range(1, i32::MAX as i64)
                 .default("4096"),
-            Key::long("records.buffer.queue.empty.timeout", "Messages are passed on at once.")
-                .refused_unless(&["0", "100"]),
+            Key::long("records.buffer.queue.empty.timeout", "Messages are passed on at once.").idle(),
         ],
         create: |settings| Ok(Mqtt::boxed(settings, Direction::Source(SourceOptions::read(settings)?))),
     },

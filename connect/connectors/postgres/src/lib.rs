@@ -15,15 +15,16 @@ mod values;
 use std::sync::Arc;
 use std::time::Duration;
 
+use change_events::{SignalTopic, Snapshots};
 use connect_model::settings::{Plugin, Problems};
 use connector::{
-    Class, Connector, Context, Directories, Fault, Kind, Notices, Offsets, Outlet, Plan, Source, Step, Task,
+    Class, Connector, Context, Directories, Fault, Kind, Offsets, Outlet, Plan, Source, Step, Task,
     TaskContext,
 };
 use postgres_connection::Server;
 
 use crate::position::Position;
-use crate::settings::{Options, Pace, SnapshotMode};
+use crate::settings::{Options, SnapshotMode};
 
 /// The connectors of this crate.
 pub static CLASSES: [&Class; 1] = [&Class {
@@ -40,13 +41,7 @@ pub static CLASSES: [&Class; 1] = [&Class {
 
 struct Postgres(Arc<Options>);
 
-struct Changes {
-    options: Arc<Options>,
-    pace: Pace,
-    server: Server,
-    stored: Option<Position>,
-    notices: Notices,
-}
+struct Changes(Option<task::Start>);
 
 impl Connector for Postgres {
     fn check(&self, context: &Context) -> Result<(), Problems> {
@@ -59,7 +54,10 @@ impl Connector for Postgres {
 
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
         Box::pin(async {
-            let stored = task.offsets.get(&task::partition(&self.0)).map(Position::read).transpose()?;
+            let offset = task.offsets.get(&task::partition(&self.0));
+            let stored = offset.map(Position::read).transpose()?;
+            let snapshots = offset.map(Snapshots::of_offset).transpose()?.unwrap_or_default();
+            let signals = SignalTopic::open(&self.0, task.connector, &snapshots);
             let (options, directories) = (self.0.clone(), task.connector.directories.clone());
             let server = io::Blocking::Threads.run(move || server(&options, &directories)).await?;
             let pace = if task.connector.has_transactions {
@@ -67,8 +65,16 @@ impl Connector for Postgres {
             } else {
                 self.0.pace.without_transactions()
             };
-            let notices = task.connector.notices.clone();
-            Ok(Task::Source(Box::new(Changes { options: self.0.clone(), pace, server, stored, notices })))
+            let (options, notices) = (self.0.clone(), task.connector.notices.clone());
+            Ok(Task::Source(Box::new(Changes(Some(task::Start {
+                options,
+                pace,
+                server,
+                stored,
+                snapshots,
+                signals,
+                notices,
+            })))))
         })
     }
 
@@ -104,10 +110,9 @@ impl Connector for Postgres {
 impl Source for Changes {
     fn run<'a>(&'a mut self, outlet: &'a mut Outlet) -> Step<'a> {
         Box::pin(async {
-            let ended =
-                task::run(&self.options, self.pace, &self.server, self.stored.clone(), &self.notices, outlet)
-                    .await;
-            ended.map_err(|fault| fault.about(format!("PostgreSQL at {}", self.server.login.address)))
+            let start = self.0.take().expect("a task runs once");
+            let subject = format!("PostgreSQL at {}", start.server.login.address);
+            task::run(start, outlet).await.map_err(|fault| fault.about(subject))
         })
     }
 }

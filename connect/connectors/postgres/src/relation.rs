@@ -1,20 +1,12 @@
 //! A table and its rows, as the database describes them.
 
-use std::fmt;
-
+pub(crate) use change_events::TableName;
 use connect_model::Text;
 use connector::Notices;
 use postgres_connection::identifier;
 
 /// The number of a table or a type.
 pub(crate) type Oid = u32;
-
-/// It is displayed as `schema.table`, which patterns match.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct TableName {
-    pub(crate) schema: Text,
-    pub(crate) table: Text,
-}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Relation {
@@ -150,16 +142,8 @@ pub(crate) fn namesake<'a>(columns: &'a [Column], column: &Column) -> Option<&'a
     columns.iter().find(|other| other.name == column.name)
 }
 
-impl TableName {
-    pub(crate) fn quoted(&self) -> String {
-        format!("{}.{}", identifier(&self.schema), identifier(&self.table))
-    }
-}
-
-impl fmt::Display for TableName {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(out, "{}.{}", self.schema, self.table)
-    }
+pub(crate) fn quoted(name: &TableName) -> String {
+    format!("{}.{}", identifier(&name.schema), identifier(&name.table))
 }
 
 #[cfg(test)]

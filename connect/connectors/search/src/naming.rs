@@ -19,23 +19,21 @@ pub(crate) enum Naming {
     },
     /// The targets of topics, which the task does not create.
     Existing(BTreeMap<String, String>),
+    /// The indexes of some topics. Others have the name of their topic.
+    Mapped(BTreeMap<String, String>),
 }
 
 impl Naming {
+    /// The indexes in `topic.index.map`.
+    pub(crate) fn mapped(settings: &Settings) -> Result<Self, Problems> {
+        targets(settings, "topic.index.map").map(Self::Mapped)
+    }
+
     /// The targets in the setting `pairs`, if the setting `switch` asks for them.
     pub(crate) fn existing(settings: &Settings, switch: &str, pairs: &str) -> Result<Option<Self>, Problems> {
-        let (entries, mut targets) = (settings.get::<Vec<String>>(pairs)?, BTreeMap::new());
-        if entries.is_empty() != matches!(settings.text(switch), Some("none" | "disabled")) {
+        let targets = targets(settings, pairs)?;
+        if targets.is_empty() != matches!(settings.text(switch), Some("none" | "disabled")) {
             return Err(Problems::of(pairs, format!("must be set together with {switch}")));
-        }
-        for entry in &entries {
-            let (topic, name) = entry.split_once(':').unwrap_or_default();
-            if !is_name(name.trim()) || targets.insert(topic.trim().into(), name.trim().into()).is_some() {
-                return Err(Problems::of(
-                    pairs,
-                    "must be one pair TOPIC:NAME for each topic, with a valid name",
-                ));
-            }
         }
         Ok((!targets.is_empty()).then_some(Self::Existing(targets)))
     }
@@ -56,6 +54,12 @@ impl Naming {
                     .cloned()
                     .ok_or_else(|| DataError::new("the settings map the topic to no resource"));
             }
+            Self::Mapped(targets) => {
+                return targets
+                    .get(topic)
+                    .cloned()
+                    .map_or_else(|| Self::Topic { prefix: String::new() }.index(topic), Ok);
+            }
             Self::Topic { prefix } => {
                 let name = cut(topic.to_lowercase().replace(':', "_"), NAME_BYTES_MAX);
                 format!("{prefix}{}", name.strip_prefix(['-', '_', '+']).unwrap_or(&name))
@@ -68,6 +72,17 @@ impl Naming {
             .filter(|name| is_name(name))
             .ok_or_else(|| DataError::new("the topic gives no valid name of an index"))
     }
+}
+
+fn targets(settings: &Settings, key: &str) -> Result<BTreeMap<String, String>, Problems> {
+    let mut targets = BTreeMap::new();
+    for entry in settings.get::<Vec<String>>(key)? {
+        let (topic, name) = entry.split_once(':').unwrap_or_default();
+        if !is_name(name.trim()) || targets.insert(topic.trim().into(), name.trim().into()).is_some() {
+            return Err(Problems::of(key, "must be one pair TOPIC:NAME for each topic, with a valid name"));
+        }
+    }
+    Ok(targets)
 }
 
 /// The server's own indexes begin with a dot.
@@ -88,6 +103,8 @@ mod tests {
         let naming = Naming::Topic { prefix: String::new() };
         assert_eq!(naming.index("_Shop.Orders:1").unwrap(), "shop.orders_1");
         assert_eq!(naming.index(&"ä".repeat(200)).unwrap().len(), 254);
+        let mapped = Naming::Mapped([("a".into(), "b".into())].into());
+        assert_eq!(["a", "C"].map(|topic| mapped.index(topic).unwrap()), ["b", "c"]);
         for topic in ["", "..", ".security", "__all", "a/_doc", "a,b", "a*", "<a-{now}>", "a\n"] {
             assert!(naming.index(topic).is_err(), "{topic}");
         }

@@ -72,7 +72,7 @@ impl Rules {
     /// Reads the keys that all classes have. `method` is the key that selects upserts.
     pub(crate) fn read(settings: &Settings, method: &str) -> Result<Self, Problems> {
         Ok(Self {
-            naming: Naming::Topic { prefix: String::new() },
+            naming: Naming::mapped(settings)?,
             upserts: settings.text(method) == Some("upsert"),
             on_null: match settings.text(ON_NULL) {
                 Some("ignore") => OnNull::Ignore,

@@ -15,7 +15,7 @@ macro_rules! keys {
             Key::string("db.timezone", crate::times::ZONE_DOC).default("UTC"),
             $($key,)*
             Key::long("connection.backoff.ms", crate::BACKOFF).range(0, 3_600_000),
-            Key::int("connection.attempts", crate::ENDLESS).refused_unless(&["3"]),
+            Key::int("connection.attempts", crate::ENDLESS).idle(),
         ]
     };
 }

@@ -46,6 +46,7 @@ pub const COMMON_KEYS: &[Key] = &[
     .default("false"),
     Key::string("producer.override.", "Settings for the producer of a source, or of dead letters."),
     Key::string("admin.override.", "Settings for the client that creates topics."),
+    Key::original(include_str!("connector.keys")),
 ];
 
 /// The further keys of sources.
@@ -77,6 +78,7 @@ pub const SOURCE_KEYS: &[Key] = &[
         "topic.creation.",
         "`RULE.include` and `RULE.exclude` with patterns, `RULE.partitions`, `RULE.replication.factor`, and settings of topics.",
     ),
+    Key::original("idle It counts only in the settings of a worker.\n  topic.creation.enable"),
 ];
 
 /// The further keys of sinks.

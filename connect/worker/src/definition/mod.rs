@@ -8,7 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::settings::ClientKind;
-use connect_model::settings::{Config, Form, Key, Plugin, Problems, Settings, names_class};
+use connect_model::settings::{
+    Config, Form, Key, Plugin, Problems, Remark, Settings, leniently, names_class,
+};
 use connect_model::transforms::Chain;
 use connector::clients::sole_keytab;
 use connector::{Catalog, Class, Connector, Context, Directories, Kind, Notices};
@@ -49,12 +51,13 @@ pub(crate) struct ErrorSettings {
 }
 
 impl Definition {
-    /// Resolves and checks settings, without any connection. The call blocks.
+    /// Resolves and checks settings, without any connection. `remarks` gets those for keys that are not read as written. The call blocks.
     pub(crate) fn read(
         worker: &WorkerSettings,
         catalog: &Catalog,
         written: &Config,
-        registry: RegistryChoice,
+        registry: &RegistryChoice,
+        remarks: &mut Vec<Remark>,
     ) -> Result<(Self, Conversion), Problems> {
         let class = class_of(catalog, written)?;
         let team = written
@@ -75,12 +78,14 @@ impl Definition {
         if config.get("name") != written.get("name") {
             return Err(Problems::of("name", "cannot come from a provider"));
         }
-        let read = Self::of_resolved(worker, catalog, (class, team), config, &secrets, registry).map_err(
-            |mut problems| {
-                problems.0.iter_mut().for_each(|problem| problem.message = secrets.hide_in(&problem.message));
-                problems
-            },
-        )?;
+        let read = &mut |config: &Config| {
+            Self::of_resolved(worker, catalog, (class, team), config.clone(), &secrets, registry.clone())
+        };
+        let read = if worker.is_strict { read(&config) } else { leniently(config, remarks, read) };
+        let read = read.map_err(|mut problems| {
+            problems.0.iter_mut().for_each(|problem| problem.message = secrets.hide_in(&problem.message));
+            problems
+        })?;
         if size_bytes * read.0.context.tasks_max as usize > COPIES_BYTES_MAX {
             return Err(Problems::of("tasks.max", "the settings of all tasks would have more than 16 MiB"));
         }

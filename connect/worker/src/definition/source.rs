@@ -95,7 +95,7 @@ fn rules(settings: &Settings) -> Result<Vec<Rule>, Problems> {
     if let Some(key) = keys.keys().find(|key| {
         !names.iter().any(|name| key.strip_prefix(name).is_some_and(|rest| rest.starts_with('.')))
     }) {
-        return Err(Problems::of(key, "has no effect, because its rule is not in topic.creation.groups")
+        return Err(Problems::stray(key, "has no effect, because its rule is not in topic.creation.groups")
             .prefixed(CREATION));
     }
     let rule = |name: &String| {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use client::admin::Admin;
 use client::{ClientConfig, NetworkClient};
 use connect_model::Text;
-use connect_model::settings::Config;
+use connect_model::settings::{Config, Level, Remark};
 use connect_model::topics::{ConfigRecord, ConfigTable, State, TargetState, TaskId};
 use connector::{Fault, Kind};
 use tokio::time::{Instant, sleep_until};
@@ -15,8 +15,15 @@ use crate::worker::Worker;
 
 /// Keeps the tasks in the topic equal to the connector's plan. Returns only with a fault.
 pub(super) async fn plan(worker: &Worker, handle: &Handle, config: &Arc<Config>) -> Result<(), Fault> {
-    let mut definition = worker.define(config).await?.0;
+    let (defined, remarks) = worker.define_with_remarks(config).await;
+    let mut definition = defined?.0;
     handle.adopt(&mut definition);
+    for Remark { level, key, message } in remarks {
+        match level {
+            Level::Note => handle.notices.note(&key, message),
+            Level::Warning => handle.notices.warn(&key, message),
+        }
+    }
     let mut configs = worker.configs.watch();
     if configs.borrow().connectors().get(&handle.job.connector).is_some_and(|own| own.tasks.is_empty()) {
         handle.rest_while_paused().await;

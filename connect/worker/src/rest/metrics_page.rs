@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use connect_model::topics::State;
-use metrics::Unit::{Count, Flag};
+use metrics::Unit::{Bytes, Count, Flag, Seconds};
 use metrics::{Metric, Page};
 use tokio::time::{Instant, timeout_at};
 use web_api::{Response, StatusCode};
@@ -15,7 +15,7 @@ const TASK: &[&str] = &["connector", "task"];
 
 /// The metrics of a worker.
 #[rustfmt::skip]
-pub static METRICS: [Metric; 16] = [
+pub static METRICS: [Metric; 21] = [
     Metric::gauge("kafka_connect_worker_connector_count", &[], Count, "connectors on this worker"),
     Metric::gauge("kafka_connect_worker_task_count", &[], Count, "tasks on this worker"),
     Metric::gauge("kafka_connect_worker_rebalance_epoch", &[], Count, "the generation of the group"),
@@ -32,12 +32,17 @@ pub static METRICS: [Metric; 16] = [
     Metric::gauge("kafka_connect_task_error_total_retries", TASK, Count, "temporary faults since the start of a task"),
     Metric::counter("milena_connect_task_commits_total", TASK, Count, "commits of offsets"),
     Metric::counter("milena_connect_task_dropped_total", TASK, Count, "the sum of the drops in the notices of a task"),
+    Metric::gauge("milena_connect_source_lag_seconds", TASK, Seconds, "the age of the last change that a source has read from a database; 0 while it is idle"),
+    Metric::gauge("milena_connect_source_log_unread_bytes", TASK, Bytes, "the log of that database that the source has yet to read"),
+    Metric::gauge("milena_connect_source_log_retained_bytes", TASK, Bytes, "the log that the database retains: for the slot, or all binlogs"),
+    Metric::gauge("milena_connect_source_snapshot_tables", TASK, Count, "the tables that snapshots have yet to finish"),
+    Metric::gauge("milena_connect_source_snapshot_rows", TASK, Count, "the rows that were read of the first of these tables"),
 ];
 
 pub(super) async fn page(call: &Call) -> Answer {
     let [connectors, tasks, epoch, rebalancing, connector_state, task_state, retrying, counters @ ..] =
         &METRICS;
-    let [polled, written, read, sent, bad, dead, retries, commits, dropped] = counters;
+    let [polled, written, read, sent, bad, dead, retries, commits, dropped, lag, figures @ ..] = counters;
     let (mut page, handles) = (Page::default(), call.worker.handles.lock().clone());
     page.add(connectors, &[], handles.keys().filter(|job| job.task.is_none()).count());
     page.add(tasks, &[], handles.keys().filter(|job| job.task.is_some()).count());
@@ -54,6 +59,11 @@ pub(super) async fn page(call: &Call) -> Answer {
         page.add(task_state, &[name, &task, &status], true);
         page.add(retrying, &[name, &task], state == State::Running && trace.is_some());
         page.add(dropped, &[name, &task], handle.notices.dropped_count());
+        let [lag_ms, values @ ..] = handle.notices.gauges();
+        lag_ms.into_iter().for_each(|ms| page.add(lag, &[name, &task], ms as f64 / 1000.0));
+        for (metric, value) in figures.iter().zip(values) {
+            value.into_iter().for_each(|value| page.add(metric, &[name, &task], value));
+        }
         if call.worker.is_router(name) == Some(true) {
             // The page is needed most while the brokers are away.
             _ = timeout_at(deadline, call.worker.buses.add_metrics(name, &mut page)).await;

@@ -1,7 +1,7 @@
 //! The routes for what this worker can run, and for the validation of settings.
 
 use connect_model::converters::Role;
-use connect_model::settings::{Config, Form, Key, Plugin, names_class};
+use connect_model::settings::{Config, Form, Key, Plugin, Remark, names_class};
 use connect_model::transforms::{PREDICATES, TRANSFORMS};
 use serde_json::{Value, json};
 
@@ -77,8 +77,13 @@ pub(super) async fn validate(call: &Call) -> Answer {
         return Err(Error::invalid("connector.class differs from the class in the path"));
     }
     call.check_reach(config.get("name").map_or("", String::as_str))?;
-    let problems = call.worker.define(&config).await.err().unwrap_or_default();
-    ok(form(catalog, class, &config).validated(&config[CLASS], &config, &problems))
+    let (defined, remarks) = call.worker.define_with_remarks(&config).await;
+    let mut answer =
+        form(catalog, class, &config).validated(&config[CLASS], &config, &defined.err().unwrap_or_default());
+    if call.query.get("remarks").is_some() {
+        answer["remarks"] = remarks.iter().map(Remark::json).collect();
+    }
+    ok(answer)
 }
 
 fn others() -> impl Iterator<Item = Entry> {

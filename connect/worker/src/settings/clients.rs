@@ -179,7 +179,7 @@ mod tests {
 
     #[test]
     fn a_connector_inherits_a_kerberos_login_but_cannot_change_it() {
-        let mut clients = WorkerSettings::read(&Config::new(), &[]).unwrap().clients;
+        let mut clients = WorkerSettings::read(&Config::new(), &[], &mut Vec::new()).unwrap().clients;
         clients.own.insert("security.protocol".into(), "SASL_SSL".into());
         let allows = |key: &str| {
             let config = Config::from([(format!("producer.override.{key}"), "sasl_plaintext".into())]);
@@ -197,7 +197,7 @@ mod tests {
         let module = |options: &str| {
             format!("com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true {options};")
         };
-        let mut clients = WorkerSettings::read(&Config::new(), &[]).unwrap().clients;
+        let mut clients = WorkerSettings::read(&Config::new(), &[], &mut Vec::new()).unwrap().clients;
         clients.own.insert("security.protocol".into(), "SASL_SSL".into());
         clients.own.insert("sasl.jaas.config".into(), module("keyTab=worker"));
         for (key, value, is_allowed) in [
@@ -226,7 +226,7 @@ mod tests {
                 ("sasl.jaas.config", login),
             ];
             let file = file.map(|(key, value)| (format!("{prefix}{key}"), value.into())).into();
-            let clients = WorkerSettings::read(&file, &[]).unwrap().clients;
+            let clients = WorkerSettings::read(&file, &[], &mut Vec::new()).unwrap().clients;
             let keeps_login = |key: &str| {
                 let mut config = Config::from([(format!("producer.override.{key}"), "other".into())]);
                 config.insert("producer.override.sasl.mechanism".into(), "PLAIN".into());

@@ -7,6 +7,8 @@ const REPLICAS: &str = "The replicas of the new topic. Without a value 3, or as 
 const FURTHER: &str = "Further settings of the new topic.";
 const OF_CONVERTER: &str = "The settings of that converter.";
 
+pub(super) const STRICT: &str = "milena.strict.keys";
+
 /// The settings of a worker.
 pub const WORKER_KEYS: &[Key] = &[
     Key::list("bootstrap.servers", "Brokers of the cluster.").default("localhost:9092"),
@@ -143,18 +145,10 @@ pub const WORKER_KEYS: &[Key] = &[
         "With false, rules see all attributes of an event from HTTP as strings.",
     )
     .default("true"),
-];
-
-/// Beginnings of the keys that only Java's workers need. One warning names them.
-pub const JAVA_KEYS: &[&str] = &[
-    "access.control.allow.methods",
-    "connect.protocol",
-    "inter.worker.",
-    "offset.flush.timeout.ms",
-    "offset.storage.file.filename",
-    "plugin.discovery",
-    "rest.extension.classes",
-    "scheduled.rebalance.max.delay.ms",
-    "worker.sync.timeout.ms",
-    "worker.unsync.backoff.ms",
+    Key::boolean(STRICT, "Whether the worker and its connectors are refused for [keys that would get a note or a warning](connect.md#configs-for-java).")
+        .default("false"),
+    Key::string("rest.host.name", "Of Kafka 2: the host in `listeners`."),
+    Key::string("rest.port", "Of Kafka 2: the port in `listeners`. Alone, it stays on loopback."),
+    Key::list("rest.extension.classes", "Java's classes are not loaded. They usually add logins, so users must log in if there are any."),
+    Key::original(include_str!("worker.keys")),
 ];

@@ -44,6 +44,18 @@ struct Url {
     socket: Option<TcpListener>,
 }
 
+/// Before Kafka 3.0, two keys could stand for `listeners`. A port alone meant every interface, which needs logins here.
+pub(super) fn refuse_former_keys(settings: &Settings) -> Result<(), Problems> {
+    let keys = ["rest.host.name", "rest.port"];
+    let [host, port] = keys.map(|key| settings.text(key).filter(|text| !text.is_empty()));
+    let url = format!("http://{}:{}", host.unwrap_or("127.0.0.1"), port.unwrap_or("8083"));
+    let written = keys.into_iter().filter(|key| settings.text(key).is_some());
+    Problems(
+        written.flat_map(|key| Problems::former(key, vec![("listeners".into(), url.clone())]).0).collect(),
+    )
+    .or(())
+}
+
 impl Listeners {
     /// `all` has every setting of the worker, and `client` those of its own client.
     pub(super) fn read(settings: &Settings, all: &Config, client: &Config) -> Result<Self, Problems> {

@@ -17,14 +17,15 @@ use client::group::MemberConfig;
 use client::settings::{ClientKind, ConfigKey};
 use config::Properties;
 use connect_model::converters::Role;
-use connect_model::settings::{Config, FromSetting, Problems, Settings};
+use connect_model::settings::{Config, FromSetting, Problems, Remark, Settings, leniently};
 use connection::own_trail::OwnTrail;
 use connector::Directories;
 use terminal::failure::Failure;
 
 use crate::conversion::{Conversion, RegistryChoice};
 pub(crate) use clients::{ClientSettings, Clients};
-pub use keys::{JAVA_KEYS, WORKER_KEYS};
+use keys::STRICT;
+pub use keys::WORKER_KEYS;
 pub(crate) use listeners::{Listeners, Scope};
 pub(crate) use providers::{Providers, Secrets};
 pub(crate) use teams::{Team, Teams};
@@ -35,6 +36,8 @@ pub struct WorkerSettings {
     pub plugin_path: Vec<PathBuf>,
     /// Gets the URL of the worker when it listens, and again when it is ready and has announced itself. It must not block.
     pub on_progress: fn(&str),
+    /// Whether connectors are refused for the keys that would get a remark.
+    pub(crate) is_strict: bool,
     pub(crate) teams: Teams,
     /// The keys `milena.audit.*`.
     audit: Properties,
@@ -63,28 +66,33 @@ pub struct WorkerSettings {
 }
 
 impl WorkerSettings {
-    /// Reads the settings and the files that they name, and logs the keys that have no effect. Nothing listens or connects yet.
-    /// `own_files` are those of the command line, which no connector may use.
+    /// Reads the settings and the files that they name. Nothing listens or connects yet. `own_files` are those of the command line,
+    /// which no connector may use. `remarks` gets those for keys that are not read as written.
     ///
     /// # Errors
-    /// The keys that are unknown or invalid.
-    pub fn read(written: &Config, own_files: &[&PathBuf]) -> Result<Self, Problems> {
-        let providers = Providers::new(written)?;
-        let all = providers.resolve(written)?.0;
+    /// The keys that are refused.
+    pub fn read(
+        written: &Config,
+        own_files: &[&PathBuf],
+        remarks: &mut Vec<Remark>,
+    ) -> Result<Self, Problems> {
+        let all = Providers::new(written)?.resolve(written)?.0;
+        let read = &mut |all: &Config| Self::of_resolved(all, Providers::new(written)?, own_files);
+        match all.get(STRICT).is_some_and(|text| bool::from_setting(text.trim()) == Ok(true)) {
+            true => read(&all),
+            false => leniently(all, remarks, read),
+        }
+    }
+
+    fn of_resolved(all: &Config, providers: Providers, own_files: &[&PathBuf]) -> Result<Self, Problems> {
         let mut own = all.clone();
         let mut take =
             |is_taken: &dyn Fn(&str) -> bool| Config::from_iter(own.extract_if(.., |key, _| is_taken(key)));
-        let of_java = take(&|key| JAVA_KEYS.iter().any(|known| key.starts_with(known)));
-        if !of_java.is_empty() {
-            tracing::warn!(
-                keys = Vec::from_iter(of_java.into_keys()).join(", "),
-                "settings for Java's workers have no effect"
-            );
-        }
         let is_own = |key: &str| WORKER_KEYS.iter().any(|known| known.name == key);
         let of_client = take(&|key| ConfigKey::by_name(ClientKind::Admin, key).is_some() && !is_own(key));
         take(&|key| key == "ssl.client.auth" || web_api::Settings::knows(key) && !key.starts_with("ssl."));
         let settings = Settings::read(WORKER_KEYS, &own)?;
+        listeners::refuse_former_keys(&settings)?;
 
         let millis = |key| settings.get(key).map(Duration::from_millis);
         let member = MemberConfig {
@@ -126,7 +134,7 @@ impl WorkerSettings {
         {
             return Err(Problems::of("*.storage.topic", "must be three different topics"));
         }
-        let listeners = Listeners::read(&settings, &all, &clients.own)?;
+        let listeners = Listeners::read(&settings, all, &clients.own)?;
         let is_local = listeners.logins.is_none() && !listeners.is_exposed;
         let registry = Arc::new(RegistryFinder::new(clients.own_config.clone(), clients.own.clone()));
         let mut audit = Properties::default();
@@ -138,6 +146,7 @@ impl WorkerSettings {
         }
         Ok(Self {
             on_progress: |_| {},
+            is_strict: settings.get(STRICT)?,
             teams: Teams::read(&settings, &directories, listeners.logins.is_some())?,
             audit,
             trail: Trail::default(),
@@ -225,8 +234,12 @@ mod tests {
     use super::*;
 
     fn read(lines: &[(&str, &str)]) -> Result<WorkerSettings, String> {
-        WorkerSettings::read(&lines.iter().map(|&(key, value)| (key.into(), value.into())).collect(), &[])
-            .map_err(|found| found.to_string())
+        WorkerSettings::read(
+            &lines.iter().map(|&(key, value)| (key.into(), value.into())).collect(),
+            &[],
+            &mut Vec::new(),
+        )
+        .map_err(|found| found.to_string())
     }
 
     #[test]
@@ -237,14 +250,30 @@ mod tests {
                 .is_ok()
         );
         for line in [
-            ("grop.id", "a"),
+            ("milena.login", "always"),
             ("listeners.https.ssl.client.aut", "required"),
-            ("producer.lingr.ms", "1"),
+            ("producer.security.protocoll", "SSL"),
             ("ssl.truststore.locaton", "a"),
             ("offset.storage.partitions", "0"),
         ] {
             assert!(read(&[line]).err().unwrap().starts_with(line.0), "{line:?}");
         }
+    }
+
+    #[test]
+    fn the_usual_lines_of_files_for_java_pass_unless_the_reading_is_strict() {
+        for line in [
+            ("grop.id", "a"),
+            ("producer.lingr.ms", "1"),
+            ("internal.key.converter", "org.apache.kafka.connect.json.JsonConverter"),
+            ("value.converter.schema.registry.url", "http://registry"),
+            ("consumer.interceptor.classes", "io.confluent.monitoring.A"),
+            ("rest.port", "8084"),
+        ] {
+            assert_eq!(read(&[line]).err(), None);
+            assert!(read(&[line, (STRICT, "true")]).err().unwrap().starts_with(line.0), "{line:?}");
+        }
+        assert_eq!(read(&[("rest.port", "8084")]).unwrap().listeners.advertised, "http://127.0.0.1:8084");
     }
 
     #[test]

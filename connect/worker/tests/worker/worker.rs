@@ -55,8 +55,8 @@ impl Worker {
         let (reserved_port, address) = net::reserve_port(0).expect("a port is free");
         let id = address.to_string();
         let addresses = [("bootstrap.servers", cluster.node.bootstrap()), ("listeners", &id)];
-        let settings =
-            WorkerSettings::read(&config(&[SETTINGS, &addresses, keys]), &[]).expect("the keys are valid");
+        let settings = WorkerSettings::read(&config(&[SETTINGS, &addresses, keys]), &[], &mut Vec::new())
+            .expect("the keys are valid");
         let log = LogFilter::new("off".into(), Box::new(|_| ()));
         let running =
             io::spawn(connect_worker::run(settings, catalog(), Vec::new(), log, Box::pin(pending())));

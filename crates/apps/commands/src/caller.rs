@@ -132,6 +132,14 @@ impl Caller<'_> {
         }
     }
 
+    /// As a warning, for what needs no action.
+    pub(crate) fn note(&self, note: String) {
+        match self {
+            Self::Shell => log_output::print(format_args!("note: {note}")),
+            Self::Program(_) => self.warn(note),
+        }
+    }
+
     /// Passes the result on.
     pub(crate) fn show(&self, arguments: &AskArguments, report: Report) -> Result<(), Failure> {
         match self {

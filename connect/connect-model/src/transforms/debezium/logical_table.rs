@@ -19,9 +19,9 @@ pub(in crate::transforms) const fn keys(key_field: &'static str) -> [Key; 9] {
         Key::string("key.field.replacement", "The value of that field if `key.field.regex` matches."),
         NameAdjustment::key("schema.name.adjustment.mode"),
         Key::int("logical.destination.cache.size", "The cache is limited by its memory.")
-            .refused_unless(&["16"])
+            .idle()
             .default("16"),
-        Key::int("logical.table.cache.size", "The cache is limited by its memory.").refused_unless(&["16"]),
+        Key::int("logical.table.cache.size", "The cache is limited by its memory.").idle(),
     ]
 }
 

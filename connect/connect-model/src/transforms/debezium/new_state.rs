@@ -6,7 +6,7 @@ use super::dropped_fields::DroppedFields;
 use super::envelope;
 use super::references::{self, Located, Reference};
 use crate::error::{Outcome, fail};
-use crate::settings::{Key, NULLS, Settings};
+use crate::settings::{Key, NULLS, Problems, Settings};
 use crate::transforms::shape::values;
 use crate::transforms::{Created, Verdict};
 use crate::{Data, Field, Header, Nulls, Record, Schema, SchemaCache, Text, Type, Value};
@@ -14,10 +14,11 @@ use crate::{Data, Field, Header, Nulls, Record, Schema, SchemaCache, Text, Type,
 const MODE: Key = Key::string(
     "delete.tombstone.handling.mode",
     "What a delete becomes: nothing, null, the old row with `__deleted`, \
-     that row and a tombstone, or null without a schema.",
+     that row and a tombstone, or null without a schema. The last two are `drop` and `tombstone` with the source's own tombstone.",
 )
 .default("tombstone")
-.one_of(&["drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"]);
+.one_of(&["drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone", "drop-with-tombstone", "tombstone-with-tombstone"]);
+const FORMER: [&str; 2] = ["delete.handling.mode", "drop.tombstones"];
 
 pub(in crate::transforms) const KEYS: &[Key] = &[
     MODE,
@@ -32,6 +33,16 @@ pub(in crate::transforms) const KEYS: &[Key] = &[
     Key::boolean("drop.fields.keep.schema.compatible", "Whether only optional fields are removed.")
         .default("true"),
     NULLS,
+    Key::string(
+        FORMER[0],
+        "Of Debezium 2: what a delete becomes. Beside the next key, its default is `drop`.",
+    )
+    .one_of(&["drop", "rewrite", "none"]),
+    Key::boolean(
+        FORMER[1],
+        "Of Debezium 2: whether tombstones are dropped. Beside the previous key, its default is true.",
+    ),
+    Key::original(include_str!("new_state.keys")),
 ];
 
 #[derive(Clone, Copy, PartialEq)]
@@ -68,14 +79,16 @@ struct Row {
 }
 
 pub(in crate::transforms) fn create(settings: &Settings) -> Created {
+    refuse_former_keys(settings)?;
+    let mode = settings.text(MODE.name).unwrap_or_default();
     let rules = Rules {
-        deletes: match settings.text(MODE.name) {
-            Some("drop") => Deletes::Drop,
-            Some("tombstone") => Deletes::Null,
-            Some("delete-to-tombstone") => Deletes::NullWithoutSchema,
+        deletes: match mode.trim_end_matches("-with-tombstone") {
+            "drop" => Deletes::Drop,
+            "tombstone" => Deletes::Null,
+            "delete-to-tombstone" => Deletes::NullWithoutSchema,
             _ => Deletes::Rewrite,
         },
-        keeps_tombstones: settings.text(MODE.name) == Some("rewrite-with-tombstone"),
+        keeps_tombstones: mode.ends_with("-with-tombstone"),
         route: settings.optional("route.by.field")?,
         fields: references::read(settings, "add.fields")?,
         headers: references::read(settings, "add.headers")?,
@@ -93,6 +106,21 @@ pub(in crate::transforms) fn create(settings: &Settings) -> Created {
         }
         Ok(verdict)
     }))
+}
+
+/// The two keys of Debezium 2 have their successor only as a pair.
+fn refuse_former_keys(settings: &Settings) -> Result<(), Problems> {
+    let deletes =
+        settings.text(FORMER[0]).map_or("drop", |mode| if mode == "none" { "tombstone" } else { mode });
+    let mode = format!(
+        "{deletes}{}",
+        if settings.text(FORMER[1]) == Some("false") { "-with-tombstone" } else { "" }
+    );
+    let written = FORMER.into_iter().filter(|key| settings.text(key).is_some());
+    Problems(
+        written.flat_map(|key| Problems::former(key, vec![(MODE.name.into(), mode.clone())]).0).collect(),
+    )
+    .or(())
 }
 
 impl Rules {

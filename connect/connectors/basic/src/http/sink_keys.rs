@@ -49,4 +49,5 @@ pub(super) const KEYS: &[Key] = with_endpoint_keys![
     )
     .one_of(&["record", "position"])
     .default("record"),
+Key::original(include_str!("confluent.keys")),
 ];

@@ -32,6 +32,7 @@ pub(super) const KEYS: &[Key] = &[
     Key::list("config.properties.exclude", "Patterns of the settings that copies do not get.").default(
         r".*\.replication\.throttled\.replicas,message\.timestamp\..*,unclean\.leader\.election\.enable,min\.insync\.replicas",
     ),
+Key::original(include_str!("mirror.keys")),
     Key::boolean("sync.topic.acls.enabled", "ACLs are not copied.").one_of(&["false"]).default("false"),
     Key::boolean("emit.offset-syncs.enabled", "Offsets of groups are not translated; that needs Java's MirrorMaker.").one_of(&["false"]).default("false"),
 ];

@@ -138,14 +138,15 @@ pub(crate) const KEYS: &[Key] = &[
     ]),
     Key::boolean("iceberg.catalog.token-refresh-enabled", "A token is renewed before it expires.")
         .refused_unless(&["true"]),
-    Key::string("iceberg.control.topic", NO_COORDINATOR).refused_unless(&["control-iceberg"]),
-    Key::string("iceberg.control.", NO_COORDINATOR).refused_unless(&[]),
-    Key::string("iceberg.coordinator.", NO_COORDINATOR).refused_unless(&[]),
+    Key::string("iceberg.control.topic", NO_COORDINATOR).idle(),
+    Key::string("iceberg.control.", NO_COORDINATOR).idle(),
+    Key::string("iceberg.coordinator.", NO_COORDINATOR).idle(),
     Key::string("iceberg.connect.group-id", NO_COORDINATOR).refused_unless(&[]),
-    Key::password("iceberg.kafka.", NO_COORDINATOR).refused_unless(&[]),
+    Key::password("iceberg.kafka.", NO_COORDINATOR).idle(),
     Key::password("iceberg.hadoop.", "Hadoop's libraries are not used.").refused_unless(&[]),
     Key::boolean("iceberg.tables.upsert-mode-enabled", NO_UPSERTS).refused_unless(&["false"]),
     Key::string("iceberg.tables.cdc-field", NO_UPSERTS).refused_unless(&[]),
+    Key::original(include_str!("apache.keys")),
 ];
 
 #[cfg(test)]

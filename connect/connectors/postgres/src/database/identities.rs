@@ -10,6 +10,7 @@ use postgres_connection::{Connection, identifier, literal};
 use super::catalog::Listed;
 use super::routes::with_routes;
 use super::{BEGIN_WRITING, lock_limit, some_of};
+use crate::relation::quoted;
 use crate::settings::{Identity, Options, first_match};
 
 /// All other users of a table wait behind an `ALTER TABLE` that waits for its lock.
@@ -31,7 +32,7 @@ pub(super) async fn set(
         let sql = format!(
             "{}; ALTER TABLE {} REPLICA IDENTITY {clause}",
             lock_limit(ALTER_WAIT_MAX),
-            table.name.quoted()
+            quoted(&table.name)
         );
         alter(connection, options, version, &format!("relkind = 'r' AND oid = {}", table.oid), &sql)
             .await

@@ -5,7 +5,7 @@ use postgres_connection::{Connection, identifier, literal};
 
 use super::catalog::Listed;
 use super::routes::Selection;
-use crate::relation::{Cell, Relation};
+use crate::relation::{Cell, Relation, quoted};
 
 /// The primary key, or else the place of the rows in their file. The default has no columns, and cannot be continued.
 #[derive(Default)]
@@ -14,7 +14,7 @@ pub(crate) struct Order {
     pub(crate) identity: String,
     /// The name of each column, and the cast that gives a literal its type and its collation.
     columns: Vec<[String; 2]>,
-    is_key: bool,
+    pub(crate) is_key: bool,
     /// Whether a type, such as `citext`, can have its operators outside the search path.
     has_foreign_type: bool,
 }
@@ -68,7 +68,7 @@ impl Order {
         let all = own.iter().chain(wanted.iter().filter(|name| !own.contains(name)));
         let all = Vec::from_iter(all.map(|name| identifier(name)));
         let (order, only) = (all[..own.len()].join(", "), if table.is_partitioned { "" } else { "ONLY " });
-        let mut sql = format!("SELECT {} FROM {only}{}", all.join(", "), table.name.quoted());
+        let mut sql = format!("SELECT {} FROM {only}{}", all.join(", "), quoted(&table.name));
         // `coalesce` hides a filter from the indexes, which would return the rows in another order.
         let filters = selection.filters.iter().map(|filter| format!("coalesce({filter}, false)"));
         let conditions =

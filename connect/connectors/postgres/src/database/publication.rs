@@ -9,6 +9,7 @@ use super::catalog::{self, Listed};
 use super::coverage::Coverage;
 use super::routes::ALL_TABLES;
 use super::{BEGIN_WRITING, guard, identities};
+use crate::relation::quoted;
 use crate::settings::{Autocreate, Options};
 
 /// The names in `skipped.operations`, and in a publication.
@@ -159,7 +160,7 @@ async fn members(
     }
     let name = identifier(&options.publication);
     let statement = |verb: &str, table: &str| format!("ALTER PUBLICATION {name} {verb} TABLE ONLY {table};");
-    let mut sql = String::from_iter(added.iter().map(|table| statement("ADD", &table.name.quoted())));
+    let mut sql = String::from_iter(added.iter().map(|table| statement("ADD", &quoted(&table.name))));
     if has_slot && slots.len() == 1 {
         sql.extend(others.values().map(|table| statement("DROP", table)));
     }

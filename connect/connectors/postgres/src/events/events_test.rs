@@ -107,13 +107,15 @@ fn null_stays_null_in_a_column_with_a_default() {
             relation.columns[1].data_type.name = name.into();
             relation.columns[1].default = default.into();
         });
-        let with_default = table.envelope.clone();
+        let with_default = table.shape.envelope.clone();
         events.change(&mut table, Operation::Delete, Some(&[Text("1"), Null]), None).unwrap();
-        assert_eq!(table.envelope, with_default);
+        assert_eq!(table.shape.envelope, with_default);
         events.read(&mut table, &[Text("1"), cell], "true").unwrap();
-        assert_ne!(table.envelope, with_default);
+        assert_ne!(table.shape.envelope, with_default);
         let mut out = Vec::new();
-        JsonFormat::default().write(Some(&table.envelope), &events.take()[2].value.value, &mut out).unwrap();
+        JsonFormat::default()
+            .write(Some(&table.shape.envelope), &events.take()[2].value.value, &mut out)
+            .unwrap();
         assert!(String::from_utf8(out).unwrap().contains(r#""price":null"#));
         assert_eq!(notices.dropped_count(), drops);
     }
@@ -126,7 +128,7 @@ fn a_field_keeps_its_default_on_request() {
             relation.columns[1].data_type.name = "int4".into();
             relation.columns[1].default = "7".into();
         });
-    let with_default = table.envelope.clone();
+    let with_default = table.shape.envelope.clone();
     events.read(&mut table, &[Text("1"), Null], "true").unwrap();
     assert_eq!(events.take()[0].value.schema, Some(with_default));
 }

@@ -1,12 +1,13 @@
-//! The topic of a table, the columns in its keys and values, and their schemas.
+//! The columns in the keys and values of a table.
 
-use connect_model::{Field, Logical, Schema, Text};
+use change_events::Shape;
+use connect_model::Logical;
 use connector::{Fault, Notices};
 
 use super::member::Member;
 use super::schemas;
 use crate::relation::{Column, Relation};
-use crate::settings::{Options, first_match, is_topic_letter};
+use crate::settings::{Options, first_match};
 
 /// Warns of the columns that are left out although nobody has asked for that.
 pub(super) fn value(relation: &Relation, options: &Options, notices: &Notices) -> Result<Vec<Member>, Fault> {
@@ -73,34 +74,16 @@ pub(super) fn key(relation: &Relation, options: &Options, notices: &Notices) -> 
     Ok(members)
 }
 
-/// Each unit of UTF-16 that Kafka refuses becomes `_`.
-pub(super) fn topic(Relation { name, .. }: &Relation, options: &Options) -> Text {
-    let whole = [options.prefix.as_str(), &name.schema, &name.table].join(&options.delimiter);
-    let letter =
-        |unit: u16| char::from_u32(unit.into()).filter(|letter| is_topic_letter(*letter)).unwrap_or('_');
-    whole.encode_utf16().map(letter).take(249).collect()
-}
-
-pub(super) fn envelope(relation: &Relation, value: &[Member], options: &Options) -> Result<Schema, Fault> {
-    let name = format!("{}.Envelope", topic(relation, options));
-    let row = structure(relation, value, "Value", options)?.optional();
-    Ok(schemas::envelope(&options.schema_names.schema_name(&name), row))
-}
-
-/// `role` is the last part of the schema's name. Fails if two columns get the same name.
-pub(super) fn structure(
+/// Fails if two columns get the same name.
+pub(super) fn shape(
     relation: &Relation,
-    members: &[Member],
-    role: &str,
+    key: &[Member],
+    value: &[Member],
     options: &Options,
-) -> Result<Schema, Fault> {
-    let name = format!("{}.{role}", topic(relation, options));
-    let name_of = |member: &Member| options.field_names.field_name(&relation.columns[member.at].name);
-    Schema::structure(members.iter().map(|member| Field::new(name_of(member), member.schema.clone())))
-        .map(|schema| schema.named(options.schema_names.schema_name(&name)))
-        .map_err(|error| {
-            Fault::lasting(error, "set field.name.adjustment.mode=avro_unicode").about(&relation.name)
-        })
+) -> Result<Shape, Fault> {
+    let [mut key, mut value] = [key, value]
+        .map(|members| members.iter().map(|it| (relation.columns[it.at].name.as_str(), &it.schema)));
+    Shape::new(&relation.name, &mut key, &mut value, &schemas::SOURCE, options)
 }
 
 fn path(relation: &Relation, column: &Column) -> String {

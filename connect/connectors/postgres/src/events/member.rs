@@ -1,6 +1,6 @@
 //! A column as a field of a key or a value.
 
-use connect_model::{Schema, Type, Value};
+use connect_model::{Schema, Value};
 use connector::{Fault, Notices};
 
 use crate::relation::{Cell, Column};
@@ -52,20 +52,8 @@ impl Member {
     pub(super) fn edited(self, edit: Option<Edit>, column: &Column) -> Result<Self, Fault> {
         let has_length = matches!(column.data_type.name.as_str(), "varchar" | "bpchar");
         let length = usize::try_from(column.data_type.modifier.saturating_sub(4)).ok().filter(|_| has_length);
-        let parameter = match edit {
-            Some(Edit::Mask(_)) if self.schema.kind() != Type::String => {
-                return Err(Fault::lasting(
-                    format!("{} is not a string, and cannot be masked", self.path),
-                    "leave the column out with column.exclude.list, or remove it from column.mask.with.N.chars",
-                ));
-            }
-            Some(Edit::Mask(_)) => ("masked", "true".into()),
-            Some(Edit::Truncate(max)) if length.is_none_or(|length| length > max) => {
-                ("truncateLength", max.to_string())
-            }
-            _ => return Ok(self),
-        };
-        Ok(Self { schema: self.schema.with_parameters([parameter]), edit, ..self })
+        let (edit, schema) = Edit::of_column(edit, self.schema, length, &self.path)?;
+        Ok(Self { schema, edit, ..self })
     }
 
     pub(super) fn value(&self, cell: Cell<'_>, options: &Options) -> Result<Value, Fault> {
@@ -74,20 +62,13 @@ impl Member {
             Cell::Null => Some(self.absent.clone()),
             Cell::Unchanged => self.unchanged.clone(),
         };
-        Ok(match (self.edit, value) {
-            (Some(Edit::Mask(count)), _) => "*".repeat(count).into(),
-            // Consumers would take a part of the placeholder for a value.
-            (_, Some(placeholder)) if cell == Cell::Unchanged => placeholder,
-            (Some(Edit::Truncate(max)), Some(Value::String(text))) if text.len() > max => {
-                String::from_utf16_lossy(&Vec::from_iter(text.encode_utf16().take(max))).into()
-            }
-            (Some(Edit::Truncate(max)), Some(Value::Bytes(bytes))) if bytes.len() > max => {
-                bytes::Bytes::copy_from_slice(&bytes[..max]).into()
-            }
-            (_, Some(value)) => value,
-            (_, None) if cell == Cell::Unchanged => return self.without_placeholder(options),
-            (_, None) => return self.bad_value(options),
-        })
+        // Consumers would take a part of the placeholder for a value.
+        let edit = self.edit.filter(|edit| cell != Cell::Unchanged || matches!(edit, Edit::Mask(_)));
+        match if let Some(edit) = edit { edit.apply(value) } else { value } {
+            Some(value) => Ok(value),
+            None if cell == Cell::Unchanged => self.without_placeholder(options),
+            None => options.bad_value(&self.path, &self.schema, "NaN or a nested array", &self.notices),
+        }
     }
 
     /// Consumers would take null for the new value, and erase their copy.
@@ -108,16 +89,5 @@ impl Member {
             ),
             format!("set REPLICA IDENTITY FULL for later changes; to pass the earlier ones, {remedy}"),
         ))
-    }
-
-    #[cold]
-    fn bad_value(&self, options: &Options) -> Result<Value, Fault> {
-        let cause = format!("the schema of {} cannot hold a value, such as NaN or a nested array", self.path);
-        let remedy = "choose another handling mode for its type, or leave the column out";
-        if options.refuses_bad_values || !self.schema.is_optional() {
-            return Err(Fault::lasting(cause, remedy));
-        }
-        self.notices.dropped("a value that its schema cannot hold became null", 1, &self.path);
-        Ok(Value::Null)
     }
 }

@@ -1,41 +1,26 @@
 //! The records about rows and tables.
 
-use connect_model::{Data, Header, Record, Text, Value};
+use change_events::Event;
+use connect_model::Header;
 use connector::Fault;
 
-use super::schemas::SNAPSHOT_PATH;
-use super::{Events, Table, now_us};
+use super::{Events, Table};
 use crate::pgoutput::Operation;
 use crate::relation::Cell;
 
 type Row<'a> = &'a [Cell<'a>];
 
-#[derive(Default)]
-struct Event {
-    operation: &'static str,
-    key: Data,
-    before: Value,
-    after: Value,
-    other_key: Option<Header>,
-    snapshot: Option<&'static str>,
-}
-
 impl Events {
     /// A row of a snapshot; `label` is its `source.snapshot`.
     pub(crate) fn read(&mut self, table: &mut Table, row: Row<'_>, label: &'static str) -> Result<(), Fault> {
         let event = self.event(table, "r", None, Some(row))?;
-        self.emit(table, Event { snapshot: Some(label), ..event });
+        self.emit(&table.shape, Event { snapshot: Some(label), ..event });
         Ok(())
     }
 
-    /// Changes `source.snapshot` of the last record. Only `last` replaces `first`.
-    pub(crate) fn relabel(&mut self, label: &'static str) {
-        if let Some(Value::Struct(envelope)) = self.records.last_mut().map(|record| &mut record.value.value)
-            && let Some(Value::Struct(source)) = envelope.get_mut(SNAPSHOT_PATH.0)
-            && (label == "last" || source[SNAPSHOT_PATH.1].as_str() != Some("first"))
-        {
-            source[SNAPSHOT_PATH.1] = label.into();
-        }
+    /// The key and the value of a row for an incremental snapshot.
+    pub(crate) fn converted(&self, table: &mut Table, row: Row<'_>) -> Result<Event, Fault> {
+        self.event(table, "r", None, Some(row))
     }
 
     /// An update of the key becomes a delete and an insert, so that compaction removes the old key.
@@ -61,7 +46,7 @@ impl Events {
             occupants.enter(self.source.xid, new);
         }
         if !self.options.skips_unchanged || event.before != event.after || !table.has_whole_old_rows() {
-            self.emit(table, event);
+            self.emit(&table.shape, event);
         }
         Ok(())
     }
@@ -81,7 +66,7 @@ impl Events {
     }
 
     pub(crate) fn truncate(&mut self, table: &Table) {
-        self.emit(table, Event { operation: "t", ..Event::default() });
+        self.emit(&table.shape, Event { operation: "t", ..Event::default() });
     }
 
     fn delete(
@@ -96,7 +81,7 @@ impl Events {
             return Ok(());
         }
         let event = self.event(table, "d", old, None)?;
-        self.emit(table, Event { other_key, ..event });
+        self.emit(&table.shape, Event { other_key, ..event });
         Ok(())
     }
 
@@ -118,30 +103,13 @@ impl Events {
         if self.options.adapts_to_nulls {
             table.keep_nulls(&before, &after, &self.options)?;
         }
-        Ok(Event { operation, key, before, after, ..Event::default() })
-    }
-
-    fn emit(&mut self, table: &Table, Event { operation, key, before, after, other_key, snapshot }: Event) {
-        if self.options.skips(operation) {
-            return;
-        }
-        let now_us = now_us();
-        let envelope = vec![
+        Ok(Event {
+            operation,
+            key,
             before,
             after,
-            self.source.value(&table.relation.name, snapshot),
-            self.counts.as_mut().map(|counts| counts.next(&self.source, &table.name)).into(),
-            Text::new_static(operation).into(),
-            (now_us / 1000).into(),
-            now_us.into(),
-            (now_us * 1000).into(),
-        ];
-        let headers = other_key.into_iter().chain(self.headers.iter().cloned()).collect();
-        let empty = Record { topic: table.topic.clone(), key, headers, ..Record::default() };
-        let tombstone = (operation == "d" && self.options.has_tombstones).then(|| empty.clone());
-        self.push(Record { value: Data::new(table.envelope.clone(), Value::Struct(envelope)), ..empty });
-        if let Some(tombstone) = tombstone {
-            self.push(tombstone);
-        }
+            lacking: table.lacking(new.unwrap_or_default()),
+            ..Event::default()
+        })
     }
 }

@@ -1,13 +1,11 @@
-//! The fields `source` and `transaction`: where in the log a record comes from.
+//! The field `source`: where in the log a record comes from.
 
-use connect_model::{Map, Text, Value};
+use change_events::{Origin, VERSION};
+use connect_model::{Text, Value};
 use smol_str::{SmolStrBuilder, format_smolstr};
 
 use crate::position::Lsn;
 use crate::relation::TableName;
-
-/// The release of Debezium whose format the records have.
-const VERSION: &str = "3.8.0.Final";
 
 /// The origin of the next record.
 #[derive(Default)]
@@ -23,15 +21,8 @@ pub(crate) struct Source {
     pub(crate) origin: Option<(Text, Lsn)>,
 }
 
-/// The numbers of records in the open transaction.
-#[derive(Default)]
-pub(super) struct Counts {
-    pub(super) total: i64,
-    pub(super) by_table: Map,
-}
-
-impl Source {
-    pub(super) fn value(&self, name: &TableName, snapshot: Option<&'static str>) -> Value {
+impl Origin for Source {
+    fn value(&self, name: &TableName, snapshot: Option<&'static str>) -> Value {
         Value::Struct(vec![
             Text::new_static(VERSION).into(),
             Text::new_static("postgresql").into(),
@@ -52,10 +43,16 @@ impl Source {
         ])
     }
 
-    pub(super) fn transaction_id(&self) -> Value {
+    fn transaction_id(&self) -> Value {
         format_smolstr!("{}:{}", self.xid.unwrap_or_default(), self.lsn.0).into()
     }
 
+    fn time_us(&self) -> i64 {
+        self.time_us
+    }
+}
+
+impl Source {
     /// It is made for each record, and so without the machinery of `format!`.
     fn sequence(&self) -> Text {
         let (mut first, mut second, mut text) =
@@ -65,15 +62,5 @@ impl Source {
             text.push_str(part);
         }
         text.finish()
-    }
-}
-
-impl Counts {
-    /// Counts a record, and returns its field `transaction`.
-    pub(super) fn next(&mut self, source: &Source, table: &str) -> Value {
-        let count = self.by_table.entry(table);
-        *count = (count.as_i64().unwrap_or(0) + 1).into();
-        self.total += 1;
-        Value::Struct(vec![source.transaction_id(), self.total.into(), count.clone()])
     }
 }

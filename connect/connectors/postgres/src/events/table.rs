@@ -1,6 +1,7 @@
 //! How the rows of a table become keys and values.
 
-use connect_model::{Data, Schema, Text, Value};
+use change_events::Shape;
+use connect_model::{Data, Value};
 use connector::{Fault, Notices};
 
 use super::layout;
@@ -11,12 +12,8 @@ use crate::settings::Options;
 
 pub(crate) struct Table {
     pub(crate) relation: Relation,
-    /// `schema.table`.
-    pub(super) name: String,
-    pub(super) topic: Text,
-    pub(super) envelope: Schema,
+    pub(crate) shape: Shape,
     pub(super) occupants: Option<Occupants>,
-    key_schema: Schema,
     key: Vec<Member>,
     value: Vec<Member>,
 }
@@ -26,10 +23,7 @@ impl Table {
         let value = layout::value(&relation, options, notices)?;
         let key = layout::key(&relation, options, notices)?;
         Ok(Self {
-            name: relation.name.to_string(),
-            topic: layout::topic(&relation, options),
-            key_schema: layout::structure(&relation, &key, "Key", options)?,
-            envelope: layout::envelope(&relation, &value, options)?,
+            shape: layout::shape(&relation, &key, &value, options)?,
             // Without its updates, a changed row would pass for another one.
             occupants: Occupants::of(&relation, &key, notices).filter(|_| !options.skips("u")),
             relation,
@@ -57,7 +51,7 @@ impl Table {
             }
         }
         if has_changed {
-            self.envelope = layout::envelope(&self.relation, &self.value, options)?;
+            self.shape = layout::shape(&self.relation, &self.key, &self.value, options)?;
         }
         Ok(())
     }
@@ -76,11 +70,18 @@ impl Table {
 
     /// `row` has a cell for each column, here and in [`Self::value`].
     pub(super) fn key(&self, row: &[Cell<'_>], options: &Options) -> Result<Data, Fault> {
-        Ok(if self.key.is_empty() {
-            Data::default()
-        } else {
-            Data::new(self.key_schema.clone(), convert(&self.key, row, options)?)
-        })
+        Ok(self.shape.key(convert(&self.key, row, options)?))
+    }
+
+    /// The places of the fields whose values a row lacks.
+    pub(super) fn lacking(&self, row: &[Cell<'_>]) -> Vec<usize> {
+        (0..self.value.len()).filter(|at| row.get(self.value[*at].at) == Some(&Cell::Unchanged)).collect()
+    }
+
+    /// Whether the key has all columns of the primary key, so that it tells rows apart.
+    pub(crate) fn has_unique_key(&self) -> bool {
+        let mut primary = (0..).zip(&self.relation.columns).filter(|(_, column)| column.key_rank.is_some());
+        !self.key.is_empty() && primary.all(|(at, _)| self.key.iter().any(|member| member.at == at))
     }
 
     pub(super) fn value(&self, row: Option<&[Cell<'_>]>, options: &Options) -> Result<Value, Fault> {
@@ -99,7 +100,10 @@ impl Table {
         let Some(member) = self.key.iter().find(|member| self.lacks(old, member.at)) else { return Ok(()) };
         let column = &self.relation.columns[member.at].name;
         Err(Fault::lasting(
-            format!("a delete lacks the key {}.{column}, which is not in the replica identity", self.name),
+            format!(
+                "a delete lacks the key {}.{column}, which is not in the replica identity",
+                self.shape.path
+            ),
             "name the columns of the identity in message.key.columns, or add d to skipped.operations; \
              REPLICA IDENTITY FULL helps only with later changes",
         ))

@@ -15,8 +15,17 @@ pub(crate) use history::{History, Timeline};
 use crate::relation::Oid;
 
 /// Members of an offset with other beginnings are kept as they are.
-const KNOWN: [&str; 8] =
-    ["lsn", "txId", "ts_usec", "messageType", "snapshot", "last_snapshot", "transaction_", "milena_"];
+const KNOWN: [&str; 9] = [
+    "lsn",
+    "txId",
+    "ts_usec",
+    "messageType",
+    "snapshot",
+    "last_snapshot",
+    "transaction_",
+    "incremental_",
+    "milena_",
+];
 
 /// A place in the write-ahead log, in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -107,10 +116,6 @@ impl Position {
     }
 
     pub(crate) fn read(offset: &Map) -> Result<Self, Fault> {
-        if offset.get("incremental_snapshot_collections").is_some() {
-            let cause = "the offset is inside an incremental snapshot, which is not supported";
-            return Err(Fault::lasting(cause, "let Debezium finish it"));
-        }
         let cause = "an offset needs the member lsn, and its numbers must be integers that are not negative";
         Self::of_members(offset)
             .ok_or_else(|| Fault::lasting(cause, "stop the connector, and set a valid offset"))

@@ -1,43 +1,24 @@
 //! The checked settings of a connector.
 
-mod filter;
+mod identities;
 mod keys;
-mod pace;
-mod rules;
+mod reselection;
 
+use std::ops::Deref;
+use std::sync::Arc;
 use std::time::Duration;
 
-use connect_model::Text;
-use connect_model::settings::{Config, Problems, Settings};
-use connect_model::transforms::NameAdjustment;
+use change_events::choices;
+pub(crate) use change_events::settings::{Edit, Pace, first_match};
+use change_events::settings::{EventOptions, Filter, Patterns, address, duration};
+use connect_model::settings::{Problems, Settings};
 use connector::Fault;
-pub(crate) use filter::first_match;
-use filter::{Filter, Patterns};
+pub(crate) use identities::Identity;
 pub(crate) use keys::KEYS;
-pub(crate) use pace::Pace;
 use postgres_connection::{Login, TlsOptions};
-pub(crate) use rules::{Edit, Identity};
 
 use crate::relation::TableName;
 use crate::values::Modes;
-
-/// Defines an enum for the choices of a key.
-macro_rules! choices {
-    ($name:ident { $($variant:ident = $word:pat),+ }) => {
-        #[derive(Clone, Copy, Debug, PartialEq)]
-        pub(crate) enum $name { $($variant),+ }
-
-        impl connect_model::settings::FromSetting for $name {
-            fn from_setting(text: &str) -> Result<Self, String> {
-                match text {
-                    $($word => Ok(Self::$variant),)+
-                    _ => Err("is not supported".into()),
-                }
-            }
-        }
-    };
-}
-pub(crate) use choices;
 
 choices! { SnapshotMode {
     Initial = "initial", WhenNeeded = "when_needed", Always = "always", InitialOnly = "initial_only", NoData = "no_data" | "never"
@@ -62,54 +43,25 @@ pub(crate) struct Options {
     pub(crate) identities: Vec<(Patterns, Identity)>,
 
     schemas: Filter,
-    pub(crate) tables: Filter,
-    pub(crate) columns: Filter,
     pub(crate) messages: Filter,
-    pub(crate) edits: Vec<(Patterns, Edit)>,
-    pub(crate) key_columns: Patterns,
-    skipped: Vec<Text>,
-    pub(crate) skips_unchanged: bool,
-
     pub(crate) snapshot_mode: SnapshotMode,
-    pub(crate) snapshot_tables: Filter,
-    pub(crate) snapshot_queries: Config,
-
     pub(crate) modes: Modes,
-    pub(crate) refuses_bad_values: bool,
     pub(crate) nulls_unavailable: bool,
-    pub(crate) adapts_to_nulls: bool,
-    pub(crate) schema_names: NameAdjustment,
-    pub(crate) field_names: NameAdjustment,
-    pub(crate) has_tombstones: bool,
-    pub(crate) has_headers: bool,
-    pub(crate) pace: Pace,
+    /// The columns whose unchanged values are selected again.
+    pub(crate) reselected: Option<Filter>,
+    pub(crate) events: Arc<EventOptions>,
+}
 
-    pub(crate) prefix: Text,
-    pub(crate) delimiter: String,
-    /// `None` without `provide.transaction.metadata`.
-    pub(crate) transaction_topic: Option<Text>,
-    pub(crate) heartbeat_topic: Text,
-    /// `Duration::MAX` without heartbeats.
-    pub(crate) heartbeat_interval: Duration,
-    pub(crate) heartbeat_query: Option<String>,
+impl Deref for Options {
+    type Target = EventOptions;
+
+    fn deref(&self) -> &EventOptions {
+        &self.events
+    }
 }
 
 impl Options {
     pub(crate) fn read(settings: &Settings) -> Result<Self, Problems> {
-        let part = |key| topic_part(settings, key);
-        let (prefix, delimiter) = (part("topic.prefix")?, part("topic.delimiter")?);
-        if settings.text("database.server.name").is_some_and(|name| name != prefix) {
-            return Err(Problems::of(
-                "database.server.name",
-                "differs from topic.prefix, which has replaced it; remove the key",
-            ));
-        }
-        let transaction_topic = format!("{prefix}{delimiter}{}", part("topic.transaction")?).into();
-        let heartbeat_topic = match settings.optional::<String>("topic.heartbeat.name")? {
-            Some(_) => part("topic.heartbeat.name")?,
-            None => format!("{}{delimiter}{prefix}", part("topic.heartbeat.prefix")?),
-        };
-        let included = settings.optional("snapshot.include.collection.list")?.unwrap_or_default();
         Ok(Self {
             login: login(settings)?,
             tls: TlsOptions(settings.family("database.")),
@@ -122,64 +74,21 @@ impl Options {
             publishes_roots: settings.get("publish.via.partition.root")?,
             may_block_tables: settings.get("milena.allow.blocked.tables")?,
             follows_publication: settings.get("milena.follow.publication")?,
-            identities: rules::identities(settings)?,
+            identities: identities::read(settings)?,
             schemas: Filter::read(settings, "schema")?,
-            tables: Filter::read(settings, "table")?,
-            columns: Filter::read(settings, "column")?,
             messages: Filter::read(settings, "message.prefix")?,
-            edits: rules::edits(settings)?,
-            key_columns: rules::key_columns(settings)?,
-            skipped: settings.get("skipped.operations")?,
-            skips_unchanged: settings.get("skip.messages.without.change")?,
             snapshot_mode: settings.get("snapshot.mode")?,
-            snapshot_tables: Filter { included, ..Filter::default() },
-            snapshot_queries: rules::queries(settings)?,
             modes: Modes::read(settings)?,
-            refuses_bad_values: settings.text("event.converting.failure.handling.mode") == Some("fail"),
             nulls_unavailable: settings.get("milena.unavailable.as.null")?,
-            adapts_to_nulls: settings.get("milena.null.changes.schema")?,
-            schema_names: settings.get("schema.name.adjustment.mode")?,
-            field_names: settings.get("field.name.adjustment.mode")?,
-            has_tombstones: settings.get("tombstones.on.delete")?,
-            has_headers: settings.get("extended.headers.enabled")?,
-            pace: Pace::read(settings)?,
-            prefix: prefix.into(),
-            delimiter,
-            transaction_topic: settings
-                .get::<bool>("provide.transaction.metadata")?
-                .then_some(transaction_topic),
-            heartbeat_topic: heartbeat_topic.into(),
-            heartbeat_interval: duration(settings, "heartbeat.interval.ms")?,
-            heartbeat_query: settings.optional("heartbeat.action.query")?,
+            reselected: reselection::read(settings)?,
+            events: Arc::new(EventOptions::read(settings)?),
         })
     }
 
     /// Debezium never reports the table of reference systems that PostGIS installs.
     pub(crate) fn captures(&self, name: &TableName) -> Result<bool, Fault> {
-        Ok(name.table != "spatial_ref_sys"
-            && self.schemas.allows(&name.schema)?
-            && self.tables.allows(&name.to_string())?)
+        Ok(name.table != "spatial_ref_sys" && self.lists(name, &self.schemas)?)
     }
-
-    /// The lists that name columns, without the empty ones.
-    pub(crate) fn column_lists(&self) -> Vec<&Patterns> {
-        let lists = [&self.columns.included, &self.columns.excluded, &self.key_columns].into_iter();
-        lists.chain(self.edits.iter().map(|(list, _)| list)).filter(|list| !list.is_empty()).collect()
-    }
-
-    pub(crate) fn skips(&self, operation: &str) -> bool {
-        self.skipped.iter().any(|skipped| skipped == operation)
-    }
-}
-
-pub(crate) fn is_topic_letter(letter: char) -> bool {
-    letter.is_ascii_alphanumeric() || "._-".contains(letter)
-}
-
-fn topic_part(settings: &Settings, key: &str) -> Result<String, Problems> {
-    Some(settings.filled::<String>(key)?)
-        .filter(|part| part.chars().all(is_topic_letter))
-        .ok_or_else(|| Problems::of(key, "may contain only letters, digits, dots, hyphens and underscores"))
 }
 
 fn slot(settings: &Settings) -> Result<String, Problems> {
@@ -193,26 +102,13 @@ fn slot(settings: &Settings) -> Result<String, Problems> {
 }
 
 fn login(settings: &Settings) -> Result<Login, Problems> {
-    let (host, port): (String, u16) = (settings.filled("database.hostname")?, settings.get("database.port")?);
-    let address = match host.trim_matches(['[', ']']).parse::<std::net::Ipv6Addr>() {
-        Ok(host) => format!("[{host}]:{port}"),
-        Err(_) if host.chars().all(is_topic_letter) => format!("{host}:{port}"),
-        Err(_) => {
-            return Err(Problems::of("database.hostname", "must be one name or address, without a port"));
-        }
-    };
     Ok(Login {
-        address,
+        address: address(settings)?,
         database: settings.filled("database.dbname")?,
         user: settings.filled("database.user")?,
         password: settings.get("database.password")?,
         query_time: duration(settings, "database.query.timeout.ms")?,
     })
-}
-
-/// 0 stands for a time that never passes.
-fn duration(settings: &Settings, key: &str) -> Result<Duration, Problems> {
-    settings.get(key).map(|ms| if ms == 0 { Duration::MAX } else { Duration::from_millis(ms) })
 }
 
 #[cfg(test)]
@@ -238,7 +134,7 @@ pub(crate) mod tests {
             ("schema.history.internal.kafka.topic", "a"),
             ("table.whitelist", "a"),
             ("table.include.list", "("),
-            ("signal.data.collection", "a"),
+            ("signal.enabled.channels", "file"),
             ("column.mask.with.99999999.chars", "a"),
             ("column.mask.hash.SHA-256.with.salt.x", "a"),
             ("message.key.columns", "a"),

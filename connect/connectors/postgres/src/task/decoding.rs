@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use connector::Fault;
 use postgres_connection::malformed;
 
-use super::Capture;
 use super::unread::Unread;
+use super::{Capture, reselection};
 use crate::database::{catalog, partitions};
 use crate::events::Table;
 use crate::pgoutput::{Message, Operation};
 use crate::position::{Lsn, Mark};
-use crate::relation::{Oid, TableName};
+use crate::relation::{Cell, Oid, TableName};
 
 pub(super) struct Decoder {
     /// Only the captured tables.
@@ -112,8 +112,19 @@ impl Decoder {
                     if old.iter().chain(&new).any(|row| row.len() != table.relation.columns.len()) {
                         return Err(malformed());
                     }
-                    let old = old.as_deref();
-                    let new = new.as_deref();
+                    let selected = match new
+                        .as_deref()
+                        .filter(|row| options.reselected.is_some() && row.contains(&Cell::Unchanged))
+                    {
+                        Some(row) => {
+                            Box::pin(reselection::values(side, options, &table.relation, row)).await?
+                        }
+                        None => Vec::new(),
+                    };
+                    let mut new = new;
+                    new.iter_mut()
+                        .for_each(|row| selected.iter().for_each(|(at, text)| row[*at] = Cell::Text(text)));
+                    let (old, new) = (old.as_deref(), new.as_deref());
                     let checked = old.filter(|_| options.adapts_to_nulls);
                     if !table.relation.admits(checked, new) {
                         let relation = Box::pin(catalog::with_types(side, table.relation.clone())).await?;

@@ -4,12 +4,15 @@
 //! interrupted snapshot gets a newer view. It first streams the changes of those rows up to that view, and then reads the other rows.
 
 mod decoding;
+mod incremental;
+mod reselection;
 mod snapshot;
 mod stream;
 mod unread;
 
 use std::sync::Arc;
 
+use change_events::{SignalTopic, Snapshots};
 use connect_model::Map;
 use connector::{Batch, Commit, Fault, Notices, Offsets, Outlet};
 use postgres_connection::{Connection, Purpose, Server};
@@ -20,6 +23,17 @@ use crate::database::{self, Facts, publication};
 use crate::events::Events;
 use crate::position::{History, Lsn, Position, Progress};
 use crate::settings::{Options, Pace, SnapshotMode};
+
+/// What a task begins with.
+pub(crate) struct Start {
+    pub(crate) options: Arc<Options>,
+    pub(crate) pace: Pace,
+    pub(crate) server: Server,
+    pub(crate) stored: Option<Position>,
+    pub(crate) snapshots: Snapshots,
+    pub(crate) signals: SignalTopic,
+    pub(crate) notices: Notices,
+}
 
 /// What the snapshot and the stream share.
 struct Capture<'a> {
@@ -35,6 +49,7 @@ struct Capture<'a> {
     /// For queries while another connection streams.
     side: Connection,
     events: Events,
+    signals: SignalTopic,
     /// The position after the last record of `events`.
     position: Position,
 }
@@ -43,18 +58,13 @@ pub(crate) fn partition(options: &Options) -> Map {
     Map::from_iter([("server", options.prefix.clone())])
 }
 
-pub(crate) async fn run(
-    options: &Arc<Options>,
-    pace: Pace,
-    server: &Server,
-    stored: Option<Position>,
-    notices: &Notices,
-    outlet: &mut Outlet,
-) -> Result<(), Fault> {
+pub(crate) async fn run(start: Start, outlet: &mut Outlet) -> Result<(), Fault> {
+    let Start { ref options, pace, ref server, stored, snapshots, signals, ref notices } = start;
     let mut side = database::connect(server, Purpose::Queries).await?;
     let facts = Facts::ask(&mut side).await?;
     let run_id = io::Entropy::from_system().map_err(Fault::temporary)?.bytes16();
-    let events = Events::new(options.clone(), pace, run_id);
+    let mut events = Events::new(options.clone(), pace, run_id);
+    events.snapshots = snapshots;
     let mut capture = Capture {
         options,
         server,
@@ -66,6 +76,7 @@ pub(crate) async fn run(
         watch: Watch::default(),
         side,
         events,
+        signals,
         position: Position::default(),
     };
     if options.snapshot_mode == SnapshotMode::InitialOnly {
@@ -182,10 +193,10 @@ impl Capture<'_> {
             self.history = Box::pin(database::history(standby)).await?;
         }
         self.position.timeline = self.history.at(start).cloned();
-        let mut offset = self.position.offset();
-        self.events.describe_transaction(&mut offset);
+        let (mut offset, records) = (self.position.offset(), self.events.take());
+        self.events.describe(&mut offset);
         let offsets = Offsets::of(partition(self.options), offset);
-        self.outlet.send(Batch { records: self.events.take(), offsets, commit }).await;
+        self.outlet.send(Batch { records, offsets, commit }).await;
         Ok(())
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use change_events::{now_us, progress};
 use connector::{Commit, Fault};
 use postgres_connection::{Connection, Reader, literal, malformed, number};
 
@@ -13,9 +14,9 @@ use crate::database::order::Order;
 use crate::database::routes::Selection;
 use crate::database::slot::View;
 use crate::database::{OWN_PATH, USER_PATH, partitions};
-use crate::events::{Table, now_us};
+use crate::events::Table;
 use crate::position::Progress;
-use crate::relation::Cell;
+use crate::relation::{Cell, quoted};
 
 /// The rows come from the index of the key. The planner would rather sort a large table on the server's disk.
 const NO_SORT: &str = "SET enable_sort = off";
@@ -48,10 +49,14 @@ pub(super) async fn run(capture: &mut Capture<'_>, View { connection, lsn }: Vie
     (position.commit, position.partial, position.time_us) = (lsn, None, now_us());
     (events.source.lsn, events.source.xid, events.source.time_us) =
         (lsn, Some(number(&xid)?), position.time_us);
-    for table in &tables {
-        snapshot.read(table).await.map_err(|fault| fault.about(format!("the snapshot of {}", table.name)))?;
+    for (at, table) in tables.iter().enumerate() {
+        snapshot
+            .read(table, tables.len() - at)
+            .await
+            .map_err(|fault| fault.about(format!("the snapshot of {}", table.name)))?;
     }
     snapshot.connection.close().await;
+    progress::snapshot("", 0, 0, capture.notices);
     capture.events.relabel("last");
     capture.position.snapshot = None;
     capture.send(Commit::Now).await
@@ -90,7 +95,7 @@ impl Snapshot<'_, '_> {
     }
 
     /// A batch is sent only when another row has arrived, because the last rows get other labels.
-    async fn read(&mut self, listed: &Listed) -> Result<(), Fault> {
+    async fn read(&mut self, listed: &Listed, tables_left: usize) -> Result<(), Fault> {
         self.lock(listed).await?;
         let options = self.capture.options;
         let notices = self.capture.notices;
@@ -105,16 +110,15 @@ impl Snapshot<'_, '_> {
                 .join("; "),
         };
         self.connection.start(&sql).await?;
-        let places = self.places(&table).await?;
-        let mut previous = None::<Bytes>;
+        let places = places(&mut self.connection, &table).await?;
+        let (mut previous, mut rows) = (None::<Bytes>, 0);
         while let Some(row) = self.connection.next_of(b'D').await? {
             if self.capture.events.is_full() || self.capture.events.count() >= options.pace.snapshot_rows {
+                progress::snapshot(&table.shape.path, rows, tables_left, notices);
                 self.send(&order, previous.as_deref()).await?;
             }
             let texts = Reader(&row).row().ok_or_else(malformed)?;
-            let cells = Vec::from_iter(
-                places.iter().map(|at| at.and_then(|at| *texts.get(at)?).map_or(Cell::Null, Cell::Text)),
-            );
+            let cells = cells(&places, &texts);
             let label = match previous {
                 None if std::mem::take(&mut self.is_first) => "first",
                 None if self.progress.row.is_empty() => "first_in_data_collection",
@@ -125,7 +129,7 @@ impl Snapshot<'_, '_> {
                 table = Table::new(table.relation.admitting(None, Some(&cells)), options, notices)?;
             }
             self.capture.events.read(&mut table, &cells, label)?;
-            previous = Some(row);
+            (previous, rows) = (Some(row), rows + 1);
         }
         self.connection.execute(&format!("{OWN_PATH}; RESET enable_sort")).await?;
         self.capture.events.relabel("last_in_data_collection");
@@ -136,7 +140,7 @@ impl Snapshot<'_, '_> {
 
     /// A table that was rewritten after the view began looks empty in it. Such a table needs a new view.
     async fn lock(&mut self, table: &Listed) -> Result<(), Fault> {
-        let (oid, name) = (table.oid, table.name.quoted());
+        let (oid, name) = (table.oid, quoted(&table.name));
         // The rows of the catalog are those of the view, but its functions know the present.
         let is_same = format!(
             "SELECT to_regclass({})::oid = {oid} AND NOT EXISTS (SELECT FROM pg_class \
@@ -155,20 +159,6 @@ impl Snapshot<'_, '_> {
         Ok(())
     }
 
-    /// For each column of the table, its place in the rows of the answer.
-    async fn places(&mut self, table: &Table) -> Result<Vec<Option<usize>>, Fault> {
-        let no_query =
-            || Fault::lasting("the statement is no query", "correct snapshot.select.statement.overrides");
-        let description = self.connection.next_of(b'T').await?.ok_or_else(no_query)?;
-        let names = Reader(&description).column_names().ok_or_else(malformed)?;
-        Ok(table
-            .relation
-            .columns
-            .iter()
-            .map(|column| names.iter().position(|name| *name == column.name))
-            .collect())
-    }
-
     async fn send(&mut self, order: &Order, last_row: Option<&[u8]>) -> Result<(), Fault> {
         if let Some(cells) = last_row.and_then(|row| Reader(row).row()) {
             self.progress.row = cells.into_iter().take(order.width()).flatten().map(Into::into).collect();
@@ -177,4 +167,22 @@ impl Snapshot<'_, '_> {
         self.capture.position.snapshot = Some(self.progress.clone());
         self.capture.send(Commit::Boundary).await
     }
+}
+
+/// For each column of the table, its place in the rows of the answer.
+pub(super) async fn places(connection: &mut Connection, table: &Table) -> Result<Vec<Option<usize>>, Fault> {
+    let no_query =
+        || Fault::lasting("the statement is no query", "correct snapshot.select.statement.overrides");
+    let description = connection.next_of(b'T').await?.ok_or_else(no_query)?;
+    let names = Reader(&description).column_names().ok_or_else(malformed)?;
+    Ok(table
+        .relation
+        .columns
+        .iter()
+        .map(|column| names.iter().position(|name| *name == column.name))
+        .collect())
+}
+
+pub(super) fn cells<'a>(places: &[Option<usize>], texts: &[Option<&'a str>]) -> Vec<Cell<'a>> {
+    places.iter().map(|at| at.and_then(|at| *texts.get(at)?).map_or(Cell::Null, Cell::Text)).collect()
 }

@@ -5,11 +5,13 @@
 use std::pin::pin;
 use std::time::Duration;
 
+use change_events::progress;
 use connector::{Commit, Fault};
-use postgres_connection::{Connection, Frame, Purpose, identifier, malformed};
+use postgres_connection::{Connection, Frame, Purpose, identifier, malformed, number};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, sleep_until};
 
 use super::decoding::Decoder;
+use super::incremental::Incremental;
 use super::unread::Unread;
 use super::{Capture, partition};
 use crate::database::{self, slot::Slot};
@@ -20,6 +22,7 @@ struct Stream<'a, 'b> {
     capture: &'a mut Capture<'b>,
     connection: Connection,
     decoder: Decoder,
+    incremental: Incremental,
     ticks: Interval,
     /// The position of the slot at the start.
     confirmed: Lsn,
@@ -27,6 +30,8 @@ struct Stream<'a, 'b> {
     sent: (Position, Instant),
     /// Whether the batch ends at the next opportunity, even without records.
     is_due: bool,
+    /// The time of the last transaction when the lag was last measured.
+    measured_us: i64,
 }
 
 /// Returns only with `unread`, when the stream has reached its view.
@@ -53,8 +58,17 @@ pub(super) async fn run(capture: &mut Capture<'_>, unread: Option<Unread>) -> Re
     let mut ticks = interval(options.status_interval.min(patience / 3));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let sent = (capture.position.clone(), Instant::now());
-    let mut stream =
-        Stream { capture, connection, decoder: Decoder::new(unread), ticks, confirmed, sent, is_due: false };
+    let mut stream = Stream {
+        capture,
+        connection,
+        decoder: Decoder::new(unread),
+        incremental: Incremental::new(),
+        ticks,
+        confirmed,
+        measured_us: sent.0.time_us,
+        sent,
+        is_due: false,
+    };
     stream.follow().await?;
     stream.send().await?;
     stream.connection.close().await;
@@ -69,6 +83,10 @@ impl Stream<'_, '_> {
         let mut silence = Duration::ZERO;
         while !self.decoder.has_reached_view {
             let is_between = !self.decoder.is_in_transaction();
+            let snapshots = &self.capture.events.snapshots;
+            let has_step = is_between
+                && self.capture.position.snapshot.is_none()
+                && (snapshots.has_work() || snapshots.is_open());
             tokio::select! {
                 biased;
                 _ = self.ticks.tick() => {
@@ -78,7 +96,12 @@ impl Stream<'_, '_> {
                     }
                     self.confirm().await?;
                     self.capture.watch().await?;
+                    self.measure().await?;
                     self.is_due |= self.capture.position != self.sent.0;
+                }
+                add = self.capture.signals.next() => {
+                    add(&mut self.capture.events.snapshots);
+                    self.is_due = true;
                 }
                 () = &mut heartbeat, if !self.is_due => {
                     if let Some(sql) = &options.heartbeat_query {
@@ -94,6 +117,11 @@ impl Stream<'_, '_> {
                     sleep_until(self.sent.1 + self.capture.events.pace.linger()).await;
                     self.capture.outlet.ready().await;
                 }, if is_between && (self.is_due || self.capture.events.count() > 0) => self.send().await?,
+                () = sleep_until(self.incremental.due_at), if has_step && !self.capture.events.snapshots.is_open() => {
+                    Box::pin(self.incremental.step(self.capture)).await?;
+                    self.is_due = true;
+                    self.finish_chunk(false).await?;
+                }
                 frame = self.connection.next() => {
                     silence = Duration::ZERO;
                     self.handle(frame.map_err(explained)?).await?;
@@ -101,6 +129,7 @@ impl Stream<'_, '_> {
                         self.handle(frame).await?;
                     }
                 }
+                () = sleep_until(self.incremental.due_at), if has_step => self.finish_chunk(true).await?,
             }
         }
         Ok(())
@@ -127,12 +156,42 @@ impl Stream<'_, '_> {
             _ => {}
         }
         let is_commit = matches!(message, Message::Commit);
+        if let Message::Begin { xid, .. } = message {
+            self.incremental.streamed(xid);
+        }
         self.decoder.apply(self.capture, lsn, message).await?;
         // With `transaction.boundary=connector`, the earlier parts of a divided transaction wait for this boundary.
         // A batch that is half full ends here, too, so that small transactions are not divided.
         if is_commit && (self.sent.0.partial.is_some() || self.capture.events.is_half_full()) {
             self.send().await?;
         }
+        self.finish_chunk(false).await
+    }
+
+    /// Sends the chunk of an incremental snapshot, if the stream has reached it or has nothing more.
+    async fn finish_chunk(&mut self, is_silent: bool) -> Result<(), Fault> {
+        if self.decoder.is_in_transaction() || !is_silent && !self.incremental.is_reached(self.capture) {
+            return Ok(());
+        }
+        self.incremental.finish(self.capture);
+        self.send().await
+    }
+
+    async fn measure(&mut self) -> Result<(), Fault> {
+        let Capture { options, side, position, notices, .. } = &mut *self.capture;
+        let end =
+            "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END";
+        let sizes = format!(
+            "SELECT {end} - '{}', coalesce({end} - restart_lsn, 0) FROM pg_replication_slots",
+            position.start()
+        );
+        for [unread, retained] in side.query(&format!("{sizes} WHERE slot_name = '{}'", options.slot)).await?
+        {
+            progress::log(number(&unread)?, number(&retained)?, notices);
+        }
+        let is_idle = !self.decoder.is_in_transaction()
+            && position.time_us == std::mem::replace(&mut self.measured_us, position.time_us);
+        progress::lag(Some(position.time_us).filter(|_| !is_idle), notices);
         Ok(())
     }
 

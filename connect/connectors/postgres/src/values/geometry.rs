@@ -2,8 +2,7 @@
 
 use connect_model::{Map, Schema, Type, Value};
 
-use super::binary::of_hex;
-use super::structure;
+use super::{of_hex, structure};
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Shape {

@@ -1,20 +1,13 @@
 //! The schema and the conversion of each type, under the handling modes.
 
+use change_events::values::{
+    Binary, Decimals, Number, Temporal, Times, enumeration, named, of_hex, structure,
+};
 use connect_model::settings::{Problems, Settings};
-use connect_model::{Logical, Schema, Type};
+use connect_model::{Schema, Type};
 
-use super::binary::{Binary, of_hex};
-use super::schemas::{enumeration, named, structure};
-use super::times::{Temporal, Unit};
-use super::{Kind, Number, Shape, numbers};
+use super::{Kind, Shape, numbers};
 use crate::relation::DataType;
-use crate::settings::choices;
-
-choices! { Decimals { Precise = "precise", Double = "double", String = "string" } }
-choices! { Times {
-    Adaptive = "adaptive", AdaptiveTimestamps = "adaptive_time_microseconds", Connect = "connect", Iso = "isostring",
-    Micros = "microseconds", Nanos = "nanoseconds"
-} }
 
 /// Debezium knows no arrays of these types, and a connector that moves must keep its schemas.
 const UNKNOWN_IN_ARRAYS: [&str; 6] = ["interval", "money", "name", "point", "varbit", "xml"];
@@ -85,7 +78,7 @@ impl Modes {
             "float8" => (Kind::Float64, Type::Float64.into()),
             "numeric" => self.numeric(modifier),
             "money" => {
-                let (number, schema) = self.number(Some(self.money_scale));
+                let (number, schema) = self.decimals.mapping(Some(self.money_scale));
                 (Kind::Money(number, modifier), schema)
             }
             "text" | "varchar" | "bpchar" | "char" | "name" | "citext" | "isbn" | "inet" | "cidr"
@@ -127,7 +120,7 @@ impl Modes {
     }
 
     fn numeric(&self, modifier: i32) -> Mapping {
-        let (number, mut schema) = self.number(numbers::scale(modifier));
+        let (number, mut schema) = self.decimals.mapping(numbers::scale(modifier));
         if let Number::Fixed(_) = number {
             schema =
                 schema.with_parameters([("connect.decimal.precision", ((modifier - 4) >> 16).to_string())]);
@@ -135,31 +128,9 @@ impl Modes {
         (Kind::Number(number), schema)
     }
 
-    fn number(&self, scale: Option<i32>) -> (Number, Schema) {
-        match (self.decimals, scale) {
-            (Decimals::Double, _) => (Number::Double, Type::Float64.into()),
-            (Decimals::String, _) => (Number::String(scale), Type::String.into()),
-            (Decimals::Precise, Some(scale)) => (Number::Fixed(scale), Logical::Decimal { scale }.into()),
-            (Decimals::Precise, None) => {
-                let schema = structure(
-                    "io.debezium.data.VariableScaleDecimal",
-                    [("scale", Type::Int32), ("value", Type::Bytes)],
-                );
-                (Number::Variable, schema.with_doc("Variable scaled decimal"))
-            }
-        }
-    }
-
     fn temporal(&self, name: &str, modifier: i32) -> Option<Temporal> {
         let digits = usize::try_from(modifier).unwrap_or(6).min(6);
-        let unit = match self.times {
-            Times::Adaptive if digits <= 3 => Unit::Millis,
-            Times::AdaptiveTimestamps if digits <= 3 && name == "timestamp" => Unit::Millis,
-            Times::Adaptive | Times::AdaptiveTimestamps | Times::Micros => Unit::Micros,
-            Times::Nanos => Unit::Nanos,
-            Times::Connect => Unit::Connect,
-            Times::Iso => Unit::Iso,
-        };
+        let unit = self.times.unit(digits, name == "timestamp");
         Some(match name {
             "date" => Temporal::Date(unit),
             "time" => Temporal::Time(unit),

@@ -1,26 +1,19 @@
 //! PostgreSQL's text of a value as a value of Connect.
 
 mod arrays;
-mod binary;
 mod geometry;
 mod mapping;
 mod numbers;
-mod schemas;
 mod substitutes;
-mod times;
 #[cfg(test)]
 mod values_test;
 
 pub(crate) use arrays::array_items;
-use binary::Binary;
-pub(crate) use binary::uuid_text;
+use change_events::values::{Binary, Number, Temporal, of_hex, structure, uuid_text};
 use connect_model::Value;
 use geometry::Shape;
 pub(crate) use mapping::Modes;
-use numbers::Number;
-pub(crate) use schemas::{enumeration, structure};
 pub(crate) use substitutes::default_value;
-use times::Temporal;
 
 /// A conversion. The type and the settings select it once for each column.
 #[derive(Clone, Debug)]
@@ -61,11 +54,11 @@ impl Kind {
             Self::Float64 => text.parse().ok().map(Value::Float64),
             Self::Text => Some(text.into()),
             Self::Number(number) => number.value(text),
-            Self::Money(number, scale) => number.of_money(text, *scale),
+            Self::Money(number, scale) => numbers::of_money(*number, text, *scale),
             Self::Temporal(temporal) => temporal.value(text),
-            Self::Bytes(form) => Some(form.value(binary::of_hex(text.strip_prefix("\\x")?)?)),
+            Self::Bytes(form) => Some(form.value(of_hex(text.strip_prefix("\\x")?)?)),
             Self::Unknown(form) => Some(form.value(text.into())),
-            Self::Bits => Some(binary::of_bits(text)),
+            Self::Bits => Some(numbers::of_bits(text)),
             Self::HstoreMap => arrays::hstore(text).map(Value::Map),
             Self::HstoreJson => arrays::json(arrays::hstore(text)?),
             Self::Shape(shape) => shape.value(text),

@@ -76,7 +76,8 @@ static OF_REDIS: Class = Class {
                 "redis.multiexec",
                 "With either value, no other client sees Redis in the middle of a batch.",
             ),
-            Key::int("redis.pool", SERIAL).refused_unless(&["1", "8"]),
+            Key::int("redis.pool", SERIAL).idle(),
+            Key::original(include_str!("redis.keys")),
         ],
         create: |settings| {
             Ok(Box::new(RedisSink { settings: settings.clone(), read: Target::of_redis, retry_delay: None }))
@@ -113,8 +114,8 @@ static OF_CUSTENBORDER: Class = Class {
                 .one_of(&["true"]),
             Key::boolean("redis.socket.keep.alive.enabled", "Idle connections are not probed.")
                 .one_of(&["false"]),
-            Key::string("redis.ssl.provider", "It selects a library of Java.").refused_unless(&["JDK"]),
-            Key::int("redis.request.queue.size", SERIAL).refused_unless(&["2147483647"]),
+            Key::string("redis.ssl.provider", "It selects a library of Java.").idle(),
+            Key::int("redis.request.queue.size", SERIAL).idle(),
             Key::int("redis.connection.attempts", "A task waits for its server without end.")
                 .refused_unless(&["3"]),
             Key::int("redis.connection.retry.delay.ms", "The first pause after a temporary fault.")

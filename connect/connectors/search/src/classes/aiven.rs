@@ -48,6 +48,7 @@ pub(crate) static CLASS: Class = Class {
                 .default("none"),
             Key::list("topic.to.existing.resource.mapping", PAIRS).default(""),
             Key::string("connection.ssl.", TLS),
+            Key::original(include_str!("aiven.keys")),
             Key::boolean(
                 "connection.trust.all.certificates",
                 "Whether any certificate is accepted, which is unsafe."

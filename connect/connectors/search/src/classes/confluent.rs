@@ -44,10 +44,10 @@ pub(crate) static CLASS: Class = Class {
                 .one_of(&["PLAINTEXT", "SSL"])
                 .default("PLAINTEXT"),
             Key::string("elastic.https.ssl.", TLS),
+            Key::original(include_str!("confluent.keys")),
             Key::boolean("flush.synchronously", "A commit always waits for the answers to its records.")
-                .refused_unless(&["true"]),
-            Key::int("max.connection.idle.time.ms", "A connection is not used after 15 idle seconds.")
-                .refused_unless(&["15000", "60000"]),
+                .idle(),
+            Key::int("max.connection.idle.time.ms", "A connection is not used after 15 idle seconds.").idle(),
         ],
         create,
     },

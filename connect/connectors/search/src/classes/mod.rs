@@ -22,15 +22,16 @@ macro_rules! with_shared_keys {
                 .default("true"),
             Key::boolean("milena.replace.null.with.default", "Whether a null that the converter has kept becomes the default of its schema.")
                 .default("false"),
+            Key::list("topic.index.map", "Of earlier releases: pairs `TOPIC:INDEX`, for topics whose index has another name.").default(""),
             $($key,)*
             Key::int("batch.size", "The most records in a request.").default("2000").range(1, 1_000_000),
             Key::int("bulk.size.bytes", "The most bytes in a request with several records; -1 is 100 MiB.").default("5242880"),
             Key::boolean("connection.compression", "Whether documents are sent with gzip.").default("false"),
             Key::int("connection.timeout.ms", "The time for a connection.").default("10000").range(1, 3_600_000),
             Key::int("read.timeout.ms", "The time for a whole answer.").default("30000").range(1, 3_600_000),
-            Key::string("type.name", "The servers no longer have types.").refused_unless(&["_doc", ""]),
-            Key::int("max.in.flight.requests", "A task sends one request at a time.").refused_unless(&["1", "5"]),
-            Key::long("linger.ms", "A task sends the records of each poll at once.").refused_unless(&["0", "1"]),
+            Key::string("type.name", "The servers no longer have types.").idle(),
+            Key::int("max.in.flight.requests", "A task sends one request at a time.").idle(),
+            Key::long("linger.ms", "A task sends the records of each poll at once.").idle(),
             Key::int("max.buffered.records", "The most records that await an answer.").default("20000").range(1, i32::MAX as i64),
             Key::long("flush.timeout.ms", "The time for all requests of a batch, which is then sent again.").range(1, 86_400_000),
             Key::int("max.retries", "The attempts after the first, before the task fails. Without a value, it waits without end.")

@@ -61,6 +61,7 @@ pub(super) const CONFLUENT: &[Key] = sink_keys![
         "PARTITIONED TABLE,TABLE"
     ]),
     Key::string("date.timezone", "Dates have no zone.").refused_unless(&["UTC"]),
+    Key::original(include_str!("confluent.keys")),
     Key::boolean("trim.sensitive.log", "Messages about refused rows show no values.")
         .refused_unless(&["false", "true"]),
 ];
@@ -113,12 +114,12 @@ pub(super) const DEBEZIUM: &[Key] = &[
     Key::long("flush.retry.delay.ms", BACKOFF).range(0, 3_600_000),
     Key::int("flush.max.retries", RETRIES).default("5").range(0, i32::MAX as i64),
     Key::boolean("connection.restart.on.errors", ENDLESS).refused_unless(&["false", "true"]),
-    Key::int("connection.pool.min_size", ONE_CONNECTION).refused_unless(&["5", "1"]),
-    Key::int("connection.pool.max_size", ONE_CONNECTION).refused_unless(&["32", "1"]),
-    Key::int("connection.pool.acquire_increment", ONE_CONNECTION).refused_unless(&["32", "1"]),
-    Key::long("connection.pool.timeout", ONE_CONNECTION).refused_unless(&["1800"]),
-    Key::boolean("use.reduction.buffer", IN_ORDER).refused_unless(&["false"]),
-    Key::boolean("dialect.postgres.unnest.insert.enabled", IN_ORDER).refused_unless(&["false"]),
+    Key::int("connection.pool.min_size", ONE_CONNECTION).idle(),
+    Key::int("connection.pool.max_size", ONE_CONNECTION).idle(),
+    Key::int("connection.pool.acquire_increment", ONE_CONNECTION).idle(),
+    Key::long("connection.pool.timeout", ONE_CONNECTION).idle(),
+    Key::boolean("use.reduction.buffer", IN_ORDER).idle(),
+    Key::boolean("dialect.postgres.unnest.insert.enabled", IN_ORDER).idle(),
     Key::string("dialect.postgres.postgis.schema", "Types are found by `currentSchema` in the URL.")
         .refused_unless(&["public"]),
     Key::class("collection.naming.strategy", NO_CLASSES)
@@ -126,4 +127,5 @@ pub(super) const DEBEZIUM: &[Key] = &[
     Key::class("column.naming.strategy", NO_CLASSES)
         .refused_unless(&["io.debezium.connector.jdbc.naming.DefaultColumnNamingStrategy"]),
     Key::string("hibernate.", NO_CLASSES).refused_unless(&[]),
+    Key::original(include_str!("debezium.keys")),
 ];

@@ -73,7 +73,8 @@ pub(super) const CONFLUENT: &[Key] = source_keys![
         "READ_COMMITTED",
         "REPEATABLE_READ"
     ]),
-    Key::int("query.retry.attempts", ENDLESS).refused_unless(&["-1"]),
+    Key::int("query.retry.attempts", ENDLESS).idle(),
+    Key::original(include_str!("confluent.keys")),
 ];
 
 pub(super) const AIVEN: &[Key] = source_keys![

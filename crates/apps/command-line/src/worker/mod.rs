@@ -13,13 +13,11 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use clap::{Args, ValueHint};
+pub(crate) use commands::workers::program;
 use terminal::failure::Failure;
 
 pub(crate) use self::child::ChildWorker;
 pub(crate) use self::of_node::NodeWorker;
-
-const BUILD: &str = "cargo build --release --package milena-connect";
-const PROGRAM: &str = "milena-connect";
 
 /// Options of `milena connect`. The worker checks their values.
 #[derive(Args, Clone, Debug, Default)]
@@ -57,16 +55,4 @@ pub(crate) fn exec(arguments: &ConnectArguments) -> Result<(), Failure> {
     }
     let error = worker.args(&arguments.connectors).exec();
     Err(Failure::runtime("connect", format!("cannot start {}: {error}", program.display())))
-}
-
-/// The worker beside this program, which has the same version, or else that in `PATH`.
-pub(crate) fn program() -> Result<PathBuf, Failure> {
-    let beside =
-        std::env::current_exe().and_then(|own| own.canonicalize()).map(|own| own.with_file_name(PROGRAM));
-    let folders = std::env::var_os("PATH").unwrap_or_default();
-    let in_path = std::env::split_paths(&folders).map(|folder| folder.join(PROGRAM));
-    beside.into_iter().chain(in_path).find(|path| path.is_file()).ok_or_else(|| {
-        let missing = format!("the program {PROGRAM} is neither beside milena nor in PATH");
-        Failure::not_found("connect", missing).with(format!("in Milena's sources, {BUILD} builds it"))
-    })
 }

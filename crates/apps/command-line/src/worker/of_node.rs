@@ -108,6 +108,6 @@ impl NodeWorker {
 
     /// The text that replaces the worker's address if the program is missing.
     pub(crate) fn absence() -> String {
-        format!("not built: {}", super::BUILD)
+        format!("not built: {}", commands::workers::BUILD)
     }
 }

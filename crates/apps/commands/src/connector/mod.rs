@@ -6,6 +6,7 @@
 //! | `lag` | how far sinks are behind, which only brokers know |
 //! | `handover` | where a move begins or goes on: pure rules |
 
+mod check;
 mod create;
 mod dead_letters;
 mod describe;
@@ -17,6 +18,7 @@ mod offsets;
 mod plugins;
 pub(crate) mod session;
 mod set;
+mod snapshot;
 mod state;
 
 use clap::{Args, Subcommand};
@@ -42,6 +44,8 @@ pub enum ConnectorVerb {
     Create(create::CreateArguments),
     /// Let a worker check the settings of a connector
     Validate(create::ValidateArguments),
+    /// Tell without a cluster which files of connectors and workers will run
+    Check(check::CheckArguments),
     /// Change the settings of a connector
     Set(set::SetArguments),
     /// Pause connectors; their tasks keep their connections
@@ -57,6 +61,8 @@ pub enum ConnectorVerb {
     Delete(state::DeleteArguments),
     /// Show the offsets of a connector, or change those of a stopped one
     Offsets(offsets::OffsetsArguments),
+    /// Let a source for PostgreSQL, MySQL or MariaDB read tables again, while it streams
+    Snapshot(snapshot::SnapshotArguments),
     /// Move a connector with its offsets to another Connect cluster
     Move(move_to::MoveArguments),
     /// List the records that a sink has given up
@@ -93,6 +99,7 @@ pub fn perform(verb: &ConnectorVerb, caller: &Caller<'_>) -> Result<(), Failure>
         }
         // A validation may connect to the systems that the settings name, so it needs the right to change.
         Verb::Validate(it) => change(caller, &it.ask, &it.workers, &|at| Box::pin(create::validate(it, at))),
+        Verb::Check(it) => check::check(it, caller),
         Verb::Set(it) => change(caller, &it.change.ask, &it.workers, &|at| Box::pin(set::set(it, at))),
         Verb::Pause(it) => state::perform(it, state::Action::Turn(Target::Paused, "paused"), caller),
         Verb::Resume(it) => state::perform(it, state::Action::Turn(Target::Running, "resumed"), caller),
@@ -103,6 +110,9 @@ pub fn perform(verb: &ConnectorVerb, caller: &Caller<'_>) -> Result<(), Failure>
             change(caller, &it.change.ask, &it.workers, &|at| Box::pin(offsets::alter(it, at)))
         }
         Verb::Offsets(it) => read(caller, &it.change.ask, &it.workers, &|at| Box::pin(offsets::show(it, at))),
+        Verb::Snapshot(it) => {
+            change(caller, &it.change.ask, &it.workers, &|at| Box::pin(snapshot::snapshot(it, at)))
+        }
         Verb::Move(it) => {
             change(caller, &it.change.ask, &it.workers, &|at| Box::pin(move_to::move_to(it, at)))
         }

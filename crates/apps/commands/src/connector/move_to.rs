@@ -11,6 +11,7 @@ use web::client::Method;
 use super::handover::{self, Stage};
 use super::session::{OUTCOME, Session, outcome, parse_name};
 use crate::arguments::ChangeArguments;
+use crate::caller::Caller;
 use crate::workers::connector::Connector;
 use crate::workers::plugins::{self, class_of};
 use crate::workers::status::Target;
@@ -58,7 +59,7 @@ pub(super) async fn move_to(arguments: &MoveArguments, mut session: Session<'_>)
     let mut hiding = to.clone();
     hiding.secrets = old.worker.secrets.clone();
     let hiding = hiding.hiding(&old.config).await?;
-    let stage = check(arguments, &old, new.as_ref(), &hiding).await?;
+    let stage = check(arguments, &old, new.as_ref(), &hiding, session.caller).await?;
     let inherited = ["key.converter", "value.converter"].into_iter().filter(|key| old.setting(key).is_none());
     if let inherited @ [_, ..] = &Vec::from_iter(inherited)[..] {
         let keys = inherited.join(" and ");
@@ -92,6 +93,7 @@ async fn check(
     old: &Connector,
     new: Option<&Connector>,
     to: &Worker,
+    caller: &Caller<'_>,
 ) -> Result<Stage, Failure> {
     if old.bus().is_some() {
         return Err(refusal(
@@ -115,7 +117,7 @@ async fn check(
     let stage = stage.map_err(|reason| refusal(old, reason))?;
     if stage == Stage::Create {
         plugins::having(std::slice::from_ref(to), class_of(&old.config)).await?;
-        to.validate(&old.config).await?;
+        to.validate(&old.config, caller).await?;
         old.offsets().await?;
     }
     // Two stopped connectors do not show which is the copy. A user who turns back must not replace the offsets by those of the copy.

@@ -17,6 +17,7 @@ pub(crate) mod connector;
 mod definition;
 pub(crate) mod offsets;
 pub(crate) mod plugins;
+mod program;
 mod secret_patterns;
 mod secrets;
 #[cfg(test)]
@@ -32,6 +33,7 @@ use schemas::json::Json;
 pub(crate) use self::addresses::KIND;
 pub use self::addresses::{WorkerArguments, WorkerSettings, urls_of_shell};
 pub use self::definition::Definition;
+pub use self::program::{BUILD, program};
 pub use self::secrets::{Secrets, has_placeholder};
 pub use self::topics::without_secrets;
 pub use self::worker::Worker;
@@ -57,7 +59,7 @@ pub(crate) fn object(members: &[(&str, Json)]) -> Json {
     Json::Object(members.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect())
 }
 
-fn json_of(config: &Config) -> Json {
+pub(crate) fn json_of(config: &Config) -> Json {
     Json::Object(config.iter().map(|(key, value)| (key.clone(), value.as_str().into())).collect())
 }
 

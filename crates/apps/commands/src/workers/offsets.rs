@@ -54,6 +54,17 @@ impl Offsets {
         self
     }
 
+    /// Gives a member of each offset the value that `new` makes of its present one.
+    pub(crate) fn set_member(&mut self, name: &str, new: impl Fn(Option<&Json>) -> Json) {
+        for (_, offset) in self.0.values_mut() {
+            let value = new(offset.get(name));
+            if let Json::Object(members) = offset {
+                members.retain(|(other, _)| other != name);
+                members.push((name.to_owned(), value));
+            }
+        }
+    }
+
     /// The body of a request that writes these offsets.
     pub(crate) fn json(&self) -> Json {
         let pair = |it: &(Json, Json)| object(&[("partition", it.0.clone()), ("offset", it.1.clone())]);

@@ -11,6 +11,7 @@ use web::client::Method;
 use super::secrets::{HIDDEN, Secrets, has_placeholder};
 use super::worker::{Worker, segment};
 use super::{CLASS, Config, items, json_of, shortened, text};
+use crate::caller::Caller;
 
 /// The most errors of one validation that are reported.
 const ERRORS_MAX: usize = 50;
@@ -101,14 +102,18 @@ impl Worker {
         Ok(hiding)
     }
 
-    /// Fails with all mistakes that the worker finds. The client must be [`Self::hiding`] these settings.
-    pub(crate) async fn validate(&self, config: &Config) -> Result<(), Failure> {
+    /// Fails with all mistakes that the worker finds, and shows its remarks. The client must be [`Self::hiding`] these settings.
+    pub(crate) async fn validate(&self, config: &Config, caller: &Caller<'_>) -> Result<(), Failure> {
         if let Some((key, _)) = config.iter().find(|(_, value)| has_placeholder(value)) {
             return Err(Failure::usage("connector", format!("{key}: write the secret in place of {HIDDEN}")));
         }
-        let path = format!("/connector-plugins/{}/config/validate", segment(class_of(config)));
+        let path = format!("/connector-plugins/{}/config/validate?remarks=true", segment(class_of(config)));
         let answer = self.call(Method::PUT, &path, Some(json_of(config))).await?;
         let count = answer.get("error_count").and_then(Json::as_i64).ok_or_else(|| self.unexpected())?;
+        for remark in items(&answer, "remarks").iter().take(ERRORS_MAX) {
+            let line = self.secrets.in_line(&format!("{}: {}", text(remark, "key"), text(remark, "message")));
+            if text(remark, "level") == "note" { caller.note(line) } else { caller.warn(line) }
+        }
         let mut errors = Vec::new();
         for value in items(&answer, "configs").iter().filter_map(|it| it.get("value")) {
             for error in

@@ -8,9 +8,13 @@ use crate::{Data, Nulls, Schema, Text, Value};
 pub(in crate::transforms) const KEYS: &[Key] = &[
     Key::string("table.field.event.id", "The column for the header `id`.").default("id"),
     Key::string("table.field.event.key", "The column for the key.").default("aggregateid"),
-    Key::string("table.field.event.type", "Use `table.fields.additional.placement` for this column.")
-        .refused_unless(&["type"])
-        .default("type"),
+    Key::string(
+        "table.field.event.type",
+        "Debezium does not read it either; use `table.fields.additional.placement`.",
+    )
+    .idle()
+    .default("type"),
+    Key::original(include_str!("outbox.keys")),
     Key::string("table.field.event.payload", "The column for the value.").default("payload"),
     Key::string("table.field.event.timestamp", "The column for the timestamp, instead of `ts_ms`."),
     Key::string("table.field.event.schema.version", "The column for the version of the envelope's schema."),

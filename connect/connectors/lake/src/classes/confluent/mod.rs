@@ -31,13 +31,12 @@ const OF_BUCKETS: &[Key] = &[
     TOMBSTONES.default("fail"),
     DEBEZIUM,
     backoff("retry.backoff.ms"),
-    Key::class("schema.generator.class", "It is for Hive's catalog.")
-        .refused_unless(&["io.confluent.connect.storage.hive.schema.DefaultSchemaGenerator"]),
-    Key::int("schemas.cache.config", "Each file has its schema.").refused_unless(&["1000"]),
+    Key::class("schema.generator.class", "It is for Hive's catalog.").idle(),
+    Key::int("schemas.cache.config", "Each file has its schema.").idle(),
 ];
 const LICENCE: &[Key] = &[
-    Key::password("confluent.license", "No licence is needed.").refused_unless(&[""]),
-    Key::password("confluent.topic.", "No licence is stored.").refused_unless(&[]),
+    Key::password("confluent.license", "No licence is needed.").idle(),
+    Key::password("confluent.topic.", "No licence is stored.").idle(),
 ];
 /// The default converter would infer types, whose text differs from that of the header.
 const DEFAULTS: &[(&str, &str)] = &[("header.converter", "org.apache.kafka.connect.storage.StringConverter")];
@@ -103,9 +102,10 @@ pub(super) static S3: Class = Class {
                 Key::int("s3.compression.level", "The level of gzip; -1 is 6.").range(-1, 9).default("-1"),
                 Key::boolean("s3.object.tagging", "Objects get no tags.").one_of(&["false"]),
                 part_size("s3.part.size"),
-                Key::int("s3.part.retries", RETRIES).refused_unless(&["3"]),
+                Key::int("s3.part.retries", RETRIES).idle(),
                 backoff("s3.retry.backoff.ms"),
                 storage(&["io.confluent.connect.s3.storage.S3Storage"]),
+                Key::original(include_str!("s3.keys")),
             ],
             AWS_LOGIN,
             OF_BUCKETS,
@@ -147,9 +147,10 @@ pub(super) static GCS: Class = Class {
             GCS_BUCKET,
             &[
                 compression("gcs.compression.type"),
-                Key::long("gcs.part.size", ONE_REQUEST).refused_unless(&["26214400"]),
-                Key::int("gcs.part.retries", RETRIES).refused_unless(&["3"]),
+                Key::long("gcs.part.size", ONE_REQUEST).idle(),
+                Key::int("gcs.part.retries", RETRIES).idle(),
                 storage(&["io.confluent.connect.gcs.storage.GcsStorage"]),
+                Key::original(include_str!("gcs.keys")),
             ],
             LICENCE,
             OF_BUCKETS,
@@ -184,8 +185,9 @@ pub(super) static AZURE: Class = Class {
                     "The key of the account. The default is the worker's own identity."
                 ),
                 compression("az.compression.type"),
-                Key::long("azblob.block.size", ONE_REQUEST).refused_unless(&["26214400"]),
+                Key::long("azblob.block.size", ONE_REQUEST).idle(),
                 storage(&["io.confluent.connect.azure.blob.storage.AzureBlobStorage"]),
+                Key::original(include_str!("azure.keys")),
             ],
             LICENCE,
             OF_BUCKETS,

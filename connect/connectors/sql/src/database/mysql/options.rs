@@ -1,12 +1,9 @@
 //! The parameters of the JDBC drivers of MySQL and MariaDB.
 
-use std::io::Read;
-
-use connect_model::settings::{Problems, Secret};
+use connect_model::settings::Problems;
 use connector::Directories;
-use net::tls::{ClientTls, EndpointIdentification, KeyEntry, Store, TlsSettings};
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use mysql_connection::{Login, TlsMode as Tls, read_store};
+use net::tls::{ClientTls, Store};
 
 use crate::database::answers::Access;
 use crate::times::Zone;
@@ -18,7 +15,6 @@ const HARMLESS: &str = "allowPublicKeyRetrieval=true autoReconnect=true tcpKeepA
     nullDatabaseMeansCurrent=true tinyInt1isBit=false useLegacyDatetimeCode=false allowLoadLocalInfile=false \
     allowLocalInfile=false allowUrlInLocalInfile=false trustCertificateKeyStoreType=JKS \
     trustCertificateKeyStoreType=PKCS12 clientCertificateKeyStoreType=JKS clientCertificateKeyStoreType=PKCS12";
-const FILE_BYTES_MAX: u64 = 4 << 20;
 
 const SESSION: &str = "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, lock_wait_timeout = 5, innodb_lock_wait_timeout = 5";
 /// A source stops reading while Kafka is slow. MySQL would show a day-old `AUTO_INCREMENT`.
@@ -31,26 +27,10 @@ const WRITER: &str =
 const UPSERTER: &str = "SET sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO')";
 
 pub(in crate::database) struct Options {
-    /// `host:port`.
-    pub(super) address: String,
-    pub(super) database: Option<String>,
-    pub(super) user: String,
-    pub(super) password: Secret,
-    pub(super) tls: Option<ClientTls>,
-    pub(super) needs_tls: bool,
+    pub(super) login: Login,
     /// The first statements of a session.
     pub(super) setup: Vec<String>,
     pub(in crate::database) has_null_for_zero_dates: bool,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum Tls {
-    Disabled,
-    Preferred,
-    Required,
-    /// The name of the host is not checked.
-    Authority,
-    Verified,
 }
 
 impl Options {
@@ -80,17 +60,15 @@ impl Options {
         setup.extend([SESSION, if access == Access::Read { READER } else { WRITER }].map(String::from));
         setup.extend((access == Access::Upsert).then(|| UPSERTER.to_owned()));
         let tls = mode(&mut url)?;
-        let options = Self {
+        let login = Login {
             address: format!("{}:{}", url.host, url.port),
             database: Some(url.database.clone()).filter(|name| !name.is_empty()),
             user: url.take("user")?.unwrap_or_default(),
             password: url.take("password")?.unwrap_or_else(|| "".into()),
             tls: (tls != Tls::Disabled).then(|| certificates(&mut url, tls, directories)).transpose()?,
-            needs_tls: !matches!(tls, Tls::Disabled | Tls::Preferred),
-            setup,
-            has_null_for_zero_dates,
+            needs_tls: tls.is_needed(),
         };
-        url.finish(HARMLESS).map(|()| options)
+        url.finish(HARMLESS).map(|()| Self { login, setup, has_null_for_zero_dates })
     }
 }
 
@@ -104,91 +82,30 @@ fn mode(url: &mut Url) -> Result<Tls, Problems> {
         (Some(true), ..) | (_, Some(true), _) => Tls::Required,
         _ => Tls::Preferred,
     };
-    let mode = url.take::<String>("sslMode ssl-mode")?.map(|mode| mode.to_lowercase().replace('_', "-"));
-    Ok(match mode.as_deref() {
-        None => of_old_parameters,
-        Some("disabled" | "disable") => Tls::Disabled,
-        Some("preferred") => Tls::Preferred,
-        Some("required" | "trust") => Tls::Required,
-        Some("verify-ca") => Tls::Authority,
-        Some("verify-identity" | "verify-full") => Tls::Verified,
-        Some(_) => {
-            return Err(problem(
-                "the parameter sslMode must be DISABLED, PREFERRED, REQUIRED, VERIFY_CA or VERIFY_IDENTITY",
-            ));
-        }
-    })
+    let unknown = || {
+        problem("the parameter sslMode must be DISABLED, PREFERRED, REQUIRED, VERIFY_CA or VERIFY_IDENTITY")
+    };
+    url.take::<String>("sslMode ssl-mode")?
+        .map_or(Ok(of_old_parameters), |mode| Tls::named(&mode).ok_or_else(unknown))
 }
 
 fn certificates(url: &mut Url, tls: Tls, directories: &Directories) -> Result<ClientTls, Problems> {
     let own = ["clientCertificateKeyStoreUrl keyStore", "clientCertificateKeyStorePassword keyStorePassword"];
-    let own = store(url, own, directories)?.map(|store| {
-        store.keys.iter().find_map(identity).ok_or_else(|| problem("the key store has no readable key"))
-    });
-    let (chain, key) = own.transpose()?.unzip();
     let trusted = [
         "trustCertificateKeyStoreUrl trustStore serverSslCert",
         "trustCertificateKeyStorePassword trustStorePassword",
     ];
-    let trusted = store(url, trusted, directories)?.map(|store| chain_in_pem(&store.trusted));
-    let endpoint_identification = match (&trusted, tls) {
-        (Some(chain), _) if chain.is_empty() => return Err(problem("the trust store has no certificate")),
-        (Some(_), Tls::Authority) => EndpointIdentification::Disabled,
-        // Any owner of a domain gets a certificate from the system's authorities.
-        (_, Tls::Authority | Tls::Verified) => EndpointIdentification::Https,
-        (Some(_), _) => return Err(problem("a trust store needs sslMode=VERIFY_IDENTITY")),
-        (None, _) => EndpointIdentification::Unverified,
-    };
-    let settings = TlsSettings::read(|name| match name {
-        "ssl.truststore.type" | "ssl.keystore.type" => Some("PEM".into()),
-        "ssl.truststore.certificates" => trusted.clone(),
-        "ssl.keystore.certificate.chain" => chain.clone(),
-        "ssl.keystore.key" => key.clone(),
-        _ => None,
-    });
-    settings
-        .and_then(|read| ClientTls::new(TlsSettings { endpoint_identification, ..read }, io::Clock::System))
-        .map_err(|error| problem(format!("the certificates: {}", error.problem)))
+    tls.client(store(url, own, directories)?, store(url, trusted, directories)?).map_err(problem)
 }
 
-/// A file in PEM, PKCS12 or JKS.
 fn store(
     url: &mut Url,
     [file, password]: [&str; 2],
     directories: &Directories,
 ) -> Result<Option<Store>, Problems> {
     let Some(path) = url.take::<String>(file)? else { return Ok(None) };
-    let password = url.take::<String>(password)?;
-    let read = || -> Result<_, Box<dyn std::error::Error>> {
-        let path = directories.resolve(path.trim_start_matches("file:"))?;
-        let path = path.is_file().then_some(path).ok_or("must name a regular file")?;
-        let mut content = Vec::new();
-        std::fs::File::open(path)?.take(FILE_BYTES_MAX).read_to_end(&mut content)?;
-        let mut store = Store::read(&content, password.as_deref(), password.as_deref())?;
-        // `read` takes a file in PEM for a key store.
-        store.trusted.extend(CertificateDer::pem_slice_iter(&content).map_while(Result::ok));
-        Ok(store)
-    };
-    read().map(Some).map_err(|why| problem(format!("the parameter {}: {why}", file.replace(' ', " or "))))
-}
-
-/// The chain and the key, in PEM.
-fn identity(entry: &KeyEntry) -> Option<(String, String)> {
-    let key = entry.key.as_ref()?;
-    let label = match key {
-        PrivateKeyDer::Pkcs1(_) => "RSA PRIVATE KEY",
-        PrivateKeyDer::Sec1(_) => "EC PRIVATE KEY",
-        _ => "PRIVATE KEY",
-    };
-    Some((chain_in_pem(&entry.certificates), pem(label, key.secret_der())))
-}
-
-fn chain_in_pem(certificates: &[CertificateDer<'_>]) -> String {
-    certificates.iter().map(|der| pem("CERTIFICATE", der)).collect()
-}
-
-fn pem(label: &str, der: &[u8]) -> String {
-    format!("-----BEGIN {label}-----\n{}\n-----END {label}-----\n", types::base64::encode(der))
+    let read = read_store(&path, url.take::<String>(password)?.as_deref(), directories);
+    read.map(Some).map_err(|why| problem(format!("the parameter {}: {why}", file.replace(' ', " or "))))
 }
 
 #[cfg(test)]

@@ -1,0 +1,1 @@
+"""The sources for the changes of databases."""

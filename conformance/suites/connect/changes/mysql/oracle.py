@@ -1,0 +1,96 @@
+"""Debezium and our connector follow one server with the same settings, and must write the same records."""
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from harness.checks import equal, true
+from harness.connect.rest import Rest
+from suites.connect.changes.comparing import CLOCKS, blank, differences
+from suites.connect.changes.mysql import workload
+from suites.connect.changes.mysql.stage import Stage
+from suites.connect.changes.stage import SCHEMAS
+
+VARIANTS = {
+    "defaults": {},
+    "strings": {
+        **{"decimal.handling.mode": "string", "binary.handling.mode": "hex", "bigint.unsigned.handling.mode": "precise"},
+        **{"provide.transaction.metadata": "true", "skipped.operations": "none", "schema.name.adjustment.mode": "avro"},
+    },
+    "connect": {
+        **{"decimal.handling.mode": "double", "time.precision.mode": "connect", "tombstones.on.delete": "false"},
+        **{"column.exclude.list": "shop.early.c0", "column.mask.with.3.chars": "shop.keyless.secret", "extended.headers.enabled": "false"},
+        **{"message.key.columns": "shop.keyless:b,a", "column.truncate.to.1.chars": "shop.keyless.note"},
+    },
+}
+OTHERS = """create table keyless (a int not null, b int not null, secret text, note varchar(9));
+    create table unique_key (a int not null, b int, unique (b), unique (a));"""
+OTHER_ROWS = "insert into keyless values ({0}, 2, 'pin', 'long'); insert into unique_key values ({0}, {0});"
+# Where Debezium's record is wrong or depends on how a table was created. docs/connect-mysql.md has the reasons.
+EXCUSED = re.compile(r"NOTHING")
+
+
+def play(stage: Stage, java: Rest, steps: int) -> None:
+    load = workload.Workload("changing", seed=1, kinds=workload.ALL)
+    stage.sql(workload.types("early") + workload.typed_rows("early", 1) + OTHERS + OTHER_ROWS.format(1) + load.create())
+    connectors = [(api, f"{side}_{variant}", variant) for side, api in [("java", java), ("ours", stage.rest)] for variant in VARIANTS]
+    for api, name, variant in connectors:
+        api.create(connector(stage, name, variant))
+        stage.await_text(api, name, name, '"snapshot":"last"')
+    stage.sql(workload.typed_rows("early", 11) + workload.types("later") + workload.typed_rows("later", 1) + OTHER_ROWS.format(2))
+    stage.sql("update early set id = id + 100, c0 = 1; delete from early; truncate keyless;" + load.steps(steps) + load.finish())
+    for api, name, _ in connectors:
+        stage.await_text(api, name, name, workload.LAST)
+        api.delete(name)
+    for variant in VARIANTS:
+        with stage.case(f"the records are Debezium's, with the settings `{variant}`"):
+            compare(*(list(comparable(stage, f"{side}_{variant}")) for side in ("ours", "java")))
+
+
+def connector(stage: Stage, name: str, variant: str) -> dict[str, Any]:
+    """It writes into one topic, so that the order between tables is compared, too."""
+    connector = stage.connector(name, {"topic.prefix": variant, "table.include.list": "shop.(early|later|key|unique|changing).*"} | SCHEMAS)
+    connector["config"] |= {
+        **{"transforms": "name,route", "transforms.name.type": "org.apache.kafka.connect.transforms.InsertField$Value"},
+        **{"transforms.route.type": "org.apache.kafka.connect.transforms.RegexRouter", "transforms.route.regex": ".*"},
+        **{"transforms.name.topic.field": "topic", "transforms.route.replacement": name},
+        **{"transforms.name.replace.null.with.default": "false", "value.converter.replace.null.with.default": "false"},
+        **{"include.schema.changes": str(variant == "defaults").lower(), **VARIANTS[variant]},
+    }
+    return connector
+
+
+def compare(ours: list[dict[str, Any]], java: list[dict[str, Any]]) -> None:
+    equal([each["title"] for each in ours], [each["title"] for each in java], "the topics and operations")
+    found = {
+        path: f"{own!r:.150}, but Debezium has {theirs!r:.150}"
+        for a, b in zip(ours, java)
+        for path, own, theirs in differences(a, b, a["title"])
+        if not EXCUSED.fullmatch(path)
+    }
+    true(not found, "\n".join(f"{path}: {text}" for path, text in found.items()))
+    print(f"       {len(ours)} records compared", flush=True)
+
+
+def comparable(stage: Stage, topic: str) -> Iterator[dict[str, Any]]:
+    """The records up to the last change, without clocks, run ids, and the snapshot's position and DDL."""
+    for line in stage.read(topic, form="%k\\t%s\\t%h\\n"):
+        *data, headers = line.decode().split("\t")
+        key, value = (None if each == "NULL" else json.loads(each) for each in data)
+        event = value["payload"] if value else {}
+        if "ddl" in event:
+            if event["source"]["snapshot"] not in (None, "false") or not event["tableChanges"]:
+                continue
+            # Of a table, the names and the order of its columns count. Debezium writes its own DDL for some statements.
+            change = event["tableChanges"][0]
+            columns = [(each["name"], each["optional"]) for each in (change["table"] or {}).get("columns", [])]
+            event |= {"ddl": "", "tableChanges": [change["type"], columns, (change["table"] or {}).get("primaryKeyColumnNames")]}
+        if "source" in event:
+            blank(event, *CLOCKS)
+            if event.get("op") == "r":
+                blank(event["source"], *CLOCKS, "pos")
+        title = f"{event.get('topic')} {event.get('op') or event.get('status') or event.get('tableChanges', [''])[0]}"
+        yield {"title": title, "key": key, "value": value, "headers": re.sub(r"runId=[-0-9a-f]{36}", "runId", headers)}
+        if workload.LAST.encode() in line:
+            return

@@ -1,0 +1,111 @@
+"""Values and messages that could be changed or lost on their way into a topic."""
+
+import base64
+import datetime
+import json
+from collections.abc import Callable
+from typing import Any
+
+from harness.checks import case, equal
+from harness.nodes import brokers
+from suites.connect.changes.postgres.columns import quoted
+from suites.connect.changes.postgres.stage import Stage, filtered
+
+# Brackets are savepoints.
+FORMS = ["event ( row )", "( event ) row", "row event ( row )", "row ( event ) row", "( row event ) ( row )", "event"]
+
+
+def play(stage: Stage) -> None:
+    hard_values(stage)
+    nulls(stage)
+    shifted(stage)
+    omissions(stage)
+    unsorted(stage)
+    if stage.version() >= 14:
+        messages(stage)
+
+
+def hard_values(stage: Stage) -> None:
+    hard = json.loads((brokers.ROOT / "crates/testing/hard-values/values.json").read_text())
+    # For each type, the values that PostgreSQL can store, and the way from JSON back to such a text.
+    kinds: dict[str, tuple[list[str], Callable[[Any], str]]] = {
+        "bool": (["false", "true"], json.dumps),
+        "int8": ([each for each in hard["integers"] if -(2**63) <= int(each) < 2**63], str),
+        "numeric": (hard["integers"] + hard["decimals"], str),
+        "float8": ([str(float(each)) for each in hard["doubles"]], lambda found: str(float(found))),
+        "bytea": (["\\x" + each for each in hard["bytes"]], lambda found: "\\x" + base64.b64decode(found).hex()),
+        "text": ([each for each in hard["texts"] if "\0" not in each], str),
+        "date": (hard["dates"], lambda days: str(datetime.date(1970, 1, 1) + datetime.timedelta(days))),
+        "timestamptz": ([moment(each) for each in hard["instants"]], moment),
+    }
+    cells = [(kind, text) for kind, (texts, _) in kinds.items() for text in texts]
+    inserts = "".join(f"insert into hard (c_{kind}) values ({quoted(text)});" for kind, text in cells)
+    stage.sql(f"create table hard (id serial primary key, {', '.join(f'c_{kind} {kind}' for kind in kinds)}); {inserts}")
+    settings = filtered("hard") | {"decimal.handling.mode": "string"}
+    with case("snapshot and stream keep the hard values"), stage.following("hard", settings):
+        stage.story("hard", len(cells))
+        stage.sql(inserts)
+        stage.story("hard", 2 * len(cells))
+        found = [
+            (kind, read(value))
+            for event in stage.events("hard")
+            for kind, (_, read) in kinds.items()
+            if (value := event["after"][f"c_{kind}"]) is not None
+        ]
+        equal(found, 2 * cells, "the values")
+
+
+def moment(text: str) -> str:
+    return datetime.datetime.fromisoformat(text).isoformat()
+
+
+def nulls(stage: Stage) -> None:
+    stage.sql("""create table depot (id int primary key, n int default 3, seen timestamptz default now());
+        alter table depot replica identity full; insert into depot values (1, null, null)""")
+    settings = filtered("depot") | {"skip.messages.without.change": "true"}
+    with case("null stays null beside a default, and before a backfill"), stage.following("depot", settings):
+        stage.story("depot", 1)
+        stage.sql("begin; update depot set n = 0; alter table depot alter n set not null; commit")
+        stage.story("depot", 2)
+        row = {"id": 1, "n": None, "seen": None}
+        equal([(each["before"], each["after"]) for each in stage.events("depot")], [(None, row), (row, row | {"n": 0})], "rows")
+
+
+def shifted(stage: Stage) -> None:
+    stage.sql("""create table ranks (id int primary key deferrable, item text);
+        alter table ranks replica identity full; insert into ranks values (1, 'a'), (2, 'b')""")
+    with case("a shift of deferrable keys deletes only the key that becomes free"), stage.following("ranks", filtered("ranks")):
+        stage.story("ranks", 2)
+        stage.sql("update ranks set id = id + 1")
+        equal(stage.story("ranks", 5), "r1 r2 d1 c2 c3", "the events")
+
+
+def omissions(stage: Stage) -> None:
+    stage.sql("create table typos (id int primary key, item text, flags varbit); insert into typos values (1)")
+    lists = {"table.include.list": "public.typos,typos", "column.exclude.list": "public.typos.item,typos.flags"}
+    with case("idle patterns and lost facts have notices"), stage.following("typos", filtered("typos") | lists):
+        stage.story("typos", 1)
+        stage.sql("truncate typos")
+        for text in ("match nothing: typos, typos.flags;", "leading zeros", "TRUNCATE (last: public.typos)"):
+            stage.await_notice("typos", text)
+
+
+def unsorted(stage: Stage) -> None:
+    stage.sql(f"""create table mixed (id uuid primary key, note text);
+        create user frugal superuser password '{stage.database.password}';
+        insert into mixed select md5(n::text)::uuid, repeat('x', 1500) from generate_series(1, 1000) n; analyze mixed""")
+    for setting in ("temp_file_limit", "effective_cache_size", "work_mem"):
+        stage.sql(f"alter user frugal set {setting} = '512kB'")
+    with case("a snapshot needs no temporary files"), stage.following("mixed", filtered("mixed") | {"database.user": "frugal"}):
+        equal(len(set(stage.story("mixed", 1000).split())), 1000, "the rows")
+
+
+def messages(stage: Stage) -> None:
+    words = {"row": "insert into outbox select max(id) + 1 from outbox", "(": "savepoint s", ")": "release s"}
+    with case("a message beside a savepoint arrives"), stage.following("outbox", filtered("outbox")):
+        stage.story("outbox", 1)
+        for form in FORMS:
+            steps = (words.get(word, f"select pg_logical_emit_message(true, '{form}', '')") for word in form.split())
+            stage.sql(f"begin; {'; '.join(steps)}; commit")
+        stage.await_text(stage.rest, "outbox", "outbox.message", '"prefix":"event"')
+        equal([json.loads(each)["message"]["prefix"] for each in stage.read("outbox.message")], FORMS, "the messages")

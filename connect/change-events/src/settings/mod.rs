@@ -1,0 +1,198 @@
+//! The settings that all of Debezium's sources have.
+
+mod clients;
+mod filter;
+mod keys;
+mod pace;
+mod rules;
+
+use std::time::Duration;
+
+pub use clients::OwnCluster;
+use connect_model::settings::{Config, Problems, Settings};
+use connect_model::transforms::NameAdjustment;
+use connect_model::{Schema, Text, Value};
+use connector::{Fault, Notices};
+pub use filter::{Filter, Patterns, entries, first_match};
+pub use keys::{KEYS, joined};
+pub use pace::Pace;
+pub use rules::Edit;
+
+use crate::TableName;
+use crate::signal_topic::SignalSettings;
+
+/// Defines an enum for the choices of a key.
+#[macro_export]
+macro_rules! choices {
+    ($name:ident { $($variant:ident = $word:pat),+ }) => {
+        #[derive(Clone, Copy, Debug, PartialEq)]
+        pub enum $name { $($variant),+ }
+
+        impl connect_model::settings::FromSetting for $name {
+            fn from_setting(text: &str) -> Result<Self, String> {
+                match text {
+                    $($word => Ok(Self::$variant),)+
+                    _ => Err("is not supported".into()),
+                }
+            }
+        }
+    };
+}
+
+/// [`EventOptions::read`] shows the key of each field.
+pub struct EventOptions {
+    pub tables: Filter,
+    pub columns: Filter,
+    pub edits: Vec<(Patterns, Edit)>,
+    pub key_columns: Patterns,
+    skipped: Vec<Text>,
+    pub skips_unchanged: bool,
+
+    pub snapshot_tables: Filter,
+    pub snapshot_queries: Config,
+    pub chunk_rows: usize,
+    /// `schema.table`, if its rows are signals.
+    pub signal_table: Option<String>,
+    pub(crate) signal_topic: Option<SignalSettings>,
+
+    refuses_bad_values: bool,
+    pub adapts_to_nulls: bool,
+    pub schema_names: NameAdjustment,
+    pub field_names: NameAdjustment,
+    pub(crate) has_tombstones: bool,
+    pub(crate) has_headers: bool,
+    pub pace: Pace,
+
+    pub prefix: Text,
+    delimiter: String,
+    /// `None` without `provide.transaction.metadata`.
+    pub(crate) transaction_topic: Option<Text>,
+    pub(crate) heartbeat_topic: Text,
+    /// `Duration::MAX` without heartbeats.
+    pub heartbeat_interval: Duration,
+    pub heartbeat_query: Option<String>,
+}
+
+impl EventOptions {
+    pub fn read(settings: &Settings) -> Result<Self, Problems> {
+        let part = |key| topic_part(settings, key);
+        let (prefix, delimiter) = (part("topic.prefix")?, part("topic.delimiter")?);
+        let transaction_topic = format!("{prefix}{delimiter}{}", part("topic.transaction")?).into();
+        let heartbeat_topic = match settings.optional::<String>("topic.heartbeat.name")? {
+            Some(_) => part("topic.heartbeat.name")?,
+            None => format!("{}{delimiter}{prefix}", part("topic.heartbeat.prefix")?),
+        };
+        let included = settings.optional("snapshot.include.collection.list")?.unwrap_or_default();
+        let channels: Vec<Text> = settings.get("signal.enabled.channels")?;
+        let has_channel = |name: &str| channels.iter().any(|channel| channel == name);
+        Ok(Self {
+            tables: Filter::read(settings, "table")?,
+            columns: Filter::read(settings, "column")?,
+            edits: rules::edits(settings)?,
+            key_columns: rules::key_columns(settings)?,
+            skipped: settings.get("skipped.operations")?,
+            skips_unchanged: settings.get("skip.messages.without.change")?,
+            snapshot_tables: Filter { included, ..Filter::default() },
+            snapshot_queries: rules::queries(settings)?,
+            chunk_rows: settings.get("incremental.snapshot.chunk.size")?,
+            signal_table: settings.optional("signal.data.collection")?.filter(|_| has_channel("source")),
+            signal_topic: has_channel("kafka").then(|| SignalSettings::read(settings)).transpose()?.flatten(),
+            refuses_bad_values: settings.text("event.converting.failure.handling.mode") == Some("fail"),
+            adapts_to_nulls: settings.get("milena.null.changes.schema")?,
+            schema_names: settings.get("schema.name.adjustment.mode")?,
+            field_names: settings.get("field.name.adjustment.mode")?,
+            has_tombstones: settings.get("tombstones.on.delete")?,
+            has_headers: settings.get("extended.headers.enabled")?,
+            pace: Pace::read(settings)?,
+            prefix: prefix.into(),
+            delimiter,
+            transaction_topic: settings
+                .get::<bool>("provide.transaction.metadata")?
+                .then_some(transaction_topic),
+            heartbeat_topic: heartbeat_topic.into(),
+            heartbeat_interval: duration(settings, "heartbeat.interval.ms")?,
+            heartbeat_query: settings.optional("heartbeat.action.query")?,
+        })
+    }
+
+    /// Whether the lists have the table, or its rows are signals.
+    pub fn lists(&self, name: &TableName, schemas: &Filter) -> Result<bool, Fault> {
+        let path = name.to_string();
+        Ok(self.signal_table.as_ref() == Some(&path)
+            || schemas.allows(&name.schema)? && self.tables.allows(&path)?)
+    }
+
+    /// The lists that name columns, without the empty ones.
+    pub fn column_lists(&self) -> Vec<&Patterns> {
+        let lists = [&self.columns.included, &self.columns.excluded, &self.key_columns].into_iter();
+        lists.chain(self.edits.iter().map(|(list, _)| list)).filter(|list| !list.is_empty()).collect()
+    }
+
+    pub fn skips(&self, operation: &str) -> bool {
+        self.skipped.iter().any(|skipped| skipped == operation)
+    }
+
+    /// Each unit of UTF-16 that Kafka refuses becomes `_`.
+    pub fn topic(&self, name: &TableName) -> Text {
+        let whole = [self.prefix.as_str(), &name.schema, &name.table].join(&self.delimiter);
+        let letter =
+            |unit: u16| char::from_u32(unit.into()).filter(|letter| is_topic_letter(*letter)).unwrap_or('_');
+        whole.encode_utf16().map(letter).take(249).collect()
+    }
+
+    /// What stands for a value that the schema of the column at `path` cannot hold, such as `example`.
+    #[cold]
+    pub fn bad_value(
+        &self,
+        path: &str,
+        schema: &Schema,
+        example: &str,
+        notices: &Notices,
+    ) -> Result<Value, Fault> {
+        if self.refuses_bad_values || !schema.is_optional() {
+            let cause = format!("the schema of {path} cannot hold a value, such as {example}");
+            return Err(Fault::lasting(
+                cause,
+                "choose another handling mode for its type, or leave the column out",
+            ));
+        }
+        notices.dropped("a value that its schema cannot hold became null", 1, path);
+        Ok(Value::Null)
+    }
+}
+
+fn is_topic_letter(letter: char) -> bool {
+    letter.is_ascii_alphanumeric() || "._-".contains(letter)
+}
+
+fn topic_part(settings: &Settings, key: &str) -> Result<String, Problems> {
+    Some(settings.filled::<String>(key)?)
+        .filter(|part| part.chars().all(is_topic_letter))
+        .ok_or_else(|| Problems::of(key, "may contain only letters, digits, dots, hyphens and underscores"))
+}
+
+/// `host:port`.
+pub fn address(settings: &Settings) -> Result<String, Problems> {
+    let (host, port): (String, u16) = (settings.filled("database.hostname")?, settings.get("database.port")?);
+    match host.trim_matches(['[', ']']).parse::<std::net::Ipv6Addr>() {
+        Ok(host) => Ok(format!("[{host}]:{port}")),
+        Err(_) if host.chars().all(is_topic_letter) => Ok(format!("{host}:{port}")),
+        Err(_) => Err(Problems::of("database.hostname", "must be one name or address, without a port")),
+    }
+}
+
+/// 0 stands for a time that never passes.
+pub fn duration(settings: &Settings, key: &str) -> Result<Duration, Problems> {
+    settings.get(key).map(|ms| if ms == 0 { Duration::MAX } else { Duration::from_millis(ms) })
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+
+    pub(crate) fn options(more: &[(&str, &str)]) -> EventOptions {
+        let required = KEYS.iter().filter(|key| key.is_required).map(|key| (key.name, "shop"));
+        let config = required.chain(more.iter().copied()).map(|(key, value)| (key.into(), value.into()));
+        EventOptions::read(&Settings::read(KEYS, &config.collect()).unwrap()).unwrap()
+    }
+}

@@ -1,0 +1,11 @@
+//! Values and their schemas, under Debezium's handling modes.
+
+mod binary;
+mod numbers;
+mod schemas;
+mod times;
+
+pub use binary::{Binary, hex, of_hex, uuid_text};
+pub use numbers::{Decimals, Number};
+pub use schemas::{enumeration, named, optional, structure};
+pub use times::{Temporal, Times, Unit};

@@ -1,0 +1,130 @@
+//! The suite `connect-mysql` compares random DDL with the definitions of real servers.
+
+use change_events::TableName;
+
+use super::{Catalog, Literal, Statement};
+
+fn name(table: &str) -> TableName {
+    TableName { schema: "d".into(), table: table.into() }
+}
+
+fn after(statements: &str) -> Catalog {
+    let mut catalog = Catalog::new("utf8mb4", false);
+    let all = format!(
+        "create database d charset latin1;; create table t (a int primary key, b text, c date);; {statements}"
+    );
+    all.split(";;").for_each(|sql| catalog.apply(&Statement::read(sql, "d", true)));
+    catalog
+}
+
+/// The columns, with `*` for those of the key, and `!` for other required ones.
+fn outline(statements: &str) -> String {
+    let catalog = after(statements);
+    let Some(table) = catalog.get(&name("t")) else { return "unknown".into() };
+    let columns = table.columns.iter().enumerate().map(|(at, column)| {
+        let mark = if table.key().contains(&at) { "*" } else { ["", "!"][usize::from(column.is_required)] };
+        format!("{}{mark} {} {}", column.name, column.kind, column.charset).trim().to_owned()
+    });
+    Vec::from_iter(columns).join(", ")
+}
+
+#[test]
+fn alter_table_changes_what_the_server_changes() {
+    for (statements, wanted) in [
+        ("", "a* int, b text latin1, c date"),
+        (
+            "alter table t add x int2 first, add (y nchar(3), z real not null), drop c",
+            "x smallint, a* int, b text latin1, y char utf8mb3, z! double",
+        ),
+        (
+            "ALTER TABLE `d`.`t` CHANGE A b bigint, CHANGE COLUMN b a blob AFTER c",
+            "b* bigint, c date, a blob",
+        ),
+        ("alter table t rename column a to c, rename column c to a", "c* int, b text latin1, a date"),
+        (
+            "alter table t add x char(1), default charset = utf8 /* note; */",
+            "a* int, b text latin1, c date, x char utf8mb3",
+        ),
+        (
+            "alter table t convert to character set utf8mb4 collate utf8mb4_bin",
+            "a* int, b text utf8mb4, c date",
+        ),
+        (
+            "alter table t drop primary key, modify c date not null, add constraint u unique (c)",
+            "a! int, b text latin1, c* date",
+        ),
+        ("alter table t drop a, add a int;; create unique index u on t (a)", "b text latin1, c date, a int"),
+        (
+            "alter table t add x int not null references first (y) on delete set null after a",
+            "a* int, x! int, b text latin1, c date",
+        ),
+        (
+            "alter table t add column if not exists b int, drop if exists x, add index (c), algorithm=copy",
+            "a* int, b text latin1, c date",
+        ),
+        (
+            "alter table t /*!50100 add `a``b` int */, add -- why\n period int",
+            "a* int, b text latin1, c date, a`b int, period int",
+        ),
+        ("create table g like t;; alter table g drop b;; rename table t to old, g to t", "a* int, c date"),
+        ("create table if not exists t (x int);; drop temporary table t", "a* int, b text latin1, c date"),
+    ] {
+        assert_eq!(outline(statements), wanted, "{statements}");
+    }
+}
+
+#[test]
+fn what_does_not_fit_or_cannot_be_read_is_forgotten() {
+    for statements in [
+        "alter table t drop x",
+        "alter table t add b int",
+        "alter table t add x int after y",
+        "alter table t add x enum(x'41')",
+        "alter table other add x char(1) default 'open",
+        "drop table t;; create table t (x int) select 1 y",
+        "rename table unknown to t",
+        "drop database d",
+        "drop database d;; create table t (x text)",
+    ] {
+        assert_eq!(outline(statements), "unknown", "{statements}");
+    }
+}
+
+#[test]
+fn defaults_and_labels_are_read_as_the_server_reads_them() {
+    let sql = r"create table u (a decimal(5,2) default -1.5 not null, b bit(9) default b'100000001', c enum('it''s ', 'a\\b') default _latin1'x',
+        d timestamp default current_timestamp(3) on update now(), e int default (1 + 2), f int default null comment 'not null')";
+    let columns = after(sql).get(&name("u")).unwrap().columns.clone();
+    let text = |text: &str| Some(Literal::Text(text.into()));
+    let wanted = [text("-1.5"), Some(Literal::Bytes(vec![1, 1])), text("x"), Some(Literal::Now), None, None];
+    assert_eq!(Vec::from_iter(columns.iter().map(|column| column.default.clone())), wanted);
+    assert_eq!(
+        (columns[0].is_required, columns[5].is_required, &columns[2].labels[..]),
+        (true, false, &["it's".to_owned(), r"a\b".into()][..])
+    );
+}
+
+#[test]
+fn only_ddl_that_can_change_records_touches_a_table() {
+    let touches = |sql: &str| Statement::read(sql, "d", true).touches(&name("t"));
+    assert!(
+        ["alter table T add x int", "rename table u to t", "drop database d", "drop table u, t"]
+            .iter()
+            .all(|sql| touches(sql))
+    );
+    assert!(
+        !["alter table t add index (a)", "truncate t", "alter table e.t add x int", "grant all on t to u"]
+            .iter()
+            .any(|sql| touches(sql))
+    );
+}
+
+#[test]
+fn no_part_of_a_statement_causes_a_panic() {
+    let sql = "alter table `d`.t add constraint é unique key k using btree (a(3), (b + 1)), change b c enum('é\\'') default 0x4 first, alter c set default -.5e3";
+    for (end, _) in sql.char_indices() {
+        after(&sql[..end]);
+        after(&format!("alter table t {}", &sql[end..]));
+    }
+    assert_eq!(outline(&format!("alter table t add x int default {}", "(".repeat(100_000))), "unknown");
+}

@@ -1,0 +1,113 @@
+//! The definitions of tables at some place in the binlog.
+//!
+//! *Invariant:* a definition is the server's, or it is absent. After DDL that cannot be read or does not fit, the table is forgotten,
+//! and the task asks the server for it.
+
+#[cfg(test)]
+mod catalog_test;
+mod column;
+mod definition;
+mod statement;
+mod tokens;
+
+use std::collections::BTreeMap;
+
+use change_events::TableName;
+pub(crate) use column::{Column, Literal};
+pub(crate) use definition::Definition;
+pub(crate) use statement::Statement;
+use statement::{Content, Kind};
+
+#[derive(Default)]
+pub(crate) struct Catalog {
+    tables: BTreeMap<TableName, Definition>,
+    /// The character sets of databases.
+    databases: BTreeMap<String, String>,
+    /// That of the server.
+    charset: String,
+    /// With `lower_case_table_names`.
+    ignores_case: bool,
+}
+
+impl Catalog {
+    pub(crate) fn new(charset: &str, ignores_case: bool) -> Self {
+        Self { charset: charset.into(), ignores_case, ..Self::default() }
+    }
+
+    pub(crate) fn get(&self, name: &TableName) -> Option<&Definition> {
+        self.tables.get(&self.key(name))
+    }
+
+    /// The definition in the answer to `SHOW CREATE TABLE`.
+    pub(crate) fn definition(sql: &str) -> Option<Definition> {
+        let Kind::Create { content: Content::Columns(changes), .. } = Statement::read(sql, "", true).0 else {
+            return None;
+        };
+        changes.apply(Definition::default())
+    }
+
+    pub(crate) fn apply(&mut self, statement: &Statement) {
+        match &statement.0 {
+            Kind::Create { table, content, unless_exists } => {
+                let known = self.take(table).filter(|_| *unless_exists);
+                let created = match content {
+                    Content::Columns(changes) => {
+                        let mut empty = Definition::default();
+                        empty.charset =
+                            self.databases.get(&self.folded(&table.schema)).cloned().unwrap_or_default();
+                        changes.apply(empty)
+                    }
+                    Content::Like(other) => self.get(other).cloned(),
+                    Content::Unknown => None,
+                };
+                self.put(table, known.or(created));
+            }
+            Kind::Alter { table, changes, new_name } => {
+                let altered =
+                    self.take(table).zip(changes.as_ref()).and_then(|(known, changes)| changes.apply(known));
+                self.put(new_name.as_ref().unwrap_or(table), altered);
+            }
+            Kind::Rename(pairs) => {
+                for (old, new) in pairs {
+                    let moved = self.take(old);
+                    self.put(new, moved);
+                }
+            }
+            Kind::Drop(tables) => tables.iter().for_each(|table| drop(self.take(table))),
+            Kind::Database { name, charset, is_new } => {
+                let name = self.folded(name);
+                let is_kept = *is_new == Some(false) && self.databases.contains_key(&name);
+                let charset = charset.as_ref().or(is_new.map(|_| &self.charset)).filter(|_| !is_kept);
+                self.databases.extend(charset.cloned().map(|charset| (name, charset)));
+            }
+            Kind::DropDatabase(name) => {
+                let name = self.folded(name);
+                self.tables.retain(|table, _| table.schema != name);
+                self.databases.remove(&name);
+            }
+            Kind::Reset(charset) => {
+                *self = Self::new(charset.as_ref().unwrap_or(&self.charset), self.ignores_case)
+            }
+            Kind::Unreadable => self.tables.clear(),
+            Kind::Truncate(_) | Kind::Rows(_) | Kind::Other => {}
+        }
+    }
+
+    fn take(&mut self, name: &TableName) -> Option<Definition> {
+        self.tables.remove(&self.key(name))
+    }
+
+    fn put(&mut self, name: &TableName, definition: Option<Definition>) {
+        self.take(name);
+        self.tables.extend(definition.map(|definition| (self.key(name), definition)));
+    }
+
+    /// The name as the binlog's rows have it.
+    pub(crate) fn key(&self, name: &TableName) -> TableName {
+        TableName { schema: self.folded(&name.schema).into(), table: self.folded(&name.table).into() }
+    }
+
+    fn folded(&self, name: &str) -> String {
+        if self.ignores_case { name.to_lowercase() } else { name.to_owned() }
+    }
+}

@@ -1,0 +1,296 @@
+//! The topic with the DDL so far, in Debezium's format. A task that starts replays it up to its offset.
+//!
+//! *Invariant:* an entry is written before any offset behind it. So the topic can be ahead of the offset, and have an entry twice.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use change_events::now_us;
+use change_events::settings::OwnCluster;
+use client::admin::{Admin, NewTopic, OffsetSpec};
+use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset};
+use client::producer::{ProducerConfig, ProducerRecord};
+use client::settings::ClientKind;
+use client::{AutoCreate, ClientConfig, NetworkClient, Offset, TopicPartition};
+use connect_model::Text;
+use connect_model::settings::{Problems, Settings};
+use connector::clients::create_missing;
+use connector::writer::new_producer;
+use connector::{Context, Fault};
+use serde_json::{Value as Json, json};
+use tokio::time::timeout;
+
+use crate::catalog::{Catalog, Statement};
+use crate::gtids::Gtids;
+use crate::position::Place;
+
+pub(crate) const TOPIC: &str = "schema.history.internal.kafka.topic";
+pub(crate) const SERVERS: &str = "schema.history.internal.kafka.bootstrap.servers";
+pub(crate) const PRODUCER: &str = "schema.history.internal.producer.";
+pub(crate) const CONSUMER: &str = "schema.history.internal.consumer.";
+const STALL_TIME_MAX: Duration = Duration::from_secs(30);
+
+pub(crate) struct HistorySettings {
+    pub(crate) topic: String,
+    prefix: Text,
+    writer: OwnCluster,
+    reader: OwnCluster,
+}
+
+pub(crate) struct History {
+    topic: String,
+    prefix: Text,
+    writer: ClientConfig,
+    reader: ClientConfig,
+    /// The entries that the stream has not reached.
+    later: Vec<Entry>,
+    /// The [`names`] of the places whose DDL the catalog has got from the topic.
+    replayed: BTreeSet<String>,
+}
+
+pub(crate) struct Entry {
+    /// For DDL of the stream, the GTIDs before it, and the position after it.
+    pub(crate) place: Place,
+    pub(crate) database: String,
+    pub(crate) ddl: String,
+    /// Whether it describes the state at its place, and is no event there.
+    pub(crate) is_snapshot: bool,
+    pub(crate) has_escapes: bool,
+}
+
+impl HistorySettings {
+    pub(crate) fn read(settings: &Settings, prefix: &Text) -> Result<Self, Problems> {
+        let topic = settings.optional(TOPIC)?.unwrap_or_else(|| format!("schemahistory.{prefix}"));
+        if topic == *prefix && settings.get("include.schema.changes")? {
+            return Err(Problems::of(
+                TOPIC,
+                "must differ from topic.prefix, which names the topic of schema changes",
+            ));
+        }
+        let (writer, reader) = (
+            OwnCluster::read(settings, SERVERS, PRODUCER, ClientKind::Producer)?,
+            OwnCluster::read(settings, SERVERS, CONSUMER, ClientKind::Consumer)?,
+        );
+        Ok(Self { topic, prefix: prefix.clone(), writer, reader })
+    }
+
+    /// Nothing connects yet.
+    pub(crate) fn topic(&self, context: &Context) -> History {
+        let (writer, reader) = (self.writer.client(context), self.reader.client(context));
+        History {
+            topic: self.topic.clone(),
+            prefix: self.prefix.clone(),
+            writer,
+            reader,
+            later: Vec::new(),
+            replayed: BTreeSet::new(),
+        }
+    }
+}
+
+impl Entry {
+    pub(crate) fn statement(&self) -> Statement {
+        Statement::read(&self.ddl, &self.database, self.has_escapes)
+    }
+
+    fn read(record: &Json) -> Option<Self> {
+        let position = &record["position"];
+        let gtids = position["gtids"].as_str().and_then(Gtids::parse);
+        Some(Self {
+            place: Place { file: position["file"].as_str()?.into(), pos: position["pos"].as_u64()?, gtids },
+            database: record["databaseName"].as_str().unwrap_or_default().into(),
+            ddl: record["ddl"].as_str()?.into(),
+            is_snapshot: !position["snapshot"].is_null() && position["snapshot"] != false,
+            has_escapes: record["milenaNoBackslashEscapes"] != true,
+        })
+    }
+
+    fn json(&self, prefix: &str) -> Json {
+        let Place { file, pos, gtids } = &self.place;
+        let mut record = json!({
+            "source": { "server": prefix },
+            "position": { "file": file.as_str(), "pos": pos },
+            "ts_ms": now_us() / 1000,
+            "databaseName": self.database,
+            "ddl": self.ddl,
+        });
+        gtids.iter().for_each(|gtids| record["position"]["gtids"] = gtids.to_string().into());
+        self.is_snapshot.then(|| record["position"]["snapshot"] = true.into());
+        (!self.has_escapes).then(|| record["milenaNoBackslashEscapes"] = true.into());
+        record
+    }
+}
+
+impl History {
+    /// Reads the topic, and gives the catalog all up to `place`. A topic that lacks its beginning only leaves tables unknown.
+    pub(crate) async fn recover(&mut self, place: &Place, catalog: &mut Catalog) -> Result<(), Fault> {
+        let entries = Box::pin(self.entries()).await.map_err(|fault| self.about(fault))?;
+        self.restore(entries, place, catalog);
+        Ok(())
+    }
+
+    fn restore(&mut self, mut entries: Vec<Entry>, place: &Place, catalog: &mut Catalog) {
+        let begins = |entry: &Entry| {
+            entry.is_snapshot && place.has_reached(&entry.place) && entry.statement().is_reset()
+        };
+        entries.drain(..entries.iter().rposition(begins).unwrap_or(0));
+        let mut seen = BTreeSet::new();
+        entries.retain(|entry| {
+            entry.is_snapshot || seen.insert((names(&entry.place).last(), entry.ddl.clone()))
+        });
+        self.later = entries;
+        self.advance(place, catalog);
+    }
+
+    /// Gives the catalog the entries that `place` has reached.
+    pub(crate) fn advance(&mut self, place: &Place, catalog: &mut Catalog) {
+        for entry in self.later.extract_if(.., |entry| place.has_reached(&entry.place)) {
+            catalog.apply(&entry.statement());
+            self.replayed.extend(names(&entry.place).filter(|_| !entry.is_snapshot));
+        }
+    }
+
+    /// Gives the catalog DDL of the stream, and writes it; unless an earlier task has written it.
+    pub(crate) async fn add(&mut self, entry: &Entry, catalog: &mut Catalog) -> Result<(), Fault> {
+        self.advance(&entry.place, catalog);
+        if names(&entry.place).any(|name| self.replayed.contains(&name)) {
+            Ok(())
+        } else {
+            self.write(std::slice::from_ref(entry), catalog).await
+        }
+    }
+
+    /// As [`Self::write`] for a new snapshot, after which nothing earlier counts.
+    pub(crate) async fn begin_anew(&mut self, entries: &[Entry], catalog: &mut Catalog) -> Result<(), Fault> {
+        (self.later, self.replayed) = Default::default();
+        self.write(entries, catalog).await
+    }
+
+    /// Writes entries, and gives them to the catalog.
+    pub(crate) async fn write(&self, entries: &[Entry], catalog: &mut Catalog) -> Result<(), Fault> {
+        let written = Box::pin(async {
+            self.create().await?;
+            let (producer, mut deliveries) =
+                (new_producer((self.writer.clone(), ProducerConfig::default())), Vec::new());
+            for entry in entries {
+                let value = entry.json(&self.prefix).to_string();
+                let record = ProducerRecord {
+                    topic: &self.topic,
+                    partition: Some(types::PartitionIndex(0)),
+                    value: Some(value.as_bytes()),
+                    ..Default::default()
+                };
+                deliveries.push(producer.send(record).await?);
+            }
+            for delivery in deliveries {
+                delivery.wait().await?;
+            }
+            producer.close().await;
+            Ok(())
+        });
+        written.await.map_err(|fault| self.about(fault))?;
+        entries.iter().for_each(|entry| catalog.apply(&entry.statement()));
+        Ok(())
+    }
+
+    async fn create(&self) -> Result<(), Fault> {
+        let configs = [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
+        let configs = configs.into_iter().map(|(key, value)| (key.into(), value.into())).collect();
+        let topic =
+            NewTopic { name: self.topic.clone(), partitions: Some(1), configs, ..NewTopic::default() };
+        create_missing(&Admin::new(NetworkClient::new(self.writer.clone())), &topic).await
+    }
+
+    async fn entries(&self) -> Result<Vec<Entry>, Fault> {
+        self.create().await?;
+        let admin = Admin::new(NetworkClient::new(self.reader.clone()));
+        let partition = TopicPartition::new(
+            admin.client().topic(&self.topic, AutoCreate::Forbidden).await?.name.clone(),
+            types::PartitionIndex(0),
+        );
+        let listed = async |spec| {
+            let offsets = admin
+                .list_offsets(&[(partition.clone(), spec)].into(), IsolationLevel::ReadUncommitted)
+                .await?;
+            Ok::<_, Fault>(
+                offsets.into_values().next().transpose()?.and_then(|it| it.offset).unwrap_or(Offset(0)),
+            )
+        };
+        let (mut next, end, mut entries) =
+            (listed(OffsetSpec::Earliest).await?, listed(OffsetSpec::Latest).await?, Vec::new());
+        let consumer =
+            Consumer::new(admin.client(), ConsumerConfig::default().auto_offset_reset(OffsetReset::Earliest));
+        consumer.assign_at([(partition, next)])?;
+        while next < end {
+            let polled = timeout(STALL_TIME_MAX, consumer.poll())
+                .await
+                .map_err(|_| Fault::temporary("it cannot be read to its end"))??;
+            _ = polled.for_each(|record| {
+                let json: Json = serde_json::from_slice(record.value.unwrap_or_default()).unwrap_or_default();
+                entries
+                    .extend(Entry::read(&json).filter(|_| json["source"]["server"] == self.prefix.as_str()));
+                ControlFlow::<()>::Continue(())
+            })?;
+            next = polled.next_position;
+        }
+        Ok(entries)
+    }
+
+    fn about(&self, fault: Fault) -> Fault {
+        fault.about(format_args!("the history in {}", self.topic))
+    }
+}
+
+/// The position of a place, and its GTIDs if it has any.
+fn names(place: &Place) -> impl Iterator<Item = String> + use<> {
+    [place.to_string()].into_iter().chain(place.gtids.as_ref().map(Gtids::to_string))
+}
+
+#[cfg(test)]
+mod tests {
+    use change_events::TableName;
+
+    use super::*;
+
+    #[test]
+    fn a_restart_replays_each_statement_once_and_only_up_to_its_offset() {
+        let place = |pos| Place { file: "b.1".into(), pos, gtids: None };
+        let entry = |pos, ddl: &str| {
+            let entry = Entry {
+                place: place(pos),
+                database: "d".into(),
+                ddl: ddl.into(),
+                is_snapshot: pos == 10,
+                has_escapes: true,
+            };
+            Entry::read(&entry.json("shop")).unwrap()
+        };
+        let swap = "alter table t rename column a to b, rename column b to a";
+        let entries = vec![
+            entry(25, "drop table t"),
+            entry(10, "SET character_set_server=latin1"),
+            entry(10, "create table t (a int, b int)"),
+            entry(20, swap),
+            entry(20, swap),
+            entry(30, swap),
+        ];
+        let (client, mut catalog) =
+            (ClientConfig::from_settings([("bootstrap.servers", "b:1")]).unwrap(), Catalog::default());
+        let mut history = History {
+            topic: "h".into(),
+            prefix: "shop".into(),
+            writer: client.clone(),
+            reader: client,
+            later: Vec::new(),
+            replayed: BTreeSet::new(),
+        };
+        let first = |catalog: &Catalog| {
+            catalog.get(&TableName { schema: "d".into(), table: "t".into() }).unwrap().columns[0].name.clone()
+        };
+        history.restore(entries, &place(26), &mut catalog);
+        assert_eq!(first(&catalog), "b");
+        history.advance(&place(30), &mut catalog);
+        assert_eq!((first(&catalog), history.replayed.contains("b.1:30")), ("a".into(), true));
+    }
+}

@@ -1,0 +1,56 @@
+//! The keys of Debezium's sources for MySQL and MariaDB.
+
+use change_events::settings::{KEYS as SHARED, joined};
+use connect_model::settings::Key;
+
+use crate::history;
+
+const TLS_MODES: &[&str] = &[
+    "disabled",
+    "preferred",
+    "required",
+    "verify_ca",
+    "verify_identity",
+    "disable",
+    "trust",
+    "verify-ca",
+    "verify-full",
+];
+
+pub(crate) const KEYS: &[Key] = &joined::<{ OWN.len() + SHARED.len() }>(OWN);
+
+const OWN: &[Key] = &[
+    Key::int("database.port", "The port of the server.").default("3306").range(1, 65_535),
+    Key::string("database.user", "A user with `SELECT`, `RELOAD`, `REPLICATION SLAVE` and `REPLICATION CLIENT`.").required(),
+    Key::long("database.server.id", "The id as a replica, which no other replica or connector may have. Without a value, it is random.").range(1, u32::MAX as i64),
+    Key::string("database.ssl.mode", "`preferred` uses TLS if the server has it. The last four are MariaDB's names.").default("preferred").one_of(TLS_MODES),
+    Key::string("database.ssl.truststore", "A file with the trusted authorities, in PEM, PKCS12 or JKS. Without it, those of the system count."),
+    Key::password("database.ssl.truststore.password", "The password of that file."),
+    Key::string("database.ssl.keystore", "A file with the key and the certificate of the client."),
+    Key::password("database.ssl.keystore.password", "The password of that file."),
+    Key::string("database.include.list", "Patterns of databases."),
+    Key::string("database.exclude.list", "Patterns of databases to leave out."),
+    Key::string("snapshot.mode", "`initial` reads the tables if there is no offset, `when_needed` also if the binlog is purged, and `always` at each start. `initial_only` does not stream. `no_data` begins at the end of the binlog, and `never` at its beginning.")
+        .default("initial")
+        .one_of(&["initial", "when_needed", "always", "initial_only", "no_data", "recovery", "never"]),
+    Key::string("snapshot.locking.mode", "With `minimal`, MySQL's writers wait while a snapshot takes its position. With `none`, changes of that moment can be repeated, and without GTIDs missed. MariaDB needs no lock.")
+        .default("minimal")
+        .one_of(&["minimal", "none"]),
+    Key::long("snapshot.lock.timeout.ms", "How long that lock is waited for, before the next attempt.").default("10000").range(1, 86_400_000),
+    Key::string(history::TOPIC, "The topic with the DDL so far. Without a value, `schemahistory.` and `topic.prefix`."),
+    Key::string(history::SERVERS, "Its brokers. Without a value, those of the worker."),
+    Key::string(history::PRODUCER, "Settings of the client that writes to these brokers, such as a login."),
+    Key::string(history::CONSUMER, "Settings of the client that reads from them."),
+    Key::boolean("schema.history.internal.store.only.captured.tables.ddl", "Whether snapshots and the topic of schema changes leave other tables out.").default("false"),
+    Key::boolean("include.schema.changes", "Whether the DDL of tables and databases goes to the topic with the name `topic.prefix`.").default("true"),
+    Key::boolean("include.query", "Whether `source.query` has the statement, if the server logs it. It also shows masked columns.").default("false"),
+    Key::string("inconsistent.schema.handling.mode", "Whether the changes of a table whose definition cannot be found fail the task, or are dropped and counted.")
+        .default("fail")
+        .one_of(&["fail", "warn", "skip"]),
+    Key::string("time.precision.mode", "The form of `DATE`, `TIME` and `DATETIME`.")
+        .default("adaptive_time_microseconds")
+        .one_of(&["adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds"]),
+    Key::boolean("enable.time.adjuster", "Whether the years 0 to 100 count as 2000 to 2069, and 1970 to 2000.").default("true"),
+    Key::string("bigint.unsigned.handling.mode", "With `long`, values from 2⁶³ on become negative, with a warning.").default("long").one_of(&["long", "precise"]),
+    Key::original(include_str!("mysql.keys")),
+];
