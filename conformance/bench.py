@@ -87,13 +87,14 @@ validation  CPU-seconds for a gigabyte that kcat produces to topics with and wit
             of 100 B and 1 KB, plain and with lz4, in alternating rounds of N/10 megabytes (harness/costs/validation_costs.py)
 clients     Milena's client library beside librdkafka: CPU-seconds (user and system) of a program that produces or consumes,
             for a gigabyte, and megabytes per second; in a table per broker (harness/costs/client_load.py)
-connect     the next five, in a table of their own: milena-connect beside Java's worker, each with a node of Milena
+connect     the next six, in a table of their own: milena-connect beside Java's worker, each with a node of Milena
             (harness/costs/connect). --rows N is their amount, by default 10 million
 connect-start     exec to a healthy worker
 connect-idle      memory and CPU with 100 running connectors for files
 connect-changes   PostgreSQL beside a warm Debezium: the worker's CPU time for an insert, in rounds of N/10 and at most 100,000;
                   the 99th percentile of the time from an insert to its append in the broker, at 500 transactions a second
 connect-snapshot  time, CPU time and memory for a snapshot of N rows, beside a warm Debezium
+connect-mysql     MySQL beside a warm Debezium: the most memory for a transaction of N/10 rows, and the CPU time for an insert
 connect-lake      the rate at which one task and two tasks write N/5 records as Parquet
 streams     the following, in a table of their own: milena-streams beside Kafka Streams with RocksDB, each with a node of Milena
             (harness/costs/streams_costs.py)
@@ -147,7 +148,7 @@ from harness.costs import (
     throughput,
     validation_costs,
 )
-from harness.costs.connect import bus_costs, lake_costs, matching_costs, postgres_costs, stage, whole_costs, worker_costs
+from harness.costs.connect import bus_costs, lake_costs, matching_costs, mysql_costs, postgres_costs, stage, whole_costs, worker_costs
 from harness.costs.counts import metrics_costs
 from harness.costs.floors import librdkafka_costs, sync_floor, tls_floor
 from harness.costs.replicated import comparison
@@ -188,6 +189,7 @@ CONNECT: dict[str, Callable[[stage.Stage, int], Iterator[throughput.Figure]]] = 
     "connect-idle": worker_costs.idle,
     "connect-changes": postgres_costs.changes,
     "connect-snapshot": postgres_costs.snapshot,
+    "connect-mysql": mysql_costs.changes,
     "connect-lake": lake_costs.parallel,
 }
 PARTITIONS = 1000
@@ -570,7 +572,7 @@ def connect(kinds: Sequence[str], parts: Iterable[str], amount: int) -> None:
         for name, worker in chosen.items():
             if part == "connect-lake" and worker is stage.Java:
                 continue
-            with stage.started(worker) as started:
+            with stage.started(worker, "debezium-mysql" if part == "connect-mysql" else "") as started:
                 for title, figure, unit in CONNECT[part](started, amount):
                     print(f"{name}: {title}: {figure:.3f} {unit}", file=sys.stderr, flush=True)
                     rows.setdefault(title, (unit, {}))[1][name] = figure

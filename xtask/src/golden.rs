@@ -141,7 +141,7 @@ fn avro() -> anyhow::Result<()> {
 
 fn connect() -> anyhow::Result<()> {
     let script = "cd conformance/golden/connect \
-        && mvn --quiet --batch-mode dependency:copy-dependencies -DoutputDirectory=target/libs \
+        && mvn --quiet --batch-mode dependency:copy dependency:copy-dependencies -DoutputDirectory=target/libs \
         && java -cp 'target/libs/*' GoldenConnect.java ../../../connect/connect-model/testdata";
     run_command("sh", ["-c", script])
 }

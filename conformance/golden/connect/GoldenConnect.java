@@ -70,8 +70,27 @@ public class GoldenConnect {
         return settings;
     }
 
+    /** Debezium 3 has dropped these keys. Their cases run with the classes of Debezium 2. */
+    static final Set<String> FORMER_KEYS = Set.of("drop.tombstones", "delete.handling.mode");
+    static final ClassLoader FORMER = new java.net.URLClassLoader(formerJars(), ClassLoader.getSystemClassLoader()) {
+        @Override
+        protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            Class<?> loaded = findLoadedClass(name);
+            return loaded != null ? loaded : name.startsWith("io.debezium.") ? findClass(name) : super.loadClass(name, resolve);
+        }
+    };
+
+    static java.net.URL[] formerJars() {
+        try {
+            return new java.net.URL[] {Path.of("target/former/debezium-core.jar").toUri().toURL(), Path.of("target/former/debezium-api.jar").toUri().toURL()};
+        } catch (java.net.MalformedURLException error) {
+            throw new IllegalStateException(error);
+        }
+    }
+
     static Object create(Map<String, String> settings) throws Exception {
         String type = settings.get("type");
+        if (settings.keySet().stream().anyMatch(FORMER_KEYS::contains)) return FORMER.loadClass(type).getConstructor().newInstance();
         Object plugin = Class.forName(type).getConstructor().newInstance();
         if (DESCRIBED.add(type)) {
             for (var key : ((ConfigDef) plugin.getClass().getMethod("config").invoke(plugin)).configKeys().values()) {

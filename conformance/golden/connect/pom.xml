@@ -16,5 +16,35 @@
       <artifactId>debezium-connect-plugins</artifactId>
       <version>3.8.0.Final</version>
     </dependency>
+    <dependency>
+      <groupId>io.debezium</groupId>
+      <artifactId>debezium-connector-mysql</artifactId>
+      <version>3.8.0.Final</version>
+    </dependency>
   </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <configuration>
+          <artifactItems>
+            <artifactItem>
+              <groupId>io.debezium</groupId>
+              <artifactId>debezium-core</artifactId>
+              <version>2.7.4.Final</version>
+              <outputDirectory>target/former</outputDirectory>
+              <destFileName>debezium-core.jar</destFileName>
+            </artifactItem>
+            <artifactItem>
+              <groupId>io.debezium</groupId>
+              <artifactId>debezium-api</artifactId>
+              <version>2.7.4.Final</version>
+              <outputDirectory>target/former</outputDirectory>
+              <destFileName>debezium-api.jar</destFileName>
+            </artifactItem>
+          </artifactItems>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -48,7 +48,7 @@ def alone(world: Any, stage: Stage) -> None:
         operating.play(stage, steps=world.amount(2000, 300), large_rows=world.amount(1_000_000, 50_000))
         reports.play(stage)
         snapshots.play(stage)
-        page.play(stage)
+    page.play(stage)
 
 
 def killed(world: Any, stage: Stage) -> None:

@@ -4,7 +4,8 @@ from typing import Any
 
 from harness.checks import case, titled
 from harness.connect import workers
-from suites.connect.parts import beside_java, converters, files, logins, mirror_source, operating, page, web_services
+from harness.scenes import is_named
+from suites.connect.parts import beside_java, converters, files, logins, mirror_groups, mirror_source, operating, page, proxies, web_services
 
 INCLUDES_KAFKA = "runs Milena's worker, also with a broker of Kafka"
 
@@ -17,8 +18,12 @@ def run(world: Any) -> None:
         "logins": logins.play,
         "beside Java": beside_java.play,
         "with Kafka": with_kafka,
+        "groups": with_groups,
+        "proxies": proxies.play,
     }
     for title, play in parts.items():
+        if not is_named(title):
+            continue
         with titled(title), case("everything starts, and all was tried"):
             play(world)
 
@@ -31,3 +36,9 @@ def with_kafka(world: Any) -> None:
             files.play(apache, group)
         mirror_source.play(apache, node)
         mirror_source.refusals(node)
+
+
+def with_groups(world: Any) -> None:
+    with world.Oracle() as apache, world.Node() as node:
+        mirror_groups.play(apache, node)
+    mirror_groups.acls(world)

@@ -8,12 +8,12 @@ use client::settings::ClientKind;
 use client::{AutoCreate, ClientConfig, NetworkClient, Offset, TopicPartition};
 use connect_model::Text;
 use connect_model::settings::{Problems, Settings};
-use connector::{Context, Fault, Notices};
+use connector::{Context, Fault, Notices, OwnCluster};
 use io::TaskSet;
 use tokio::sync::mpsc;
 use tokio::time::{Duration, sleep};
 
-use crate::settings::{EventOptions, OwnCluster};
+use crate::settings::EventOptions;
 use crate::snapshots::Snapshots;
 
 const SUBJECT: &str = "signal.kafka.topic";

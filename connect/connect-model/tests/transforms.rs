@@ -1,6 +1,6 @@
 //! Transforms and predicates, compared with those of Kafka and Debezium; and the chain.
 
-use connect_model::settings::Config;
+use connect_model::settings::{Config, leniently};
 use connect_model::transforms::{Chain, PREDICATES, TRANSFORMS};
 use connect_model::{Data, Header, Record, Schema, Type, Value};
 use serde_json::{Value as Json, json};
@@ -27,7 +27,7 @@ pub fn chain(case: &Json) -> Option<Chain> {
         .as_object()?
         .iter()
         .map(|(key, value)| (format!("transforms.t.{key}"), text(value).into()));
-    Chain::new(&own.chain(config("transforms=t")).collect::<Config>()).ok()
+    leniently(own.chain(config("transforms=t")).collect::<Config>(), &mut Vec::new(), &mut Chain::new).ok()
 }
 
 /// Debezium fails at the truncation of an outbox, and puts in defaults against its setting when it drops fields.
@@ -51,7 +51,8 @@ fn transforms_and_predicates_give_the_records_of_java() {
         cases.extend(inputs.map(|(at, input)| json!({ "settings": line["settings"], "input": input, "result": line["results"][at] })));
     }
     cases.iter_mut().for_each(expect_known_differences);
-    for plugin in TRANSFORMS {
+    // Confluent's classes are not in Maven Central.
+    for plugin in TRANSFORMS.iter().filter(|plugin| !plugin.class.starts_with("io.confluent.")) {
         assert!(
             cases.iter().any(|case| case["settings"]["type"] == plugin.class),
             "{} has cases",
@@ -82,6 +83,44 @@ fn transforms_and_predicates_give_the_records_of_java() {
         }
         Some(shown.into())
     });
+}
+
+#[test]
+fn the_transforms_of_confluent_do_what_its_manual_says() {
+    let apply = |settings: &str, input: &str| {
+        let own = settings.split(' ').map(|pair| format!(" transforms.t.{pair}"));
+        let mut chain =
+            Chain::new(&config(&own.fold("transforms=t".to_owned(), |all, pair| all + &pair))).unwrap();
+        let mut record = record(input, &mut Exact::new());
+        match chain.apply(&mut record) {
+            Ok(verdict) if verdict.is_kept => format!("{} {} {}", record.topic, record.key, record.value),
+            Ok(_) => "dropped".into(),
+            Err(_) => "bad".into(),
+        }
+    };
+    let filter = "type=Filter$Value filter.condition=$[?(@.n>1)] filter.type=";
+    for (settings, input, result) in [
+        (format!("{filter}include"), r#"1 => {"n":2}"#, "shop.public.orders_1 1 {n=2}"),
+        (format!("{filter}exclude"), r#"{"n":2}"#, "dropped"),
+        (format!("{filter}exclude"), r#"{"m":2}"#, "bad"),
+        (
+            format!("{filter}include missing.or.null.behavior=include"),
+            "1 => null",
+            "shop.public.orders_1 1 null",
+        ),
+        ("type=Drop$Key".into(), "1", "shop.public.orders_1 null 1"),
+        ("type=Drop$Key schema.behavior=validate".into(), r#"{"type":"int32"} ~ 1"#, "bad"),
+        ("type=ExtractTopic$Value field=to".into(), r#"1 => {"to":"a"}"#, "a 1 {to=a}"),
+        ("type=ExtractTopic$Key".into(), "null => 1", "bad"),
+        (
+            "type=ExtractTopic$Key skip.missing.or.null=true".into(),
+            "null => 1",
+            "shop.public.orders_1 null 1",
+        ),
+        ("type=TombstoneHandler".into(), "1 => null", "dropped"),
+    ] {
+        assert_eq!(apply(&settings, input), result, "{settings} with {input}");
+    }
 }
 
 #[test]

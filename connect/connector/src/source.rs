@@ -1,7 +1,10 @@
 //! A task that brings records into Kafka.
 
+use std::collections::BTreeMap;
+
 use connect_model::Record;
 use tokio::sync::{mpsc, watch};
+use types::TopicPartition;
 
 use crate::fault::{Step, done};
 use crate::offsets::Offsets;
@@ -59,6 +62,40 @@ pub struct Durable {
     pub batch: u64,
     /// The committed offsets of the partitions that this task has sent.
     pub offsets: Offsets,
+    /// Where Kafka has put some of the records that came with an offset, by the partition that has got them.
+    pub copies: BTreeMap<TopicPartition, Copies>,
+}
+
+/// The offsets of some records in their partition, each with the offset of its copy. Both ascend. The first and the last pair are
+/// kept, and between them more new ones than old ones.
+#[derive(Clone, Debug, Default)]
+pub struct Copies(pub Vec<(i64, i64)>);
+
+impl Copies {
+    const PAIRS_MAX: usize = 128;
+
+    /// Adds the newest pair. It replaces the pairs that are not before it, as after a restart, or in a topic that was created again.
+    pub fn add(&mut self, original: i64, copy: i64) {
+        let pairs = &mut self.0;
+        pairs.truncate(pairs.partition_point(|pair| pair.0 < original && pair.1 < copy));
+        pairs.push((original, copy));
+        if pairs.len() > Self::PAIRS_MAX {
+            // The gap that a pair leaves is weighed against its age.
+            let loss = |at: usize| {
+                (pairs[at + 1].0 as f64 - pairs[at - 1].0 as f64)
+                    / (original as f64 - pairs[at].0 as f64).max(1.0)
+            };
+            let least = (1..pairs.len() - 1).min_by(|left, right| loss(*left).total_cmp(&loss(*right)));
+            pairs.remove(least.expect("there are more than two pairs"));
+        }
+    }
+
+    /// Where a reader that would continue at `offset` continues in the copy. It can repeat records, but skips none. `None` before the
+    /// first pair.
+    pub fn translate(&self, offset: i64) -> Option<i64> {
+        let (original, copy) = *self.0.iter().rfind(|(original, _)| *original <= offset)?;
+        Some(copy.saturating_add(i64::from(original < offset)))
+    }
 }
 
 /// The way from a source to the worker.
@@ -95,5 +132,28 @@ impl Outlet {
     /// Changes after each commit.
     pub fn durable(&self) -> watch::Receiver<Durable> {
         self.durable.clone()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Copies;
+
+    #[test]
+    fn a_translation_skips_nothing_and_repeats_a_small_part_of_the_lag() {
+        let mut copies = Copies::default();
+        (70..100_000).for_each(|offset| copies.add(offset, offset - 70));
+        assert_eq!([69, 70, 100_000].map(|offset| copies.translate(offset)), [None, Some(0), Some(99_930)]);
+        for offset in 70..100_000 {
+            let repeated = offset - 70 - copies.translate(offset).unwrap();
+            assert!((0..=(100_000 - offset) / 4).contains(&repeated), "{repeated} at {offset}");
+        }
+    }
+
+    #[test]
+    fn a_copy_that_begins_again_forgets_its_former_offsets() {
+        let mut copies = Copies(vec![(0, 0), (50, 50)]);
+        copies.add(60, 0);
+        assert_eq!([55, 61].map(|offset| copies.translate(offset)), [None, Some(1)]);
     }
 }

@@ -1,5 +1,7 @@
 //! A service of HTTP as connectors reach it. Requests follow no redirects, and reach no link-local addresses.
 
+mod proxy;
+
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -11,9 +13,13 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use web::access::Credentials;
 use web::client::header::{HeaderMap, HeaderValue, RETRY_AFTER};
 use web::client::{
-    Client, Content, Full, HttpAddress, Method, Pool, ProxySettings, Reach, Request, RequestError, Response,
-    StatusCode, Verdict, retry_after,
+    Client, Content, Full, HttpAddress, Method, Pool, Reach, Request, RequestError, Response, StatusCode,
+    Verdict, retry_after,
 };
+
+pub use web::client::ProxySettings;
+
+pub use crate::proxy::ProxyKeys;
 
 const ANSWER_BYTES_MAX: usize = 16 << 20;
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
@@ -31,6 +37,8 @@ pub struct KeyNames {
     pub answer_timeout_ms: &'static str,
     /// What a person has to correct if the login is refused.
     pub login: &'static str,
+    /// The keys for a proxy, if the connector has any.
+    pub proxy: Option<ProxyKeys>,
 }
 
 /// The connections to one host.
@@ -55,7 +63,8 @@ impl Service {
     ) -> Result<Self, Problems> {
         let client = Client {
             tls: tls(settings, keys.tls_prefix, &address)?,
-            proxy: ProxySettings::of_process()
+            proxy: (keys.proxy.map(|keys| keys.read(settings)).transpose()?.flatten())
+                .unwrap_or_else(ProxySettings::of_process)
                 .on_the_way_to(&address)
                 .map_err(|reason| Problems::of(keys.url, reason))?,
             reach: Reach::Services,
@@ -148,6 +157,9 @@ impl Service {
             Verdict::Again => Fault::temporary(cause).after(retry_after(headers, io::Clock::System.now_ms())),
             // The caller has no record to blame, so the conflict is one with another client.
             _ if status == StatusCode::CONFLICT => Fault::temporary(cause),
+            _ if status == StatusCode::PROXY_AUTHENTICATION_REQUIRED => {
+                Fault::lasting(cause, "correct the user and the password for the proxy")
+            }
             Verdict::Denied => Fault::lasting(cause, format!("correct {}", self.keys.login)),
             _ if status == StatusCode::UNSUPPORTED_MEDIA_TYPE => {
                 Fault::lasting(cause, "choose a format and a Content-Type that the service takes")

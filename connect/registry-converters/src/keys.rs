@@ -31,6 +31,8 @@ macro_rules! keys {
             Key::boolean("ignore.unknown.fields", "Whether a field that the registered schema lacks is dropped. Otherwise the record is bad.").default("false"),
             Rounding::key("The values that a registered schema of another type may change: `approximate` are floats. Others are bad records.").default("none"),
             Key::boolean("schemas.enable", "For files that once named `JsonConverter`. A record here always has a schema."),
+            Key::string("proxy.host", "A proxy for the registry. Without a value, the worker's variable `https_proxy` counts."),
+            Key::int("proxy.port", "Its port."),
             Key::int("http.connect.timeout.ms", "How long a connection to the registry may take.").default("5000"),
             Key::int("http.read.timeout.ms", "How long its answer may take.").default("30000"),
             Key::boolean("latest.compatibility.strict", "Each record is checked against the registered schema.").refused_unless(&["true", "false"]),

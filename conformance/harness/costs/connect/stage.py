@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from harness import processes
-from harness.connect import workers
+from harness.connect import plug_ins, workers
 from harness.costs import rounds
 from harness.costs.registry_costs import COMPILER_SHARE_MAX
 from harness.nodes import brokers
@@ -77,8 +77,11 @@ class Stage(NamedTuple):
 
 
 @contextlib.contextmanager
-def started(kind: type[workers.Worker]) -> Iterator[Stage]:
-    """A healthy worker that writes JSON without schemas, at least once. Its clients have their defaults."""
+def started(kind: type[workers.Worker], project: str = "") -> Iterator[Stage]:
+    """A healthy worker that writes JSON without schemas, at least once. Its clients have their defaults.
+
+    With `project`, Java's worker has only the plug-in of that project in `kafka/`.
+    """
     with brokers.Milena(overrides={"group.initial.rebalance.delay.ms": 0}) as node:
         lines = [f"bootstrap.servers={node.bootstrap}", "group.id=measured"]
         for side in ("key", "value"):
@@ -87,6 +90,6 @@ def started(kind: type[workers.Worker]) -> Iterator[Stage]:
             lines += [f"{topic}.storage.topic={topic}", f"{topic}.storage.replication.factor=1"]
         if kind is Java:
             # The default also scans all classes, which makes the start slower.
-            lines += ["plugin.path=plugins", "plugin.discovery=service_load"]
+            lines += [f"plugin.path={plug_ins.of_project(project) if project else 'plugins'}", "plugin.discovery=service_load"]
         with kind("\n".join(lines), node.scratch) as worker:
             yield Stage(node, worker)

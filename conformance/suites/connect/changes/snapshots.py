@@ -30,7 +30,7 @@ def ask(stage: AnyStage, name: str, *words: str) -> None:
 def while_rows_change(stage: AnyStage) -> None:
     """a table that was added later gets its rows, over restarts and changes, and no row goes back"""
     stage.sql("create table late (name varchar(40), id int, version int, primary key (name, id))")
-    stage.sql(f"insert into late select concat(substring('aBé', n % 3 + 1, 1), md5(concat(n % 50))), n, 0 from {stage.numbers(1, ROWS)}")
+    stage.sql(f"insert into late select concat(substring('aBé', n % 3 + 1, 1), n % 50, '-x'), n, 0 from {stage.numbers(1, ROWS)}")
     chance, is_done = random.Random(1), False
 
     def change() -> None:

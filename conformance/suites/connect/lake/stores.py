@@ -12,6 +12,7 @@ from harness.checks import case, equal, true
 from harness.clients import kcat
 from harness.connect import lake_readers as read
 from harness.services.seaweed import BUCKET
+from harness.services.tinyproxy import USER, Tinyproxy
 from suites.connect.lake.bucket import Bucket
 from suites.connect.lake.site import TYPED, Site, json_rows, struct, typed
 
@@ -21,6 +22,7 @@ def run(site: Site) -> None:
     site.produce("one", [1])
     aiven(site)
     parts(site)
+    through_proxy(site)
     with Bucket() as bucket:
         clouds(site, bucket)
     refusals(site)
@@ -35,6 +37,14 @@ def parts(site: Site) -> None:
         equal(json_rows(files), values, "the rows")
         with urllib.request.urlopen(f"{site.server.url}/{BUCKET}/large/{urllib.parse.quote(name)}", timeout=60) as answer:
             true(answer.headers["ETag"].endswith('-2"'), f"{answer.headers['ETag']} is not the tag of two parts")
+
+
+def through_proxy(site: Site) -> None:
+    with case("the requests to a bucket go through the proxy of the settings"), Tinyproxy() as proxy:
+        own = {"s3.proxy.url": f"http://{proxy.bootstrap}", "s3.proxy.user": USER, "s3.proxy.password": proxy.password}
+        site.copy("proxied", "one", site.s3("proxied") | own)
+        equal(json_rows(site.objects("proxied")), [1], "the rows")
+        true(proxy.said(f"PUT {site.server.url}/{BUCKET}/proxied/"), "the proxy has seen no request")
 
 
 def aiven(site: Site) -> None:

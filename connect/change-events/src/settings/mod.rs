@@ -1,6 +1,5 @@
 //! The settings that all of Debezium's sources have.
 
-mod clients;
 mod filter;
 mod keys;
 mod pace;
@@ -8,7 +7,6 @@ mod rules;
 
 use std::time::Duration;
 
-pub use clients::OwnCluster;
 use connect_model::settings::{Config, Problems, Settings};
 use connect_model::transforms::NameAdjustment;
 use connect_model::{Schema, Text, Value};

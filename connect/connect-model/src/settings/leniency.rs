@@ -144,6 +144,10 @@ impl Problems {
 
     /// A key that is none of the `known` ones. It stays refused if it may be meant to protect something.
     pub fn unknown(key: &str, known: &[&str]) -> Self {
+        // JSON has no comments, so people switch a key off in this way.
+        if ["_", "#", "//", "comment_"].iter().any(|mark| key.starts_with(mark)) {
+            return Self::stray(key, "this key is ignored, like a comment");
+        }
         let guarded = known.iter().copied().find(|known| is_guard(known) && is_slip(key, known));
         let meant = spelling::or_nearest(guarded.or_else(|| spelling::nearest(key, known.iter().copied())));
         let message = format!("this key is not supported{meant}");
@@ -218,6 +222,7 @@ mod tests {
             ("proxy.port=80", "{}", "note proxy.port"),
             ("proxy.port=81 other=1", "refused proxy.port", "warning other"),
             ("pool.proxy=a", "refused pool.proxy", ""),
+            ("_table.include.list=a", "{}", "warning _table.include.list"),
             ("prefx=a database.include.list=b", "{}", "warning database.include.list, warning prefx"),
         ] {
             assert_eq!(read(text), (result.to_owned(), remarks.to_owned()), "{text}");

@@ -1,8 +1,9 @@
 //! The classes of all transforms.
 
-use super::debezium::{logical_table, new_state, outbox};
+use super::debezium::{logical_table, new_state, outbox, reads_as_inserts, zones};
 use super::{
-    Side, Transform, Verdict, cast, extract, flatten, headers, insert, mask, replace, routers, timestamp,
+    Side, Transform, Verdict, cast, confluent, extract, flatten, headers, insert, mask, replace, routers,
+    timestamp,
 };
 use crate::settings::Plugin;
 
@@ -52,5 +53,18 @@ pub static TRANSFORMS: &[Plugin<Transform>] = catalog! {
             "The newer name of `ByLogicalTableRouter`, with another default of `key.field.name`.";
         "ExtractNewRecordState", new_state::KEYS, new_state::create, "Replaces a change event with its row.";
         "outbox.EventRouter", outbox::KEYS, outbox::create, "Turns the new rows of an outbox table into events.";
+        "TimezoneConverter", zones::KEYS, zones::create, "Gives the times in the rows of a change event another zone.";
+    }
+    "io.debezium.connector.mysql" {
+        "ReadToInsertEvent", &[], |_| reads_as_inserts(), "Gives the rows of a snapshot the operation `c`.";
+    }
+    "io.confluent.connect" {
+        "Drop$Key", confluent::DROP_KEYS, |it| confluent::drop(it, Side::Key), "Replaces the key or the value with null.";
+        "Drop$Value", confluent::DROP_KEYS, |it| confluent::drop(it, Side::Value), "Replaces the key or the value with null.";
+        "ExtractTopic$Key", confluent::TOPIC_KEYS, |it| confluent::extract_topic(it, Side::Key), "Takes the topic from the record.";
+        "ExtractTopic$Value", confluent::TOPIC_KEYS, |it| confluent::extract_topic(it, Side::Value), "Takes the topic from the record.";
+        "Filter$Key", confluent::FILTER_KEYS, |it| confluent::filter(it, Side::Key), "Keeps or drops records by their fields.";
+        "Filter$Value", confluent::FILTER_KEYS, |it| confluent::filter(it, Side::Value), "Keeps or drops records by their fields.";
+        "TombstoneHandler", confluent::TOMBSTONE_KEYS, confluent::handle_tombstones, "Drops or refuses tombstones.";
     }
 };

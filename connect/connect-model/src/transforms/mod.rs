@@ -1,4 +1,4 @@
-//! Transforms and predicates of Kafka and Debezium, and the [`Chain`] that a connector's settings make of them.
+//! Transforms and predicates of Kafka, Debezium and Confluent, and the [`Chain`] that a connector's settings make of them.
 //!
 //! A transform is a closure that changes a record in place. It derives the new schema, and the positions of its fields, once for
 //! each schema.
@@ -6,6 +6,7 @@
 mod cast;
 mod catalog;
 mod chain;
+mod confluent;
 mod debezium;
 mod extract;
 mod flatten;

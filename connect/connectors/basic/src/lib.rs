@@ -5,5 +5,12 @@ mod http;
 mod mirror;
 
 /// The classes of this crate.
-pub static CLASSES: [&connector::Class; 5] =
-    [&files::source::CLASS, &files::sink::CLASS, &mirror::CLASS, &http::sink::CLASS, &http::source::CLASS];
+pub static CLASSES: [&connector::Class; 7] = [
+    &files::source::CLASS,
+    &files::sink::CLASS,
+    &mirror::CLASS,
+    &mirror::checkpoints::CLASS,
+    &mirror::heartbeats::CLASS,
+    &http::sink::CLASS,
+    &http::source::CLASS,
+];

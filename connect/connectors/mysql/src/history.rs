@@ -7,7 +7,6 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use change_events::now_us;
-use change_events::settings::OwnCluster;
 use client::admin::{Admin, NewTopic, OffsetSpec};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset};
 use client::producer::{ProducerConfig, ProducerRecord};
@@ -15,6 +14,7 @@ use client::settings::ClientKind;
 use client::{AutoCreate, ClientConfig, NetworkClient, Offset, TopicPartition};
 use connect_model::Text;
 use connect_model::settings::{Problems, Settings};
+use connector::OwnCluster;
 use connector::clients::create_missing;
 use connector::writer::new_producer;
 use connector::{Context, Fault};

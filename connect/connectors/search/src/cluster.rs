@@ -8,7 +8,7 @@ use connect_model::settings::{Problems, Settings};
 use connector::Fault;
 use flate2::Compression;
 use flate2::bufread::GzEncoder;
-use http_service::{KeyNames, Service, basic_login};
+use http_service::{KeyNames, ProxyKeys, Service, basic_login};
 use web::client::header::{AUTHORIZATION, HeaderMap};
 use web::client::{HttpAddress, Method, Response};
 
@@ -32,6 +32,12 @@ impl Cluster {
             connect_timeout_ms: "connection.timeout.ms",
             answer_timeout_ms: "read.timeout.ms",
             login: "connection.username, connection.password or the rights of this user",
+            proxy: Some(ProxyKeys {
+                address: "proxy.host",
+                port: Some("proxy.port"),
+                user: "proxy.username",
+                password: "proxy.password",
+            }),
         };
         let mut headers = HeaderMap::new();
         if settings.optional::<String>(USER)?.or(settings.optional(PASSWORD)?).is_some() {

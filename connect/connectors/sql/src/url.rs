@@ -73,7 +73,8 @@ impl Url {
             "sqlite" => (Dialect::Sqlite, "0"),
             _ => {
                 return Err(problem(
-                    "must begin with jdbc:postgresql:, jdbc:mysql://, jdbc:mariadb:// or jdbc:sqlite:",
+                    "must begin with jdbc:postgresql:, jdbc:mysql://, jdbc:mariadb:// or jdbc:sqlite: \
+                     (other databases need Java's workers: docs/connect-java.md)",
                 ));
             }
         };

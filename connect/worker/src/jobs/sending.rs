@@ -3,12 +3,13 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use client::admin::Admin;
-use client::producer::{Delivery, HeaderRef, ProducerRecord, TransactionError};
+use client::producer::{Delivery, HeaderRef, ProducerRecord, RecordMetadata, TransactionError};
 use client::{ClientError, ErrorCode, NetworkClient, PartitionIndex};
 use connect_model::{DataError, Record, Text};
-use connector::Fault;
 use connector::clients::{create_missing, is_about_record};
+use connector::{Durable, Fault};
 use io::Clock;
+use tokio::sync::watch;
 
 use super::lessons::Lessons;
 use super::refusals::{NO_KEY, Refusals};
@@ -17,6 +18,12 @@ use crate::conversion::{BadRecord, Conversion, Outgoing, Unconverted};
 use crate::definition::SourceSettings;
 use crate::handle::Counter;
 use crate::topics::Unit;
+
+/// MirrorMaker's default of `offset.lag.max`.
+const COPIES_STEP: usize = 100;
+
+/// A converted record, and the offset of the record that it copies.
+type Converted = (Outgoing, Option<i64>);
 
 pub(super) struct Sender<'a> {
     task: Running<'a>,
@@ -29,6 +36,8 @@ pub(super) struct Sender<'a> {
     lessons: &'a mut Lessons,
     /// Oldest first.
     unacknowledged: VecDeque<Delivery>,
+    /// Some of the records that copy another one, each with the offset of the original.
+    copies: VecDeque<(i64, Delivery)>,
 }
 
 impl<'a> Sender<'a> {
@@ -47,15 +56,18 @@ impl<'a> Sender<'a> {
             lessons,
             topics: BTreeSet::new(),
             unacknowledged: VecDeque::new(),
+            copies: VecDeque::new(),
         }
     }
 
     /// The records that are neither filtered out nor skipped.
-    pub(super) async fn convert(&mut self, records: Vec<Record>) -> Result<Vec<Outgoing>, Fault> {
+    pub(super) async fn convert(&mut self, records: Vec<Record>) -> Result<Vec<Converted>, Fault> {
         self.task.handle.add(Counter::Read, records.len());
         let mut converted = Vec::with_capacity(records.len());
         for mut record in records {
             let mut attempts = Attempts::default();
+            let original =
+                record.offset.take().map(|offset| (offset, record.topic.clone(), record.partition));
             let outgoing = match self.conversion.transform(&mut record) {
                 Ok(false) => continue,
                 Ok(true) if !is_topic_name(&record.topic) => {
@@ -73,7 +85,12 @@ impl<'a> Sender<'a> {
                 Err(bad) => Err(bad),
             };
             match outgoing {
-                Ok(outgoing) => converted.push(outgoing),
+                Ok(outgoing) => {
+                    let unmoved = original.filter(|(_, topic, partition)| {
+                        (topic, partition) == (&record.topic, &record.partition)
+                    });
+                    converted.push((outgoing, unmoved.map(|(offset, ..)| offset)));
+                }
                 Err(bad) => self.task.tolerate(
                     SKIPPED,
                     &bad,
@@ -86,9 +103,17 @@ impl<'a> Sender<'a> {
         Ok(converted)
     }
 
-    pub(super) async fn send(&mut self, unit: &Unit<'_>, records: Vec<Outgoing>) -> Result<(), Fault> {
+    pub(super) async fn send(&mut self, unit: &Unit<'_>, records: Vec<Converted>) -> Result<(), Fault> {
         let mut last_topic = "";
-        for record in &records {
+        for (at, (record, original)) in records.iter().enumerate() {
+            let is_beside = |other: Option<&Converted>| {
+                other.is_some_and(|(other, _)| {
+                    other.partition == record.partition && other.topic == record.topic
+                })
+            };
+            let original = original.filter(|_| {
+                at % COPIES_STEP == 0 || !is_beside(records.get(at - 1)) || !is_beside(records.get(at + 1))
+            });
             if std::mem::replace(&mut last_topic, &record.topic) != record.topic {
                 self.prepare(&record.topic).await?;
             }
@@ -120,7 +145,9 @@ impl<'a> Sender<'a> {
                 Box::pin(self.try_timestamp(unit, record)).await?;
                 continue;
             }
-            match (unit.send(record).await, unit) {
+            let sent = unit.send(record).await;
+            self.copies.extend(original.and_then(|offset| Some((offset, sent.as_ref().ok()?.clone()))));
+            match (sent, unit) {
                 (Ok(delivery), Unit::Plain(_)) => self.unacknowledged.push_back(delivery),
                 // A transaction fails as a whole, at its commit at the latest.
                 (Ok(_), Unit::Transaction(_)) => {}
@@ -147,6 +174,17 @@ impl<'a> Sender<'a> {
             delivery.wait().await.map(drop).or_else(|error| self.refused(error))?;
         }
         Ok(())
+    }
+
+    /// Reports where the acknowledged copies are. In a transaction, that counts only after its commit.
+    pub(super) async fn report_copies(&mut self, durable: &watch::Sender<Durable>) {
+        while let Some((original, delivery)) = self.copies.pop_front_if(|(_, delivery)| delivery.is_done()) {
+            if let Ok(RecordMetadata { partition, offset: Some(copy) }) = delivery.wait().await {
+                durable.send_modify(|durable| {
+                    durable.copies.entry(partition).or_default().add(original, copy.0)
+                });
+            }
+        }
     }
 
     async fn try_timestamp(&mut self, unit: &Unit<'_>, record: ProducerRecord<'_>) -> Result<(), Fault> {

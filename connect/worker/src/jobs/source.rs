@@ -155,6 +155,7 @@ impl Pump<'_> {
             self.sender.await_acknowledgements().await?;
             self.store.commit(unit, &offsets).await?;
             self.task.handle.add(Counter::Commits, 1);
+            self.sender.report_copies(&self.durable).await;
             self.durable.send_modify(|durable| {
                 durable.batch += batches;
                 durable.offsets.update(offsets);
@@ -173,6 +174,9 @@ impl Pump<'_> {
                 return Ok(None);
             }
             let is_waiting = self.sender.check_acknowledgements().await?;
+            if !self.task.worker.settings.is_exactly_once {
+                self.sender.report_copies(&self.durable).await;
+            }
             tokio::select! {
                 biased;
                 batch = self.batches.recv() => return Ok(batch),

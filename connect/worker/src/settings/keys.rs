@@ -49,7 +49,7 @@ pub const WORKER_KEYS: &[Key] = &[
     ),
     Key::string("config.storage.topic", "The topic for the settings of connectors.")
         .default("connect-configs"),
-    Key::int("config.storage.partitions", "Its records need one order.").one_of(&["1"]).default("1"),
+    Key::int("config.storage.partitions", "The topic has one partition, as with Java's workers.").idle(),
     Key::short("config.storage.replication.factor", REPLICAS),
     Key::string("config.storage.", FURTHER),
     Key::string("offset.storage.topic", "The topic for the offsets of sources.").default("connect-offsets"),

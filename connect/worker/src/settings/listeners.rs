@@ -77,7 +77,7 @@ impl Listeners {
         let demanding_key = (exposed.filter(|_| !is_open).map(|(key, ..)| *key))
             .or(Some("milena.logins").filter(|key| settings.text(key) == Some("always")))
             .or(Some("rest.extension.classes")
-                .filter(|key| all.get(*key).is_some_and(|list| !list.trim().is_empty())));
+                .filter(|key| !is_open && all.get(*key).is_some_and(|list| !list.trim().is_empty())));
         let logins = demanding_key
             .map(|key| logins(client).map_err(|reason| Problems::of(key, reason)))
             .transpose()?;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use net::tls::TlsSettings;
 use percent_encoding::percent_decode_str;
 use web::access::Credentials;
-use web::client::HttpAddress;
 use web::client::header::HeaderValue;
+use web::client::{HttpAddress, ProxySettings};
 
 use crate::error::{Outcome, RegistryError};
 use crate::login::Login;
@@ -41,6 +41,8 @@ pub struct Settings {
     pub(crate) addresses: Vec<HttpAddress>,
     pub(crate) tls: TlsSettings,
     pub(crate) headers: Vec<(&'static str, HeaderValue)>,
+    /// `None`: that of the process.
+    pub(crate) proxy: Option<ProxySettings>,
 }
 
 impl Settings {
@@ -66,12 +68,15 @@ impl Settings {
             Some(text) => text.parse().map_err(|_| RegistryError::setting(key, &"expected a whole number")),
         };
         let millis = |key, default| number(key, default).map(|ms| Duration::from_millis(ms.into()));
-        if prefixed("proxy.host").is_some_and(|host| !host.is_empty()) {
-            return Err(RegistryError::setting(
-                "schema.registry.proxy.host",
-                &"use the variable https_proxy instead",
-            ));
-        }
+        let proxy = match get("proxy.host").filter(|host| !host.is_empty()) {
+            Some(host) => {
+                let port = get("proxy.port").and_then(|port| port.parse::<u16>().ok());
+                let port = port.ok_or_else(|| RegistryError::setting("proxy.port", &"expected a port"))?;
+                let named = ProxySettings::named(&format!("{host}:{port}"), None);
+                Some(named.map_err(|reason| RegistryError::setting("proxy.host", &reason))?)
+            }
+            None => None,
+        };
         let (addresses, in_url) = addresses(&prefixed("url").unwrap_or_default())?;
         let mut read = Self {
             login: None,
@@ -86,6 +91,7 @@ impl Settings {
             addresses,
             tls: tls(&prefixed)?,
             headers: Vec::new(),
+            proxy,
         };
         for (key, header) in HEADERS {
             let value = get(key)
@@ -100,12 +106,14 @@ impl Settings {
 
     /// Whether a key is for the client of a registry, and not for a client of Kafka.
     pub fn knows(key: &str) -> bool {
-        [PREFIX, "basic.auth.", "bearer.auth."].iter().any(|prefix| key.starts_with(prefix))
+        [PREFIX, "basic.auth.", "bearer.auth.", "proxy."].iter().any(|prefix| key.starts_with(prefix))
     }
 
     /// Whether no request crosses a network in clear text: each URL has TLS, or is a loopback address.
     pub fn is_confidential(&self) -> bool {
-        self.addresses.iter().all(|address| address.has_tls || is_loopback(&address.host))
+        self.addresses
+            .iter()
+            .all(|address| address.has_tls || is_loopback(&address.host) && self.proxy.is_none())
     }
 
     /// Whether each node of the registry is on one of these hosts. All names of the loopback interface count as one host.

@@ -46,7 +46,7 @@ impl Settings {
         let pool = |address: &HttpAddress| {
             let tls =
                 address.has_tls.then(|| ClientTls::new(self.tls.clone(), io::Clock::System)).transpose();
-            let proxy = ProxySettings::of_process().on_the_way_to(address);
+            let proxy = self.proxy.clone().unwrap_or_else(ProxySettings::of_process).on_the_way_to(address);
             let client = Client {
                 tls: tls.map_err(|error| RegistryError::setting("schema.registry.ssl.*", &error))?,
                 proxy: proxy.map_err(|reason| RegistryError::setting("https_proxy", &reason))?,

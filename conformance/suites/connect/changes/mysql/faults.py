@@ -13,7 +13,7 @@ TOPIC = "stock.shop.stock"
 # Many times the rows that a task sends before a fault hits it.
 ROWS_PER_FAULT = 600
 # The order of these keys in the table is not that of their bytes.
-KEY = "concat(elt(n % 2 + 1, 'á', 'B'), md5(n))"
+KEY = "concat(elt(n % 2 + 1, 'á', 'B'), left(sha2(n, 256), 32))"
 
 
 def play(stage: Stage, kills: int) -> None:

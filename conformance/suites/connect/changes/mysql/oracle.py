@@ -1,5 +1,6 @@
 """Debezium and our connector follow one server with the same settings, and must write the same records."""
 
+import difflib
 import json
 import re
 from collections.abc import Iterator
@@ -39,7 +40,9 @@ def play(stage: Stage, java: Rest, steps: int) -> None:
         api.create(connector(stage, name, variant))
         stage.await_text(api, name, name, '"snapshot":"last"')
     stage.sql(workload.typed_rows("early", 11) + workload.types("later") + workload.typed_rows("later", 1) + OTHER_ROWS.format(2))
-    stage.sql("update early set id = id + 100, c0 = 1; delete from early; truncate keyless;" + load.steps(steps) + load.finish())
+    stage.sql("update early set id = id + 100, c0 = 1; delete from early; truncate keyless")
+    # With ANSI_QUOTES, Debezium fails at the DROP TABLE that MySQL logs.
+    stage.sql("set sql_mode = 'NO_BACKSLASH_ESCAPES';" + load.steps(steps) + load.finish())
     for api, name, _ in connectors:
         stage.await_text(api, name, name, workload.LAST)
         api.delete(name)
@@ -62,7 +65,8 @@ def connector(stage: Stage, name: str, variant: str) -> dict[str, Any]:
 
 
 def compare(ours: list[dict[str, Any]], java: list[dict[str, Any]]) -> None:
-    equal([each["title"] for each in ours], [each["title"] for each in java], "the topics and operations")
+    titles = ([each["title"] for each in side] for side in (java, ours))
+    equal(list(difflib.unified_diff(*titles, "Debezium", "Milena", lineterm=""))[:40], [], "the topics and operations")
     found = {
         path: f"{own!r:.150}, but Debezium has {theirs!r:.150}"
         for a, b in zip(ours, java)

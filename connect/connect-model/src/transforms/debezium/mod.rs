@@ -6,9 +6,26 @@ pub(super) mod logical_table;
 pub(super) mod new_state;
 pub(super) mod outbox;
 mod references;
+pub(super) mod zones;
 
+use super::shape::values;
+use super::{Created, keeping};
 use crate::settings::{FromSetting, Key};
 use crate::{Data, Schema};
+
+/// `ReadToInsertEvent`.
+pub(super) fn reads_as_inserts() -> Created {
+    keeping(|record| {
+        if let Some(schema) = envelope(&record.value).filter(|_| !record.value.value.is_null())
+            && let Some((at, _)) = schema.field("op")
+            && let operation = &mut values(&schema, &mut record.value.value)?[at]
+            && operation.as_str() == Some("r")
+        {
+            *operation = "c".into();
+        }
+        Ok(())
+    })
+}
 
 /// The schema of `data`, if it is that of a change event. Heartbeats and the records about transactions have others.
 fn envelope(data: &Data) -> Option<Schema> {

@@ -1,7 +1,7 @@
 //! The service of an HTTP connector: its URL with placeholders, and its headers.
 
 use connect_model::settings::{Problems, Settings};
-use http_service::{KeyNames, Service, basic_login, escaped};
+use http_service::{KeyNames, ProxyKeys, Service, basic_login, escaped};
 use web::client::HttpAddress;
 use web::client::header::{self, HeaderMap, HeaderName, HeaderValue};
 
@@ -41,6 +41,12 @@ impl Endpoint {
             connect_timeout_ms: "http.connect.timeout.ms",
             answer_timeout_ms: "http.request.timeout.ms",
             login: "auth.type, connection.user, connection.password, headers or the URL",
+            proxy: Some(ProxyKeys {
+                address: "http.proxy.host",
+                port: Some("http.proxy.port"),
+                user: "http.proxy.user",
+                password: "http.proxy.password",
+            }),
         };
         Ok(Self {
             host: address.host.clone(),

@@ -12,6 +12,10 @@ macro_rules! with_endpoint_keys {
             Key::password("connection.password", "The password for `BASIC`."),
             Key::int("http.connect.timeout.ms", "The time for a connection.").default("30000").range(1, 120_000),
             Key::int("http.request.timeout.ms", "The time for a whole answer.").default("30000").range(1, 120_000),
+            Key::string("http.proxy.host", "A proxy for all requests. Without a value, the worker's variable `https_proxy` counts."),
+            Key::int("http.proxy.port", "Its port.").default("0").range(0, 65_535),
+            Key::string("http.proxy.user", "The user for a Basic login at the proxy."),
+            Key::password("http.proxy.password", "The password of that user."),
             Key::string("https.ssl.", "Kafka's settings `ssl.*`. Without a trust store, the authorities of the machine count."),
         ]
     };
@@ -26,6 +30,7 @@ mod paging;
 mod pointer;
 mod query_secrets;
 mod refusals;
+mod reporter;
 pub(crate) mod sink;
 mod sink_keys;
 pub(crate) mod source;

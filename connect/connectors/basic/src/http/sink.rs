@@ -18,6 +18,7 @@ use web::client::{Method, StatusCode, Verdict};
 use super::endpoint::Endpoint;
 use super::idempotency;
 use super::refusals::Refusals;
+use super::reporter::{Outcome, ReportSettings, Reporter};
 use super::sink_keys::{KEYS, ON_ERROR};
 
 pub(crate) static CLASS: Class = Class {
@@ -54,7 +55,15 @@ struct HttpSink {
     skips_bad: bool,
     /// `None` if the keys of requests are mere positions.
     topic_ids: Option<BTreeMap<TopicName, Uuid>>,
+    reports: Option<ReportSettings>,
+    /// Whether the report about a refusal is the body of the answer.
+    reports_answers: bool,
     notices: Notices,
+}
+
+struct HttpTask {
+    sink: HttpSink,
+    reporter: Option<Reporter>,
 }
 
 impl HttpSink {
@@ -80,6 +89,8 @@ impl HttpSink {
             skips_bad: settings.text(ON_ERROR) != Some("fail")
                 && settings.text("errors.tolerance") != Some("all"),
             topic_ids: (settings.text("milena.idempotency.key") == Some("record")).then(BTreeMap::new),
+            reports: ReportSettings::read(settings)?,
+            reports_answers: settings.text("report.errors.as") == Some("http_response"),
             notices: Notices::default(),
         })
     }
@@ -117,6 +128,7 @@ impl HttpSink {
         &mut self,
         records: &VecDeque<SinkRecord>,
         feedback: &mut Feedback,
+        reporter: &mut Option<Reporter>,
     ) -> Result<usize, Fault> {
         let SinkRecord { record, origin } = &records[0];
         if record.value.value.is_null() && matches!(&*self.on_null, "ignore" | "log") {
@@ -126,6 +138,7 @@ impl HttpSink {
         let (path, value) = match self.render(record) {
             Ok(rendered) => rendered,
             Err(error) => {
+                report(reporter, Outcome::Error, &[origin], error.to_string().as_bytes()).await;
                 self.blame(origin, error, feedback);
                 return Ok(1);
             }
@@ -162,6 +175,7 @@ impl HttpSink {
         };
         // A repeated deletion finds nothing.
         if method == Method::DELETE && Verdict::of(answer.status(), answer.headers()) == Verdict::Absent {
+            report(reporter, Outcome::Result, &origins, answer.body()).await;
             return Ok(count);
         }
         let refusal = || self.endpoint.service.refusal_of(&answer);
@@ -179,9 +193,21 @@ impl HttpSink {
                 self.suspects = count;
                 return Ok(0);
             }
-            Verdict::BadItem => self.blame(origin, DataError::new(refusal().cause), feedback),
+            Verdict::BadItem => {
+                let cause = refusal().cause;
+                report(
+                    reporter,
+                    Outcome::Error,
+                    &origins,
+                    if self.reports_answers { answer.body() } else { cause.as_bytes() },
+                )
+                .await;
+                self.blame(origin, DataError::new(cause), feedback);
+                return Ok(1);
+            }
             Verdict::Absent | Verdict::Denied | Verdict::BadSettings => return Err(refusal()),
         }
+        report(reporter, Outcome::Result, &origins, answer.body()).await;
         Ok(count)
     }
 
@@ -195,6 +221,13 @@ impl HttpSink {
     }
 }
 
+async fn report(reporter: &mut Option<Reporter>, outcome: Outcome, origins: &[&Origin], text: &[u8]) {
+    let Some(reporter) = reporter else { return };
+    for origin in origins {
+        reporter.add(outcome, origin, text).await;
+    }
+}
+
 fn place_of(origin: &Origin) -> String {
     format!("offset {} of {}", origin.offset, origin.partition)
 }
@@ -202,13 +235,19 @@ fn place_of(origin: &Origin) -> String {
 impl Connector for HttpSink {
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
         let sink = Self { notices: task.connector.notices.clone(), ..self.clone() };
-        Box::pin(async { Ok(Task::Sink(Box::new(sink))) })
+        Box::pin(async {
+            let reporter = match &self.reports {
+                Some(reports) => Some(reports.open(task.connector).await?),
+                None => None,
+            };
+            Ok(Task::Sink(Box::new(HttpTask { sink, reporter })))
+        })
     }
 }
 
-impl Sink for HttpSink {
+impl Sink for HttpTask {
     fn assigned<'a>(&'a mut self, _: &'a [TopicPartition], feedback: &'a mut Feedback) -> Step<'a> {
-        if let Some(ids) = &mut self.topic_ids {
+        if let Some(ids) = &mut self.sink.topic_ids {
             ids.extend(feedback.topic_ids.clone());
         }
         Box::pin(async { Ok(()) })
@@ -216,22 +255,30 @@ impl Sink for HttpSink {
 
     fn put<'a>(&'a mut self, records: &'a mut VecDeque<SinkRecord>, feedback: &'a mut Feedback) -> Step<'a> {
         Box::pin(async move {
-            let began = Instant::now();
+            let (Self { sink, reporter }, began) = (self, Instant::now());
             feedback.flush_within = Some(TURN);
             // No later record goes out before the worker has decided about a rejected one.
             while !records.is_empty() && feedback.rejected.is_empty() && began.elapsed() < TURN {
-                let done =
-                    self.send_first(records, feedback).await.map_err(|fault| fault.after(self.backoff))?;
-                self.refusals.end_request();
-                self.suspects = self.suspects.saturating_sub(done);
+                let done = sink
+                    .send_first(records, feedback, reporter)
+                    .await
+                    .map_err(|fault| fault.after(sink.backoff))?;
+                sink.refusals.end_request();
+                sink.suspects = sink.suspects.saturating_sub(done);
                 records.drain(..done);
             }
-            Ok(())
+            // A rejected record can end the task without a flush.
+            flush(reporter).await
         })
     }
 
     /// A record is delivered when it is taken.
     fn flush<'a>(&'a mut self, _: Flush, _: &'a mut Positions, _: &'a mut Feedback) -> Step<'a> {
-        Box::pin(async { Ok(()) })
+        Box::pin(flush(&mut self.reporter))
     }
+}
+
+async fn flush(reporter: &mut Option<Reporter>) -> Result<(), Fault> {
+    let Some(reporter) = reporter else { return Ok(()) };
+    reporter.flush().await
 }

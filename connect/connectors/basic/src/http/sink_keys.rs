@@ -3,6 +3,8 @@
 use connect_model::settings::Key;
 
 pub(super) const ON_ERROR: &str = "behavior.on.error";
+const FORMAT: &str = "Whether the text becomes a string of JSON.";
+const REPLICAS: &str = "The replicas of a new topic. Without a value, the default of the cluster.";
 
 pub(super) const KEYS: &[Key] = with_endpoint_keys![
     Key::string("http.api.url", "The URL. Its path and query may contain `${topic}` and `${key}`.")
@@ -49,5 +51,17 @@ pub(super) const KEYS: &[Key] = with_endpoint_keys![
     )
     .one_of(&["record", "position"])
     .default("record"),
-Key::original(include_str!("confluent.keys")),
+    Key::string("reporter.bootstrap.servers", "The cluster for reports: a record for each record that was sent, with its place in the headers `input_record_*`. This key or the name of a topic switches them on. Without a value, the worker's cluster."),
+    Key::string("reporter.result.topic.name", "The topic for the first 128 KiB of each answer with success; an empty name is none. Without a value, `${connector}-success`."),
+    Key::string("reporter.error.topic.name", "The topic for bad records. Without a value, `${connector}-error`."),
+    Key::string("report.errors.as", "Whether that topic gets the reason, or the body of the answer.").one_of(&["error_string", "http_response"]).default("error_string"),
+    Key::string("reporter.result.topic.value.format", FORMAT).one_of(&["json", "string"]).default("json"),
+    Key::string("reporter.error.topic.value.format", FORMAT).one_of(&["json", "string"]).default("json"),
+    Key::int("reporter.result.topic.partitions", "The partitions of a new topic.").default("1").range(1, 10_000),
+    Key::int("reporter.error.topic.partitions", "The partitions of a new topic.").default("1").range(1, 10_000),
+    Key::short("reporter.result.topic.replication.factor", REPLICAS),
+    Key::short("reporter.error.topic.replication.factor", REPLICAS),
+    Key::string("reporter.admin.", "Settings of the client that creates these topics, such as a login."),
+    Key::string("reporter.producer.", "Settings of the client that writes to them."),
+    Key::original(include_str!("confluent.keys")),
 ];

@@ -9,12 +9,13 @@ use bytes::Bytes;
 use client::consumer::{Consumer, OffsetReset, PartitionRecords};
 use client::{LeaderEpoch, NetworkClient, Offset, TopicPartition, Uuid};
 use connect_model::{Data, Header, Map, Record, Schema, Text, Type, Value};
-use connector::{Batch, Fault, Notices, Outlet, Source, Step, TaskContext};
+use connector::{Batch, Durable, Fault, Notices, Outlet, Source, Step, TaskContext};
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::halt::Halt;
 use super::naming::Naming;
 use super::progress::Progress;
+use super::syncs::SyncWriter;
 use super::{ASSIGNED, Mirror};
 
 /// A batch can be a transaction, so it collects what the consumer has ready, up to about this size in memory.
@@ -22,7 +23,12 @@ const BATCH_BYTES: usize = 4 << 20;
 /// How often the task looks for partitions that it cannot read.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
-pub(super) struct Copier {
+pub(super) struct Copying {
+    copier: Copier,
+    syncs: Option<SyncWriter>,
+}
+
+struct Copier {
     client: NetworkClient,
     consumer: Consumer,
     progress: BTreeMap<TopicPartition, Progress>,
@@ -32,8 +38,20 @@ pub(super) struct Copier {
     schema: Schema,
 }
 
-impl Copier {
+impl Copying {
     pub(super) fn new(mirror: &Mirror, task: &TaskContext<'_>) -> Result<Self, Fault> {
+        let copier = Copier::new(mirror, task)?;
+        let partitions = Vec::from_iter(copier.consumer.assignment());
+        let syncs = mirror
+            .syncs
+            .as_ref()
+            .map(|syncs| syncs.writer(&mirror.target, task.connector, &mirror.naming, &partitions));
+        Ok(Self { copier, syncs })
+    }
+}
+
+impl Copier {
+    fn new(mirror: &Mirror, task: &TaskContext<'_>) -> Result<Self, Fault> {
         let parse = |text: &str| {
             let (topic, index) = text.trim().rsplit_once('-')?;
             Some(TopicPartition::new(topic, index.parse::<i32>().ok()?))
@@ -96,7 +114,7 @@ impl Copier {
                 headers: headers.collect(),
                 topic: topic.clone(),
                 partition: Some(polled.partition.partition.0),
-                offset: None,
+                offset: Some(view.offset.0),
                 timestamp_ms: Some(view.timestamp).filter(|ms| *ms >= 0),
                 key: data(view.key),
                 value: data(view.value),
@@ -224,20 +242,39 @@ impl Copier {
     }
 }
 
-impl Source for Copier {
+impl Source for Copying {
     fn leave_out(&mut self, copy: &str, refusal: Fault) -> Result<(), Fault> {
-        match self.consumer.assignment().iter().find(|it| self.naming.copy_of(&it.topic) == copy) {
-            Some(partition) => self.set_aside(&partition.topic, refusal),
+        let copier = &self.copier;
+        match copier.consumer.assignment().iter().find(|it| copier.naming.copy_of(&it.topic) == copy) {
+            Some(partition) => copier.set_aside(&partition.topic, refusal),
             // A transform has chosen the topic.
             None => Err(refusal),
         }
     }
 
     fn run<'a>(&'a mut self, outlet: &'a mut Outlet) -> Step<'a> {
-        Box::pin(async move {
+        let (Self { copier, syncs }, durable) = (self, outlet.durable());
+        let copying = async move {
             loop {
-                outlet.send(self.next_batch().await?).await;
+                outlet.send(copier.next_batch().await?).await;
             }
+        };
+        let Some(syncs) = syncs else { return Box::pin(copying) };
+        Box::pin(async move {
+            tokio::select! {
+                biased;
+                never = syncs.run(durable) => match never {},
+                ended = copying => ended,
+            }
+        })
+    }
+
+    fn close<'a>(&'a mut self, durable: &'a Durable) -> Step<'a> {
+        Box::pin(async {
+            if let Some(syncs) = &mut self.syncs {
+                syncs.finish(durable).await;
+            }
+            Ok(())
         })
     }
 }

@@ -1,11 +1,19 @@
 //! Copies topics of another cluster, with the names, tasks and offsets of MirrorMaker 2's source connector (KIP-382).
+//!
+//! That connector also writes `syncs`, from which the one for `checkpoints` translates the offsets of groups.
 
+mod acls;
+pub(crate) mod checkpoints;
+mod clusters;
 mod configs;
 mod copying;
 mod halt;
+pub(crate) mod heartbeats;
 mod keys;
 mod naming;
 mod progress;
+mod records;
+mod syncs;
 mod topics;
 
 use std::collections::BTreeSet;
@@ -13,37 +21,41 @@ use std::time::Duration;
 
 use client::ClientConfig;
 use client::consumer::{ConsumerConfig, IsolationLevel};
-use client::settings::{ClientKind, ConfigKey};
 use connect_model::settings::{Config, Plugin, Problems, Settings};
 use connector::clients::{check_kerberos, pairs, problem};
 use connector::{Class, Connector, Context, Fault, Kind, Offsets, Plan, Step, Task, TaskContext};
 use types::Mutex;
 
+use clusters::{Target, interval};
 use naming::{Naming, Patterns};
+use syncs::SyncTopic;
 
 const BYTES: &str = "org.apache.kafka.connect.converters.ByteArrayConverter";
+const AS_BYTES: &[(&str, &str)] =
+    &[("key.converter", BYTES), ("value.converter", BYTES), ("header.converter", BYTES)];
 /// The setting of a task with its partitions, such as `orders-0,orders-2`.
 const ASSIGNED: &str = "task.assigned.partitions";
 
 pub(crate) static CLASS: Class = Class {
     plugin: Plugin {
         class: "org.apache.kafka.connect.mirror.MirrorSourceConnector",
-        summary: "Copies topics of another cluster into the worker's, with their partitions, times, headers and settings. Exactly once \
+        summary: "[Copies topics](connect-mirror.md) of another cluster into the worker's, with their partitions, times, headers and settings. Exactly once \
                   is possible. All three converters default to `ByteArrayConverter`.",
-        keys: keys::KEYS,
+        keys: keys::OF_SOURCE,
         create: |settings| Ok(Box::new(Mirror::read(settings)?)),
     },
     kind: Kind::Source,
     task_class: "org.apache.kafka.connect.mirror.MirrorSourceTask",
-    defaults: &[("key.converter", BYTES), ("value.converter", BYTES), ("header.converter", BYTES)],
+    defaults: AS_BYTES,
 };
 
 struct Mirror {
     naming: Naming,
     consumer: (ClientConfig, ConsumerConfig),
     source: ClientConfig,
-    /// `None`: the worker's cluster.
-    target: Option<ClientConfig>,
+    target: Target,
+    syncs: Option<SyncTopic>,
+    syncs_acls: bool,
     replicas: Option<i16>,
     excluded_configs: Patterns,
     syncs_configs: bool,
@@ -54,16 +66,7 @@ struct Mirror {
 
 impl Mirror {
     fn read(settings: &Settings) -> Result<Self, Problems> {
-        let family = |prefix| {
-            let mut keys = settings.family(prefix);
-            keys.remove("alias");
-            keys
-        };
-        let admin = |prefix, keys: &Config| {
-            check_kerberos(keys, keys, prefix)?;
-            ClientConfig::from_settings(pairs(keys)).map_err(|error| problem(prefix, error))
-        };
-        let (mut source, target) = (family("source.cluster."), family("target.cluster."));
+        let source = clusters::family(settings, "source.cluster.");
         let own = [settings.family("consumer."), settings.family("source.consumer.")];
         // With `none`, records that retention has deleted before they were copied stop their topic.
         let defaults = [
@@ -81,22 +84,21 @@ impl Mirror {
         check_kerberos(&all, &all, "source.cluster.")?;
         let consumer =
             ConsumerConfig::from_settings(pairs(&all)).map_err(|error| problem("source.cluster.", error))?;
-        source.retain(|key, _| ConfigKey::by_name(ClientKind::Admin, key).is_some());
-        source.extend(settings.family("source.admin."));
-        let interval = |name: &str| -> Result<_, Problems> {
-            let seconds = settings.get(&format!("{name}.interval.seconds"))?;
-            Ok(settings.get::<bool>(&format!("{name}.enabled"))?.then_some(Duration::from_secs(seconds)))
-        };
-        let syncs = interval("sync.topic.configs")?;
+        let [topics, configs, acls] = ["refresh.topics", "sync.topic.configs", "sync.topic.acls"]
+            .map(|chore| interval(settings, chore));
+        let (naming, configs, acls) = (Naming::read(settings)?, configs?, acls?);
+        let has_syncs: bool = settings.get("emit.offset-syncs.enabled")?;
         Ok(Self {
-            naming: Naming::read(settings)?,
+            syncs: has_syncs.then(|| SyncTopic::read(settings, &naming)).transpose()?,
+            naming,
             consumer,
-            source: admin("source.admin.", &source)?,
-            target: (!target.is_empty()).then(|| admin("target.cluster.", &target)).transpose()?,
+            source: clusters::source(settings)?,
+            target: Target::read(settings)?,
+            syncs_acls: acls.is_some(),
             replicas: Some(settings.get("replication.factor")?).filter(|replicas| *replicas != -1),
             excluded_configs: settings.get("config.properties.exclude")?,
-            syncs_configs: syncs.is_some(),
-            refresh_interval: interval("refresh.topics")?.into_iter().chain(syncs).min(),
+            syncs_configs: configs.is_some(),
+            refresh_interval: [topics?, configs, acls].into_iter().flatten().min(),
             warned: Mutex::default(),
         })
     }
@@ -116,7 +118,7 @@ impl Connector for Mirror {
     }
 
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
-        Box::pin(async { Ok(Task::Source(Box::new(copying::Copier::new(self, task)?))) })
+        Box::pin(async { Ok(Task::Source(Box::new(copying::Copying::new(self, task)?))) })
     }
 
     fn copies_topics(&self) -> bool {

@@ -1,5 +1,6 @@
 //! Which topics are copied, and the names of their copies.
 
+use client::TopicPartition;
 use connect_model::Text;
 use connect_model::java::Pattern;
 use connect_model::settings::{FromSetting, Problems, Settings};
@@ -69,6 +70,20 @@ impl Naming {
         }
     }
 
+    pub(super) fn partition_of_copy(&self, partition: &TopicPartition) -> TopicPartition {
+        TopicPartition::new(&*self.copy_of(&partition.topic), partition.partition)
+    }
+
+    /// It has the name of the cluster that it is not in.
+    pub(super) fn syncs_topic(&self, is_in_source: bool) -> String {
+        let other = if is_in_source { &self.target_alias } else { &self.source_alias };
+        ["mm2-offset-syncs", other, "internal"].join(&self.separator)
+    }
+
+    pub(super) fn checkpoints_topic(&self) -> String {
+        [&self.source_alias, "checkpoints", "internal"].join(&self.separator)
+    }
+
     /// The names of heartbeats tell their way, also if other topics keep their names.
     fn gets_prefix(&self, topic: &str) -> bool {
         !self.keeps_names || self.is_heartbeats(topic)
@@ -82,13 +97,13 @@ impl Naming {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mirror::keys::KEYS;
+    use crate::mirror::keys::OF_SOURCE;
 
     #[test]
     fn internal_topics_and_those_from_the_target_are_not_copied() {
         let config = [("source.cluster.alias", "east"), ("source.cluster.bootstrap.servers", "localhost:1")];
         let config = config.map(|(key, value)| (key.into(), value.into())).into();
-        let naming = Naming::read(&Settings::read(KEYS, &config).unwrap()).unwrap();
+        let naming = Naming::read(&Settings::read(OF_SOURCE, &config).unwrap()).unwrap();
         let topics = [
             "orders",
             "target",

@@ -3,28 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
 
-use client::NetworkClient;
 use client::admin::{
     Admin, ConfigChange, ConfigResource, ConfigSource, Effect, NewTopic, ResourceType, TopicListing,
 };
 use connector::clients::{cluster_id, create_missing};
 use connector::{Context, Fault};
 
-use super::Mirror;
 use super::configs::{self, Configs, OF_RETENTION};
+use super::{Mirror, acls, clusters};
 
 /// Returns the partitions to copy, as `TOPIC-PARTITION`.
 pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<String>, Fault> {
-    let [source, target, destination] =
-        [&mirror.source, mirror.target.as_ref().unwrap_or(&context.cluster), &context.destination]
-            .map(|config| Admin::new(NetworkClient::new(config.clone())));
-    let target_id = cluster_id(&target).await?;
-    if cluster_id(&destination).await? != target_id {
-        return Err(Fault::lasting(
-            "the records would not go to the target cluster",
-            "name the same cluster in target.cluster.* and producer.override.*",
-        ));
-    }
+    let (source, (target, target_id)) =
+        (clusters::connect(&mirror.source), mirror.target.connect(context).await?);
     let is_same_cluster = cluster_id(&source).await? == target_id;
     if is_same_cluster && mirror.naming.keeps_names {
         return Err(Fault::lasting(
@@ -41,7 +32,7 @@ pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<St
         topics.iter().filter(|_| is_same_cluster).map(|topic| mirror.naming.copy_of(&topic.name)),
     );
     let mut partitions = Vec::new();
-    let mut warned = BTreeSet::new();
+    let (mut copied, mut warned) = (BTreeSet::new(), BTreeSet::new());
     for topic in topics {
         let name = mirror.naming.copy_of(&topic.name);
         if copies.contains(&topic.name)
@@ -54,6 +45,7 @@ pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<St
             TopicCopy { mirror, source: &source, target: &target, topic: &topic, name, warnings: Vec::new() };
         let count = copy.prepare(existing.get(&copy.name).copied()).await?;
         partitions.extend((0..count).map(|index| format!("{}-{index}", topic.name)));
+        copied.insert(topic.name.clone());
         if copy.warnings.is_empty() {
             context.notices.clear(&topic.name);
         } else {
@@ -64,6 +56,13 @@ pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<St
     if partitions.is_empty() && warned.is_empty() {
         let subject = "nothing is copied";
         context.notices.warn(subject, "no topic that the login may see fits topics and topics.exclude");
+        warned.insert(subject.into());
+    }
+    if mirror.syncs_acls
+        && let Err(fault) = acls::copy(&source, &target, &mirror.naming, &copied).await
+    {
+        let subject = "ACLs are not copied";
+        context.notices.warn(subject, fault.cause);
         warned.insert(subject.into());
     }
     let mut earlier = mirror.warned.lock();

@@ -26,6 +26,7 @@ const KEY_NAMES: KeyNames = KeyNames {
     connect_timeout_ms: "iceberg.catalog.rest.client.connection-timeout-ms",
     answer_timeout_ms: "iceberg.control.commit.timeout-ms",
     login: "iceberg.catalog.token or iceberg.catalog.credential, or their rights in the catalog",
+    proxy: None,
 };
 
 pub(crate) struct Catalog {

@@ -7,6 +7,7 @@ use cloud_storage::Pause;
 use config::{AIVEN_PLUG_IN, Properties};
 use connect_model::settings::{Config, Problems, Settings};
 use connector::{Directories, Fault};
+use http_service::ProxySettings;
 use io::Clock;
 use remote_storage::settings::{Issuer, Place};
 use remote_storage::{Cause, Key, ObjectStore, SettingError, StoreError, StoreSettings};
@@ -41,6 +42,7 @@ pub struct BucketKeys {
     names: Names,
     /// By the names of tiered storage.
     values: Config,
+    proxy: Option<ProxySettings>,
 }
 
 /// The client of a bucket.
@@ -78,7 +80,11 @@ impl BucketKeys {
         if cloud == Cloud::Gcs && !values.keys().any(|name| name.starts_with("gcs.credentials.")) {
             values.insert("gcs.credentials.default".into(), "true".into());
         }
-        Self { names, values }
+        Self { names, values, proxy: None }
+    }
+
+    pub(crate) fn through(self, proxy: Option<ProxySettings>) -> Self {
+        Self { proxy, ..self }
     }
 
     pub(super) fn open(&self, directories: &Directories) -> Result<Bucket, Problems> {
@@ -89,9 +95,12 @@ impl BucketKeys {
             let path = directories.resolve(path).map_err(|reason| Problems::of(GCS_FILE, reason))?;
             properties.set(format!("{PREFIX}{GCS_FILE}"), path.to_string_lossy());
         }
-        let settings = StoreSettings::read(&properties, &|name| std::env::var(name).ok())
+        let mut settings = StoreSettings::read(&properties, &|name| std::env::var(name).ok())
             .map_err(|it| self.problem(it))?;
-        let Place::Bucket(bucket) = &settings.place else { unreachable!("the backend is that of a cloud") };
+        let Place::Bucket(bucket) = &mut settings.place else {
+            unreachable!("the backend is that of a cloud")
+        };
+        bucket.bucket_proxy.clone_from(&self.proxy);
         let (objects, pause) = cloud_storage::open_pausing(bucket, &Clock::System).map_err(|mut error| {
             // The library can quote what it fails to parse.
             if error.key.contains("gcs.credentials") {

@@ -43,7 +43,8 @@ impl Modes {
         let labels = || Vec::from_iter(column.labels.iter().map(|label| label.replace(',', "\\,"))).join(",");
         Some(match (column.kind.as_str(), column.is_unsigned) {
             // The server stores a `BOOLEAN` as a `TINYINT`, and a snapshot cannot tell them apart.
-            ("tinyint" | "boolean", _) | ("smallint", false) => (Kind::Int16, Type::Int16.into()),
+            ("tinyint" | "boolean", false) => (Kind::Int8, Type::Int8.into()),
+            ("tinyint", true) | ("smallint", false) => (Kind::Int16, Type::Int16.into()),
             ("smallint" | "mediumint", _) | ("int", false) => (Kind::Int32, Type::Int32.into()),
             ("bigint", true) if self.has_precise_bigints => {
                 let (number, schema) = Decimals::Precise.mapping(Some(0));
@@ -101,8 +102,18 @@ impl Modes {
                 )
             }
             (kind, _) if GEOMETRIES.contains(&kind) => {
-                let fields = [("wkb", Type::Bytes.into()), ("srid", optional(Type::Int32))];
-                (Kind::Geometry, structure("io.debezium.data.geometry.Geometry", fields).with_doc("Geometry"))
+                let extensions = Schema::map(Type::String, Type::String).optional();
+                let fields = [
+                    ("wkb", Type::Bytes.into()),
+                    ("srid", optional(Type::Int32)),
+                    ("extensions", extensions),
+                ];
+                (
+                    Kind::Geometry,
+                    structure("io.debezium.data.geometry.Geometry", fields)
+                        .with_doc("Geometry")
+                        .with_version(2),
+                )
             }
             _ if column.has_bytes() => (Kind::Bytes(self.binary), self.binary.stored_as().into()),
             _ if column.has_letters() => (Kind::Text, Type::String.into()),

@@ -32,6 +32,7 @@ pub(crate) enum Cell<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Kind {
     Boolean,
+    Int8,
     Int16,
     Int32,
     /// It keeps the bits of an unsigned number.
@@ -75,6 +76,7 @@ impl Kind {
     pub(crate) fn value(self, cell: &Cell<'_>) -> Option<Value> {
         Some(match (self, cell) {
             (Self::Boolean, _) => (cell.integer()? != 0).into(),
+            (Self::Int8, _) => Value::Int8(cell.integer()?.try_into().ok()?),
             (Self::Int16, _) => Value::Int16(cell.integer()?.try_into().ok()?),
             (Self::Int32, _) => Value::Int32(cell.integer()?.try_into().ok()?),
             (Self::Int64, _) => Value::Int64(cell.integer()? as i64),
@@ -112,6 +114,8 @@ impl Kind {
                     let numbers =
                         wkb.get(5..21)?.as_chunks().0.iter().map(|bytes| f64::from_le_bytes(*bytes).into());
                     fields.splice(..0, numbers);
+                } else {
+                    fields.push(Value::Null);
                 }
                 Value::Struct(fields)
             }

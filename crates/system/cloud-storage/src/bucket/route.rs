@@ -36,10 +36,12 @@ impl Route {
         address: HttpAddress,
         region: &str,
     ) -> Result<Arc<Self>, SettingError> {
-        let BucketSettings { cloud, proxy, .. } = settings;
+        let BucketSettings { cloud, proxy, bucket_proxy, .. } = settings;
         let client = Client {
             tls: tls.filter(|_| address.has_tls),
-            proxy: proxy
+            proxy: bucket_proxy
+                .as_ref()
+                .unwrap_or(proxy)
                 .on_the_way_to(&address)
                 .map_err(|reason| SettingError::new("https_proxy", reason))?,
             reach: Reach::Services,

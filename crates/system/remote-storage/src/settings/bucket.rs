@@ -23,6 +23,8 @@ pub struct BucketSettings {
     pub cloud: Cloud,
     pub tls: TlsSettings,
     pub proxy: ProxySettings,
+    /// It replaces `proxy` for the bucket. The issuers of the machine's credentials are never asked through it.
+    pub bucket_proxy: Option<ProxySettings>,
     /// What the name of each object has in front of its [`crate::Key`]: a slash if `key.prefix` begins with one, or nothing.
     pub root: &'static str,
     /// The pause before the first retry of a request; more than zero.
@@ -64,7 +66,14 @@ impl BucketSettings {
         let has_slash = plug_in.get(PREFIX).is_some_and(|prefix| prefix.starts_with('/'));
         // The library drops the slash. It cannot be put back into a request to Azure, whose signature covers the path.
         let root = if has_slash && !matches!(cloud, Cloud::Azure(_)) { "/" } else { "" };
-        Ok(Self { cloud, tls, proxy: ProxySettings::read(environment), root, retry_backoff: RETRY_BACKOFF })
+        Ok(Self {
+            cloud,
+            tls,
+            proxy: ProxySettings::read(environment),
+            bucket_proxy: None,
+            root,
+            retry_backoff: RETRY_BACKOFF,
+        })
     }
 }
 

@@ -92,20 +92,20 @@ impl Client {
         address: &HttpAddress,
         mut request: Request<Full<Bytes>>,
     ) -> Result<Response<Bytes>, RequestError> {
-        Self::add_headers(address, &mut request)?;
+        self.add_headers(address, &mut request)?;
         request.headers_mut().insert(header::CONNECTION, header::HeaderValue::from_static("close"));
         let stream = self.connect_in_time(address).await?;
         let answer = timeout(self.answer_timeout, exchange(stream, request)).await;
         answer.map_err(|_| RequestError::TimedOut(self.answer_timeout))?
     }
 
-    fn add_headers<B>(address: &HttpAddress, request: &mut Request<B>) -> Result<(), RequestError> {
+    fn add_headers<B>(&self, address: &HttpAddress, request: &mut Request<B>) -> Result<(), RequestError> {
         let host = address.host_field().parse();
         let host = host.map_err(|_| RequestError::Unreachable("its name is not a host name".to_owned()))?;
         let agent = header::HeaderValue::from_static(concat!("milena/", env!("CARGO_PKG_VERSION")));
         request.headers_mut().insert(header::HOST, host);
         request.headers_mut().insert(header::USER_AGENT, agent);
-        Ok(())
+        self.proxy.iter().filter(|_| !address.has_tls).try_for_each(|proxy| proxy.forward(address, request))
     }
 
     async fn connect_in_time(&self, address: &HttpAddress) -> Result<Box<dyn Stream>, RequestError> {

@@ -68,7 +68,7 @@ where
         repetition: Repetition,
     ) -> Result<Response<Content>, RequestError> {
         *request.uri_mut() = request.uri().path_and_query().cloned().map_or_else(Uri::default, Uri::from);
-        Client::add_headers(&self.address, &mut request)?;
+        self.client.add_headers(&self.address, &mut request)?;
         let (began, time) = (Instant::now(), self.client.answer_timeout);
         let head = timeout(time, self.exchange(request, repetition))
             .await

@@ -1,13 +1,15 @@
-//! The way to a service through a proxy, as the environment of the process says.
+//! The way to a service through a proxy, as the environment of the process or a setting says.
 
 use std::time::Duration;
 
-use hyper::Uri;
+use hyper::header::{HeaderValue, PROXY_AUTHORIZATION};
+use hyper::{Request, Uri};
 use security::java_options::{self, system_property};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use super::{HttpAddress, Reach, RequestError};
+use crate::access::Credentials;
 
 /// The answer of a proxy has no more.
 const HEAD_BYTES_MAX: usize = 8 << 10;
@@ -20,6 +22,8 @@ pub struct ProxySettings {
     proxy: Option<String>,
     /// Patterns of names, in lower case.
     exceptions: Vec<String>,
+    /// The proxy of a setting. All requests go through it, also those without TLS.
+    named: Option<Proxy>,
 }
 
 /// A proxy.
@@ -28,12 +32,23 @@ pub struct Proxy {
     /// Without the brackets of IPv6.
     host: String,
     port: u16,
+    login: Option<HeaderValue>,
 }
 
 impl ProxySettings {
     /// Reads the variables of this process.
     pub fn of_process() -> Self {
         Self::read(|name| std::env::var(name).ok())
+    }
+
+    /// The proxy that a setting names as `HOST:PORT` or as a URL.
+    ///
+    /// # Errors
+    /// The reason why it cannot be used.
+    pub fn named(proxy: &str, login: Option<Credentials>) -> Result<Self, String> {
+        let login =
+            login.map(|login| login.header().ok_or("its login cannot be part of a header")).transpose()?;
+        Ok(Self { named: Some(Proxy { login, ..Proxy::parse(proxy)? }), ..Self::default() })
     }
 
     /// Reads variables: `KAFKA_OPTS` with `-Dhttps.proxyHost`, `-Dhttps.proxyPort` and `-Dhttp.nonProxyHosts`, or `https_proxy` and
@@ -47,6 +62,7 @@ impl ProxySettings {
             return Self {
                 proxy: Some(format!("{}:{port}", HttpAddress::bracketed(host))),
                 exceptions: patterns(exceptions.split('|')).collect(),
+                named: None,
             };
         }
         let either = |name: &str| get(name).or_else(|| get(&name.to_uppercase())).unwrap_or_default();
@@ -59,6 +75,7 @@ impl ProxySettings {
         Self {
             proxy: Some(proxy.trim().to_owned()).filter(|proxy| !proxy.is_empty()),
             exceptions: exceptions.collect(),
+            named: None,
         }
     }
 
@@ -68,7 +85,9 @@ impl ProxySettings {
     /// The reason why it cannot be used.
     pub fn on_the_way_to(&self, address: &HttpAddress) -> Result<Option<Proxy>, String> {
         let host = address.host.to_lowercase();
-        let Some(proxy) = self.proxy.as_ref().filter(|_| address.has_tls) else { return Ok(None) };
+        let Some(proxy) = self.proxy.as_ref().filter(|_| address.has_tls) else {
+            return Ok(self.named.clone());
+        };
         if self.exceptions.iter().any(|pattern| matches(pattern, &host)) {
             return Ok(None);
         }
@@ -103,10 +122,24 @@ impl Proxy {
             return Err("a proxy that asks for a password is not supported".to_owned());
         }
         let host = authority.host().trim_matches(['[', ']']).to_owned();
-        Ok(Self { host, port: authority.port_u16().unwrap_or(80) })
+        Ok(Self { host, port: authority.port_u16().unwrap_or(80), login: None })
     }
 
-    /// Connects to an address through the proxy, which looks up its name.
+    /// Makes a request without TLS one for the proxy. Many proxies open tunnels only to the port of HTTPS.
+    pub(super) fn forward<B>(
+        &self,
+        address: &HttpAddress,
+        request: &mut Request<B>,
+    ) -> Result<(), RequestError> {
+        let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
+        let url = format!("http://{}{path}", address.host_field()).parse();
+        *request.uri_mut() =
+            url.map_err(|_| RequestError::Unreachable("its name is not a host name".to_owned()))?;
+        request.headers_mut().extend(self.login.clone().map(|login| (PROXY_AUTHORIZATION, login)));
+        Ok(())
+    }
+
+    /// Connects to an address through the proxy, which looks up its name. Without TLS, it connects only to the proxy.
     pub(super) async fn connect(
         &self,
         address: &HttpAddress,
@@ -121,8 +154,13 @@ impl Proxy {
         };
         let failed = |error: std::io::Error| refused(format!("fails: {error}"));
         let mut stream = reach.open(&self.host, self.port, time_limit).await?;
-        let target = address.authority();
-        let request = format!("CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n\r\n");
+        if !address.has_tls {
+            return Ok(stream);
+        }
+        let (target, login) =
+            (address.authority(), self.login.as_ref().and_then(|login| login.to_str().ok()));
+        let login = login.map(|login| format!("Proxy-Authorization: {login}\r\n")).unwrap_or_default();
+        let request = format!("CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n{login}\r\n");
         stream.write_all(request.as_bytes()).await.map_err(failed)?;
         // What follows the head belongs to the service.
         let mut head = Vec::new();

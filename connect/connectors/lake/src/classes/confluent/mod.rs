@@ -5,6 +5,7 @@ mod partitioner;
 
 use connect_model::settings::{Key, Plugin, Problems, Settings};
 use connector::{Class, Kind};
+use http_service::ProxyKeys;
 
 pub(crate) use self::files::layout;
 use super::{
@@ -49,6 +50,26 @@ const fn compression(name: &'static str) -> Key {
 
 const fn storage(class: &'static [&'static str]) -> Key {
     Key::class("storage.class", "It follows from the class of the connector.").one_of(class)
+}
+
+const S3_PROXY: ProxyKeys =
+    ProxyKeys { address: "s3.proxy.url", port: None, user: "s3.proxy.user", password: "s3.proxy.password" };
+const AZURE_PROXY: ProxyKeys = ProxyKeys {
+    address: "azblob.proxy.url",
+    port: None,
+    user: "azblob.proxy.user",
+    password: "azblob.proxy.password",
+};
+
+const fn proxy(keys: ProxyKeys) -> [Key; 3] {
+    [
+        Key::string(
+            keys.address,
+            "A proxy for the bucket, as `http://HOST:PORT`. Without a value, the worker's variable `https_proxy` counts.",
+        ),
+        Key::string(keys.user, "The user for a Basic login at the proxy."),
+        Key::password(keys.password, "The password of that user."),
+    ]
 }
 
 pub(super) static DIRECTORY: Class = Class {
@@ -108,6 +129,7 @@ pub(super) static S3: Class = Class {
                 Key::original(include_str!("s3.keys")),
             ],
             AWS_LOGIN,
+            &proxy(S3_PROXY),
             OF_BUCKETS,
             SHARED,
         ],
@@ -130,7 +152,9 @@ pub(super) static S3: Class = Class {
             Ok(lake(
                 settings,
                 layout(settings, compression)?,
-                Target::Bucket(BucketKeys::read(Cloud::S3, names, settings)),
+                Target::Bucket(
+                    BucketKeys::read(Cloud::S3, names, settings).through(S3_PROXY.read(settings)?),
+                ),
             ))
         },
     },
@@ -189,6 +213,7 @@ pub(super) static AZURE: Class = Class {
                 storage(&["io.confluent.connect.azure.blob.storage.AzureBlobStorage"]),
                 Key::original(include_str!("azure.keys")),
             ],
+            &proxy(AZURE_PROXY),
             LICENCE,
             OF_BUCKETS,
             SHARED,
@@ -200,7 +225,9 @@ pub(super) static AZURE: Class = Class {
                 ("azblob.account.name", "azure.account.name"),
                 ("azblob.account.key", "azure.account.key"),
             ];
-            let target = Target::Bucket(BucketKeys::read(Cloud::Azure, names, settings));
+            let target = Target::Bucket(
+                BucketKeys::read(Cloud::Azure, names, settings).through(AZURE_PROXY.read(settings)?),
+            );
             Ok(lake(settings, layout(settings, settings.get("az.compression.type")?)?, target))
         },
     },

@@ -1,18 +1,23 @@
-//! The cluster of a topic that a source uses besides its records.
+//! The cluster of a topic that a connector uses besides its records.
 
 use client::ClientConfig;
 use client::consumer::ConsumerConfig;
 use client::producer::ProducerConfig;
 use client::settings::ClientKind;
 use connect_model::settings::{Problems, Settings};
-use connector::Context;
-use connector::clients::{check_kerberos, pairs, problem};
+
+use crate::Context;
+use crate::clients::{check_kerberos, pairs, problem};
 
 /// Without a client of its own, it is the worker's cluster. The worker's login goes to no brokers that a connector names.
+#[derive(Clone)]
 pub struct OwnCluster(Option<ClientConfig>);
 
 impl OwnCluster {
     /// `servers` is the key with the brokers, and `family` the prefix of the settings for a producer or a consumer.
+    ///
+    /// # Errors
+    /// The client cannot use a setting.
     pub fn read(
         settings: &Settings,
         servers: &str,
@@ -33,6 +38,7 @@ impl OwnCluster {
         client.map(|client| Self(Some(client))).map_err(|error| problem(family, error))
     }
 
+    /// How the cluster is reached.
     pub fn client(&self, context: &Context) -> ClientConfig {
         self.0.clone().unwrap_or_else(|| context.cluster.clone())
     }

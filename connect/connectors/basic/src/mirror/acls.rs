@@ -1,0 +1,40 @@
+//! Gives the copies the ACLs of their topics. Only the mirror may write to a copy, so no right to write is copied.
+
+use std::collections::BTreeSet;
+
+use client::ErrorCode;
+use client::admin::Admin;
+use client::admin::acls::{Acl, AclFilter, AclOperation, PatternType, PermissionType, ResourceType};
+use connector::Fault;
+
+use super::naming::Naming;
+
+const OF_TOPICS: AclFilter =
+    AclFilter { resource_type: ResourceType::Topic, pattern_type: PatternType::Literal, ..AclFilter::EVERY };
+
+/// Adds what the copies of `topics` lack. It removes nothing.
+pub(super) async fn copy(
+    source: &Admin,
+    target: &Admin,
+    naming: &Naming,
+    topics: &BTreeSet<String>,
+) -> Result<(), Fault> {
+    let acls = match source.describe_acls(&OF_TOPICS).await {
+        Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => return Ok(()),
+        acls => acls?,
+    };
+    let mut wanted = BTreeSet::new();
+    for acl in acls.into_iter().filter(|acl| topics.contains(&acl.resource_name)) {
+        let operation = match (acl.permission_type, acl.operation) {
+            (PermissionType::Allow, AclOperation::Write) => continue,
+            (PermissionType::Allow, AclOperation::All) => AclOperation::Read,
+            (_, operation) => operation,
+        };
+        wanted.insert(Acl { resource_name: naming.copy_of(&acl.resource_name), operation, ..acl });
+    }
+    if wanted.is_empty() {
+        return Ok(());
+    }
+    target.describe_acls(&OF_TOPICS).await?.iter().for_each(|present| _ = wanted.remove(present));
+    Ok(target.create_acls(&Vec::from_iter(wanted)).await?.into_values().collect::<Result<(), _>>()?)
+}
