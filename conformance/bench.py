@@ -148,7 +148,16 @@ from harness.costs import (
     throughput,
     validation_costs,
 )
-from harness.costs.connect import bus_costs, lake_costs, matching_costs, mysql_costs, postgres_costs, stage, whole_costs, worker_costs
+from harness.costs.connect import (
+    bus_costs,
+    lake_costs,
+    matching_costs,
+    mysql_costs,
+    postgres_costs,
+    stage,
+    whole_costs,
+    worker_costs,
+)
 from harness.costs.counts import metrics_costs
 from harness.costs.floors import librdkafka_costs, sync_floor, tls_floor
 from harness.costs.replicated import comparison

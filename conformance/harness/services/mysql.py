@@ -35,7 +35,12 @@ class MySql(MariaDb):
     def server(self, more: dict[str, object]) -> list[str]:
         own = {"datadir": self.data, "socket": self.scratch / "socket", "port": self.port, "user": getpass.getuser()}
         options = (f"--{key}={value}" for key, value in (SETTINGS | FAST | own | more).items())
-        return [str(self.scratch / "programs/bin/mysqld"), "--no-defaults", *([] if "log-bin" in more else ["--skip-log-bin"]), *options]
+        return [
+            str(self.scratch / "programs/bin/mysqld"),
+            "--no-defaults",
+            *([] if "log-bin" in more else ["--skip-log-bin"]),
+            *options,
+        ]
 
     def client(self) -> list[str]:
         return [str(self.scratch / "programs/bin/mysql"), "--no-defaults", "--no-login-paths"]

@@ -5,7 +5,18 @@ from typing import Any
 from harness.checks import case, titled
 from harness.connect import workers
 from harness.scenes import is_named
-from suites.connect.parts import beside_java, converters, files, logins, mirror_groups, mirror_source, operating, page, proxies, web_services
+from suites.connect.parts import (
+    beside_java,
+    converters,
+    files,
+    logins,
+    mirror_groups,
+    mirror_source,
+    operating,
+    page,
+    proxies,
+    web_services,
+)
 
 INCLUDES_KAFKA = "runs Milena's worker, also with a broker of Kafka"
 

@@ -4,25 +4,18 @@ use std::ops::ControlFlow;
 
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset};
-use client::settings::ClientKind;
 use client::{AutoCreate, ClientConfig, NetworkClient, Offset, TopicPartition};
 use connect_model::Text;
-use connect_model::settings::{Problems, Settings};
-use connector::{Context, Fault, Notices, OwnCluster};
+use connector::{Context, Fault, Notices};
 use io::TaskSet;
 use tokio::sync::mpsc;
 use tokio::time::{Duration, sleep};
 
 use crate::settings::EventOptions;
+use crate::settings::signals::{SUBJECT, SignalSettings};
 use crate::snapshots::Snapshots;
 
-const SUBJECT: &str = "signal.kafka.topic";
 const RETRY_TIME: Duration = Duration::from_secs(5);
-
-pub(crate) struct SignalSettings {
-    topic: String,
-    cluster: OwnCluster,
-}
 
 /// The values for this connector, and the next offset.
 type Arrival = (Vec<Vec<u8>>, i64);
@@ -31,18 +24,6 @@ type Arrival = (Vec<Vec<u8>>, i64);
 pub struct SignalTopic {
     arrivals: mpsc::Receiver<Arrival>,
     _reader: TaskSet<()>,
-}
-
-impl SignalSettings {
-    pub(crate) fn read(settings: &Settings) -> Result<Option<Self>, Problems> {
-        let cluster = OwnCluster::read(
-            settings,
-            "signal.kafka.bootstrap.servers",
-            "signal.consumer.",
-            ClientKind::Consumer,
-        )?;
-        Ok(settings.optional(SUBJECT)?.map(|topic| Self { topic, cluster }))
-    }
 }
 
 impl SignalTopic {

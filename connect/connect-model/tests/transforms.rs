@@ -86,6 +86,26 @@ fn transforms_and_predicates_give_the_records_of_java() {
 }
 
 #[test]
+fn the_keys_of_debezium_1_add_fields_of_the_source_and_a_header() {
+    let own = "transforms=t transforms.t.type=io.debezium.transforms.UnwrapFromEnvelope \
+        transforms.t.add.source.fields=ts_ms transforms.t.operation.header=true";
+    let mut chain = leniently(config(own), &mut Vec::new(), &mut Chain::new).unwrap();
+    let row = |name, field| json!({"type": "struct", "optional": true, "field": name, "fields": [{"type": "int64", "field": field}]});
+    let fields = [
+        row("before", "id"),
+        row("after", "id"),
+        row("source", "ts_ms"),
+        json!({"type": "string", "field": "op"}),
+    ];
+    let schema = json!({"type": "struct", "name": "a.Envelope", "fields": fields});
+    let input = format!(r#"1 => {schema} ~ {{"after":{{"id":1}},"source":{{"ts_ms":7}},"op":"c"}}"#);
+    let mut record = record(&input, &mut Exact::new());
+    assert!(chain.apply(&mut record).unwrap().is_kept);
+    assert!(record.value.to_string().contains("id=1,__ts_ms=7"), "{}", record.value);
+    assert_eq!(record.headers[1].name, "__debezium-operation");
+}
+
+#[test]
 fn the_transforms_of_confluent_do_what_its_manual_says() {
     let apply = |settings: &str, input: &str| {
         let own = settings.split(' ').map(|pair| format!(" transforms.t.{pair}"));

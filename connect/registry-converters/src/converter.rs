@@ -56,10 +56,12 @@ impl RegistryConverter {
         };
         let registers: bool = settings.get("auto.register.schemas")?;
         if registers && fixed.is_some() {
-            return Err(Problems::of(
-                "auto.register.schemas",
-                "must be false with use.latest.version or use.schema.id",
-            ));
+            let key = if matches!(fixed, Some(SchemaSource::Id(_))) {
+                "use.schema.id"
+            } else {
+                "use.latest.version"
+            };
+            return Err(Problems::stray(key, "has no effect unless auto.register.schemas is false"));
         }
         let is_on = |key| all.get(key).is_some_and(|text| text == "true");
         let rules = Rules {

@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 62] = [
+const PAGES: [&str; 65] = [
     "alerts.md",
     "audit.md",
     "backup.md",

@@ -54,7 +54,11 @@ def changes(stage: Stage, rows: int) -> Iterator[Figure]:
         stage.worker.rest.call("POST", "/connectors", {"name": NAME, "config": config})
         stage.wait_until(NAME, lambda: arrived() >= total)
         change(1, large)
-        yield f"most memory for a transaction of {large:,} rows in MySQL", processes.resident_megabytes(stage.worker.pid, "VmHWM"), "MB"
+        yield (
+            f"most memory for a transaction of {large:,} rows in MySQL",
+            processes.resident_megabytes(stage.worker.pid, "VmHWM"),
+            "MB",
+        )
         stage.warm("changes", lambda: change(transactions, TRANSACTION_ROWS), 10)
         yield "CPU time of a change in MySQL", rounds.cheapest(f"{stage.worker.name}: changes", microseconds, 7), "µs"
         stage.note_if_cold("changes", statistics.median(shares))

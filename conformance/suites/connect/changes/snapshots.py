@@ -61,7 +61,11 @@ def while_rows_change(stage: AnyStage) -> None:
             true(event["op"] != "r" or (event["source"]["snapshot"] == "incremental" and row["id"] not in read), f"{event} twice")
             read |= {row["id"]} if event["op"] == "r" else set()
             table[row["id"]] = row["version"]
-        equal({f"{id}|{version}" for id, version in table.items() if version < 2**31}, set(stage.sql("select id, version from late")), "the table")
+        equal(
+            {f"{id}|{version}" for id, version in table.items() if version < 2**31},
+            set(stage.sql("select id, version from late")),
+            "the table",
+        )
         metrics = stage.rest.ask("GET", "/metrics").body.decode()
         for name in ("lag_seconds", "log_unread_bytes", "log_retained_bytes", "snapshot_tables"):
             true(re.search(rf'^milena_connect_source_{name}{{connector="late"', metrics, re.MULTILINE), f"the metric {name}")
@@ -72,9 +76,16 @@ def by_signals(stage: AnyStage) -> None:
     stage.sql("create table signals (id varchar(42) primary key, type varchar(32), data varchar(2048))")
     stage.sql(f"create table asked (id int primary key); insert into asked select n from {stage.numbers(1, 5)}")
     table = f"{stage.schema}.asked"
-    data = lambda condition: {"data-collections": [table], "additional-conditions": [{"data-collection": table, "filter": condition}]}
+    data = lambda condition: {
+        "data-collections": [table],
+        "additional-conditions": [{"data-collection": table, "filter": condition}],
+    }
     wire.create_topic(stage.node.port, "signals", 1, {})
-    channels = {"signal.enabled.channels": "source,kafka", "signal.kafka.topic": "signals", "signal.data.collection": f"{stage.schema}.signals"}
+    channels = {
+        "signal.enabled.channels": "source,kafka",
+        "signal.kafka.topic": "signals",
+        "signal.data.collection": f"{stage.schema}.signals",
+    }
     with stage.following("asked", SMALL | channels):
         stage.rest.wait_until("asked", lambda: "signal_offset" in str(stage.rest.offsets("asked")), "the place in the topic")
         stage.sql(f"insert into signals values ('1', 'execute-snapshot', '{json.dumps(data('id < 3'))}')")
@@ -99,7 +110,9 @@ def refusals(stage: AnyStage) -> None:
         ]:
             ask(stage, "keyed", *words)
             stage.await_notice("keyed", notice)
-        why = processes.finish([Milena.binary(), "why", "connector", "keyed", "-b", stage.node.bootstrap, "--connect", f"http://{stage.worker.id}"])
+        why = processes.finish(
+            [Milena.binary(), "why", "connector", "keyed", "-b", stage.node.bootstrap, "--connect", f"http://{stage.worker.id}"]
+        )
         true(b"is given up" in why.stdout, why.stdout.decode())
         stage.sql("insert into keyed values (1)")
         equal(stage.story("keyed", 1), "c1", "the events")

@@ -201,7 +201,11 @@ class MySql(Postgres):
         self.recreate()
         login = {"hostname": "127.0.0.1", "port": str(self.server.port), "user": mariadb.USER, "password": self.server.password}
         config = {f"database.{key}": value for key, value in login.items()} | {"enable.time.adjuster": "false"}
-        config |= {"topic.prefix": self.name, "table.include.list": f"{mariadb.DATABASE}.{self.name}", "include.schema.changes": "false"}
+        config |= {
+            "topic.prefix": self.name,
+            "table.include.list": f"{mariadb.DATABASE}.{self.name}",
+            "include.schema.changes": "false",
+        }
         return config | {"time.precision.mode": "connect"} | routed(self.name)
 
     def takes(self, item: Item) -> bool:
@@ -214,10 +218,14 @@ class MySql(Postgres):
                 return f"x'{(value.encode() if isinstance(value, str) else value).hex()}'"
             return str(value) if isinstance(value, bool) else f"'{str(value).removesuffix('+00:00')}'"
 
-        self.server.sql("".join(f'insert into {self.name} (id, "{it.kind}") values ({it.id}, {constant(it.value)});' for it in items))
+        self.server.sql(
+            "".join(f'insert into {self.name} (id, "{it.kind}") values ({it.id}, {constant(it.value)});' for it in items)
+        )
 
     def recreate(self) -> None:
-        columns = f'id int primary key, "long" bigint, "double" double, "decimal" decimal(60, {SCALE}), text longtext, bytes longblob, '
+        columns = (
+            f'id int primary key, "long" bigint, "double" double, "decimal" decimal(60, {SCALE}), text longtext, bytes longblob, '
+        )
         columns += "flag bit, day date, instant datetime(3)"
         self.server.sql(f"drop table if exists {self.name}; create table {self.name} ({columns}) charset utf8mb4")
 

@@ -14,7 +14,11 @@ from harness.security import protection
 from suites.connect.parts import mirror, plain
 
 END = mirror.WRITTEN - mirror.DELETED
-OFTEN = {"emit.checkpoints.interval.seconds": "1", "sync.group.offsets.interval.seconds": "1", "sync.group.offsets.enabled": "true"}
+OFTEN = {
+    "emit.checkpoints.interval.seconds": "1",
+    "sync.group.offsets.interval.seconds": "1",
+    "sync.group.offsets.enabled": "true",
+}
 
 
 class WorkerWithMirrors(workers.JavaWorker):
@@ -79,7 +83,18 @@ def read_by_java(node: brokers.Node) -> None:
     ]:
         with case(f"Java's formatter reads {topic}"):
             formatter = f"org.apache.kafka.connect.mirror.formatters.{name}Formatter"
-            words = ["--bootstrap-server", node.bootstrap, "--topic", topic, "--partition", "0", "--offset", "earliest", "--max-messages", "1"]
+            words = [
+                "--bootstrap-server",
+                node.bootstrap,
+                "--topic",
+                topic,
+                "--partition",
+                "0",
+                "--offset",
+                "earliest",
+                "--max-messages",
+                "1",
+            ]
             main, jars = "org.apache.kafka.tools.consumer.ConsoleConsumer", plug_ins.class_path()
             command = kafka.java(main, *words, "--formatter", formatter, classes=jars, version=plug_ins.KAFKA_VERSION)
             search(pattern, processes.run(command, seconds=180).decode())
@@ -92,7 +107,9 @@ def translated_by_java(flow: mirror.Flow, settings: dict[str, str]) -> None:
         own |= {f"{side}.converter": "org.apache.kafka.connect.converters.ByteArrayConverter" for side in ("key", "value")}
         with WorkerWithMirrors(plain.properties(flow.target, own), flow.target.scratch) as java:
             replicas = {"checkpoints.topic.replication.factor": "1"}
-            java.rest.create(plain.connector("java", "org.apache.kafka.connect.mirror.MirrorCheckpointConnector", settings | replicas))
+            java.rest.create(
+                plain.connector("java", "org.apache.kafka.connect.mirror.MirrorCheckpointConnector", settings | replicas)
+            )
             java.rest.wait_until("java", lambda: committed(flow, "for-java")[0] >= 0, "the offset")
         last = kcat.consume(flow.target, flow.copy, "-p", 0, format="%o\\n")[-1]
         equal(committed(flow, "for-java")[0], int(last) + 1, "the offset")
@@ -100,7 +117,11 @@ def translated_by_java(flow: mirror.Flow, settings: dict[str, str]) -> None:
 
 def acls(world: Any) -> None:
     guarded = protection.AUTHORIZER | {"super.users": "User:ANONYMOUS"}
-    with case("a copy gets the ACLs of its topic, but no right to write"), world.Node(overrides=guarded) as node, plain.worker(node) as worker:
+    with (
+        case("a copy gets the ACLs of its topic, but no right to write"),
+        world.Node(overrides=guarded) as node,
+        plain.worker(node) as worker,
+    ):
         wire.create_topic(node.port, "guarded", 1, {})
         acl = lambda *words: kafka.tool("kafka-acls", "--bootstrap-server", node.bootstrap, *words)
         acl("--add", "--topic", "guarded", "--allow-principal", "User:ann", "--deny-principal", "User:eve", "--operation", "All")

@@ -80,15 +80,12 @@ def many(node: brokers.Node, group: list[workers.MilenaWorker], count: int) -> N
 
 def mistakes(worker: workers.Worker) -> None:
     wrong = {
-        "fiel": "a",
         "file": str(worker.properties_file),
         "topics": f"${{file:{worker.properties_file}:listeners}}",
         "connector.class": "FileStreamSinc",
         "tasks.max": "${env:MISSING}",
-        "value.converter.schemas.enable": "false",
         "consumer.override.enable.auto.commit": "true",
         "consumer.override.ssl.truststore.location": str(worker.properties_file),
-        "producer.override.lingr.ms": "1",
         "errors.deadletterqueue.topic.name": "a",
         "transforms.x.type": "Cast",
     }
@@ -98,6 +95,15 @@ def mistakes(worker: workers.Worker) -> None:
                 "POST", "/connectors", plain.connector("wrong", "FileStreamSink", {"file": "a", "topics": "a", key: value})
             )
             true(answer.status == 400 and f"\n{key}: " in answer.json()["message"], str(answer))
+    for key in ("fiel", "value.converter.schemas.enable", "producer.override.lingr.ms"):
+        with case(f"{key}, which Java's worker ignores, gets a warning"):
+            config = plain.connector("odd", "FileStreamSink", {"file": "a", "topics": "a", key: "1"})["config"]
+            answer = worker.rest.call("PUT", "/connector-plugins/FileStreamSink/config/validate?remarks=true", config)
+            equal(
+                (answer["error_count"], [(each["level"], each["key"]) for each in answer["remarks"]]),
+                (0, [("warning", key)]),
+                "the answer",
+            )
     with case("bodies that are no settings get 400"):
         for body in (
             b"",

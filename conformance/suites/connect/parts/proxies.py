@@ -46,7 +46,12 @@ def of_registry(node: Node, rest: Rest) -> None:
     started = Registry().alone({}, "-b", node.bootstrap)
     with case("a converter reaches its registry through a proxy"), started as registry, Tinyproxy(has_login=False) as proxy:
         (node.scratch / "line").write_text("one\n")
-        own = {"": "AvroConverter", ".schema.registry.url": registry.url, ".proxy.host": "127.0.0.1", ".proxy.port": str(proxy.port)}
+        own = {
+            "": "AvroConverter",
+            ".schema.registry.url": registry.url,
+            ".proxy.host": "127.0.0.1",
+            ".proxy.port": str(proxy.port),
+        }
         config = {"file": "line", "topic": "typed"} | {f"value.converter{key}": value for key, value in own.items()}
         rest.create(plain.connector("typed", "FileStreamSource", config))
         rest.wait_until("typed", lambda: node.end_offsets("typed", 1)[0] > 0, "the record")

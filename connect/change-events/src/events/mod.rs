@@ -202,6 +202,11 @@ impl<O: Origin> Events<O> {
         }
     }
 
+    /// The headers that name the connector.
+    pub fn headers(&self) -> &[Header] {
+        &self.headers
+    }
+
     /// Adds a record without headers, whose key has one field.
     pub fn plain(
         &mut self,

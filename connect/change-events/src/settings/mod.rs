@@ -4,6 +4,7 @@ mod filter;
 mod keys;
 mod pace;
 mod rules;
+pub(crate) mod signals;
 
 use std::time::Duration;
 
@@ -15,9 +16,9 @@ pub use filter::{Filter, Patterns, entries, first_match};
 pub use keys::{KEYS, joined};
 pub use pace::Pace;
 pub use rules::Edit;
+use signals::SignalSettings;
 
 use crate::TableName;
-use crate::signal_topic::SignalSettings;
 
 /// Defines an enum for the choices of a key.
 #[macro_export]

@@ -7,7 +7,7 @@ use std::fmt;
 use types::spelling;
 
 use super::Config;
-use super::problems::{Problem, Problems};
+use super::problems::{Fix, Level, Problem, Problems};
 
 /// Some readers stop at their first problem.
 const ROUNDS_MAX: usize = 64;
@@ -31,24 +31,6 @@ const GUARDS: [&str; 14] = [
 /// A slip changes at most so many letters in a row.
 const SLIP_LETTERS_MAX: usize = 4;
 
-/// How settings with a [`Problem`] can be read anyway: without its key, and with the successors.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Fix {
-    pub(super) level: Level,
-    pub(super) remark: String,
-    /// None is added if the first one is set already.
-    pub(super) successors: Vec<(String, String)>,
-}
-
-/// How much attention a remark deserves.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Level {
-    /// The settings do what they did in Java's worker.
-    Note,
-    /// Java's worker ignores the key, too, but its author may have expected an effect.
-    Warning,
-}
-
 /// What was done with a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the names say it")]
@@ -57,13 +39,6 @@ pub struct Remark {
     pub key: String,
     /// It does not repeat the value.
     pub message: String,
-}
-
-impl Level {
-    /// `note` or `warning`.
-    pub fn name(self) -> &'static str {
-        ["note", "warning"][self as usize]
-    }
 }
 
 impl Remark {
@@ -104,7 +79,8 @@ pub fn leniently<T>(
 
 fn apply(Problem { key, fix, .. }: &Problem, written: &Config, config: &mut Config) -> Option<Remark> {
     let Fix { level, remark, successors } = fix.as_ref().filter(|_| !key.starts_with("milena."))?;
-    config.remove(key)?;
+    // The next round finds a second problem of a value again.
+    (config.get(key) == written.get(key)).then(|| config.remove(key))??;
     let message = match successors.first() {
         Some((successor, _)) if successor != key && written.contains_key(successor) => {
             format!("is ignored, because its successor {successor} is set")
@@ -127,6 +103,16 @@ impl Problems {
     /// A key that Java's worker ignores in these settings, too.
     pub fn stray(key: &str, message: impl fmt::Display) -> Self {
         let fix = Fix { level: Level::Warning, remark: message.to_string(), successors: Vec::new() };
+        Self::fixable(key, message.to_string(), fix)
+    }
+
+    /// A part of a value that Java ignores, too; `rest` is the value without that part.
+    pub fn stray_part(key: &str, message: impl fmt::Display, rest: String) -> Self {
+        let fix = Fix {
+            level: Level::Warning,
+            remark: message.to_string(),
+            successors: vec![(key.to_owned(), rest)],
+        };
         Self::fixable(key, message.to_string(), fix)
     }
 
@@ -194,7 +180,7 @@ mod tests {
         Key::string("column.mask.with.", ""),
         Key::int("threads", "There is one.").idle(),
         Key::original(
-            "idle Tuning.\n  cache.size pool.\nunserved No proxy.\n  proxy.port=80 pool.proxy\nformer\n  server=prefix+mode:other mode:old=mode:new",
+            "idle Tuning.\n  cache.size pool.\nunserved No proxy.\n  proxy.port=80 pool.proxy\nformer\n  server=prefix+mode:other mode:old=mode:new\ndriver\n  table.",
         ),
     ];
 
@@ -222,6 +208,13 @@ mod tests {
             ("proxy.port=80", "{}", "note proxy.port"),
             ("proxy.port=81 other=1", "refused proxy.port", "warning other"),
             ("pool.proxy=a", "refused pool.proxy", ""),
+            (
+                "table.tcpNoDelay=true table.nonStreaming=true",
+                "{}",
+                "warning table.nonStreaming, note table.tcpNoDelay",
+            ),
+            ("table.sessionVariables=a", "refused table.sessionVariables", ""),
+            ("table.requireSSL=true", "refused table.requireSSL", ""),
             ("_table.include.list=a", "{}", "warning _table.include.list"),
             ("prefx=a database.include.list=b", "{}", "warning database.include.list, warning prefx"),
         ] {

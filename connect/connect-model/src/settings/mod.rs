@@ -12,6 +12,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod drivers;
 mod form;
 mod key;
 mod leniency;
@@ -23,11 +24,12 @@ mod reference;
 mod rounding;
 mod typed;
 
+pub use drivers::DriverParameter;
 pub use form::Form;
 pub use key::{Key, KeyType};
-pub use leniency::{Fix, Level, Remark, leniently};
+pub use leniency::{Remark, leniently};
 pub use plugin::{Plugin, names_class};
-pub use problems::{Problem, Problems};
+pub use problems::{Fix, Level, Problem, Problems};
 pub use reading::Settings;
 pub use reference::reference;
 pub use rounding::Rounding;

@@ -7,8 +7,11 @@
 //!   name name=default
 //! former
 //!   old=new old.family.=new.family. old:value=new:value+further:value
+//! driver
+//!   family.that.goes.to.jdbc.
 //! ```
 
+use super::drivers::DriverParameter;
 use super::problems::Problems;
 
 /// One word of such a text.
@@ -31,6 +34,8 @@ pub(super) enum Standing {
     /// Only harmless values pass.
     Unserved,
     Former,
+    /// Each key of the family is a [`DriverParameter`].
+    Driver,
 }
 
 pub(super) fn entries(text: &'static str) -> impl Iterator<Item = Entry> {
@@ -38,6 +43,7 @@ pub(super) fn entries(text: &'static str) -> impl Iterator<Item = Entry> {
     text.lines().flat_map(move |line| {
         let (word, reason) = line.split_once(' ').unwrap_or((line, ""));
         match word {
+            "driver" => heading = (Standing::Driver, "Java's class passes it to its driver."),
             "idle" => heading = (Standing::Idle, reason),
             "unserved" => heading = (Standing::Unserved, reason),
             "former" => heading = (Standing::Former, reason),
@@ -57,6 +63,11 @@ impl Entry {
     pub(super) fn covers(&self, name: &str, text: &str) -> bool {
         (name == self.name || self.name.ends_with('.') && name.starts_with(self.name))
             && self.value.is_none_or(|value| value.eq_ignore_ascii_case(text))
+            && (self.standing != Standing::Driver || self.parameter(name) != DriverParameter::Unknown)
+    }
+
+    fn parameter(&self, name: &str) -> DriverParameter {
+        DriverParameter::of(&name[self.name.len()..])
     }
 
     pub(super) fn problem(&self, name: &str, text: &str) -> Problems {
@@ -66,10 +77,13 @@ impl Entry {
         };
         match self.standing {
             Standing::Former => Problems::former(name, self.rest.split('+').map(successor).collect()),
+            Standing::Driver if self.parameter(name) == DriverParameter::Tuning => {
+                Problems::idle(name, "It tunes Java's driver.")
+            }
             Standing::Unserved if text.eq_ignore_ascii_case(self.rest) => {
                 Problems::idle(name, "It has its default.")
             }
-            Standing::Unserved => Problems::of(
+            Standing::Unserved | Standing::Driver => Problems::of(
                 name,
                 format!("is not supported with this value; remove the key. {}", self.reason),
             ),

@@ -7,6 +7,10 @@ use super::key::Key;
 use super::problems::Problems;
 use super::reading::Settings;
 
+/// Classes of earlier releases, and their successors.
+const RENAMED: [(&str, &str); 1] =
+    [("io.debezium.transforms.UnwrapFromEnvelope", "io.debezium.transforms.ExtractNewRecordState")];
+
 /// A class, and how a `T` is made of its settings.
 #[derive(Debug)]
 pub struct Plugin<T> {
@@ -27,6 +31,9 @@ impl<T> Plugin<T> {
     /// The setting is missing, or no class has this name. The message suggests the nearest class.
     pub fn find<'a>(plugins: &'a [Self], config: &Config, key: &str) -> Result<&'a Self, Problems> {
         let name = config.get(key).ok_or_else(|| Problems::of(key, "needs a value"))?.trim();
+        if let Some((_, successor)) = RENAMED.iter().find(|(former, _)| *former == name) {
+            return Err(Problems::former(key, vec![(key.into(), (*successor).into())]));
+        }
         plugins.iter().find(|plugin| names_class(name, plugin.class)).ok_or_else(|| {
             if name.contains(['"', '\'']) {
                 return Problems::of(key, "this class is not supported: remove the quotes from its name");

@@ -2,8 +2,6 @@
 
 use std::fmt::{self, Display};
 
-use super::leniency::Fix;
-
 /// A mistake in one setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
@@ -13,6 +11,31 @@ pub struct Problem {
     pub message: String,
     /// How a lenient reading goes on.
     pub fix: Option<Fix>,
+}
+
+/// How settings with a [`Problem`] can be read anyway: without its key, and with the successors.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fix {
+    pub(super) level: Level,
+    pub(super) remark: String,
+    /// None is added if the first one is set already.
+    pub(super) successors: Vec<(String, String)>,
+}
+
+/// How much attention a remark deserves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Level {
+    /// The settings do what they did in Java's worker.
+    Note,
+    /// Java's worker ignores the key, too, but its author may have expected an effect.
+    Warning,
+}
+
+impl Level {
+    /// `note` or `warning`.
+    pub fn name(self) -> &'static str {
+        ["note", "warning"][self as usize]
+    }
 }
 
 /// All mistakes that were found.

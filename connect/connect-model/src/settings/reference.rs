@@ -14,6 +14,7 @@ pub fn reference(keys: &[Key]) -> String {
         (Standing::Former, "Of earlier releases, each read as its successor"),
         (Standing::Idle, "Without effect"),
         (Standing::Unserved, "Refused unless they have their default"),
+        (Standing::Driver, "For Java's driver, and refused unless they only tune it"),
     ] {
         let entries = keys.iter().flat_map(Key::entries).filter(|entry| entry.standing == standing);
         let names = Vec::from_iter(entries.map(|entry| entry.shown()));

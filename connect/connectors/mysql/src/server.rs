@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use change_events::TableName;
+use change_events::values::{hex, of_hex};
 use connect_model::Text;
 use connector::Fault;
 use mysql_connection::{Connection, Login, malformed};
 use tokio::time::timeout;
 
+use crate::catalog::Column;
 use crate::gtids::Gtids;
 use crate::position::Place;
 use crate::values::Charset;
@@ -157,7 +159,7 @@ impl Session {
         }
     }
 
-    /// The server tells the letters of a character set with one byte for each.
+    /// The server tells the letters of a character set that is no form of Unicode.
     pub(crate) async fn charset(&mut self, name: &str) -> Result<Charset, Fault> {
         if let Some(known) = Charset::named(name) {
             return Ok(known);
@@ -166,17 +168,47 @@ impl Session {
             "SELECT maxlen FROM information_schema.character_sets WHERE character_set_name = {}",
             literal(name)
         );
-        if self.query(&width).await? != [["1"]] {
+        let width = self.query(&width).await?.pop().and_then(|[width]| width.parse().ok());
+        let Some(width @ 1..=3) = width else {
             return Err(Fault::lasting(
                 format!("the character set {name} is not supported"),
                 "leave the table out",
             ));
-        }
-        let letters = (0..=255)
-            .map(|byte| format!("CONVERT(CONVERT(X'{byte:02x}' USING {}) USING utf8mb4)", identifier(name)));
-        let letters: [String; 256] =
-            self.row(&format!("SELECT {}", Vec::from_iter(letters).join(", "))).await?;
-        Ok(Charset::Bytes(letters.iter().map(|letter| letter.chars().next().unwrap_or('?')).collect()))
+        };
+        let digits = Vec::from_iter((0..16).map(|digit| format!("SELECT '{digit:X}' d"))).join(" UNION ALL ");
+        let byte = format!("(SELECT UNHEX(CONCAT(high.d, low.d)) b FROM ({digits}) high, ({digits}) low)");
+        let pairs = |start| {
+            format!("SELECT CONCAT({start}one.b, two.b) b FROM {byte} one, {byte} two WHERE one.b > X'7F'")
+        };
+        // In EUC-JP, letters of three bytes begin with 8F.
+        let candidates =
+            [format!("SELECT b FROM {byte} one"), pairs(""), pairs("X'8F', ")][..width].join(" UNION ALL ");
+        let letter = format!("CONVERT(b USING {})", identifier(name));
+        let sql = format!(
+            "SELECT HEX(b), CONVERT({letter} USING utf8mb4) FROM ({candidates}) every WHERE CHAR_LENGTH({letter}) = 1 AND HEX({letter}) = HEX(b)"
+        );
+        let entry = |[bytes, letter]: [String; 2]| of_hex(&bytes).zip(letter.chars().next());
+        let letters = BTreeMap::from_iter(self.query(&sql).await?.into_iter().filter_map(entry));
+        Ok(match width {
+            1 => Charset::Bytes(
+                (0..=255).map(|byte| letters.get(&[byte][..]).copied().unwrap_or('?')).collect(),
+            ),
+            _ => Charset::Sequences(letters.into()),
+        })
+    }
+
+    /// The labels of an `ENUM` or a `SET` with their emoji, which the server shows as `?` in a definition, but not in a row.
+    pub(crate) async fn labels(&mut self, table: &TableName, column: &Column) -> Result<Vec<String>, Fault> {
+        let (copy, name) = (format!("{}.milena_labels", identifier(&table.schema)), identifier(&column.name));
+        let row =
+            |at: usize| format!("({})", if column.kind == "set" { 1 << at.min(63) } else { at as u64 + 1 });
+        let rows = Vec::from_iter((0..column.labels.len()).map(row)).join(", ");
+        let sql = format!(
+            "DROP TEMPORARY TABLE IF EXISTS {copy}; CREATE TEMPORARY TABLE {copy} SELECT {name} label FROM {} LIMIT 0; \
+             INSERT INTO {copy} VALUES {rows}; SELECT label FROM {copy} ORDER BY label + 0",
+            quoted(table)
+        );
+        Ok(self.query(&sql).await?.into_iter().map(|[label]| label).collect())
     }
 }
 
@@ -198,5 +230,5 @@ pub(crate) fn quoted(name: &TableName) -> String {
 
 /// A string that takes the type and the collation of the column beside it.
 pub(crate) fn literal(text: &str) -> String {
-    format!("_utf8mb4 X'{}'", change_events::values::hex(text.as_bytes()))
+    format!("_utf8mb4 X'{}'", hex(text.as_bytes()))
 }

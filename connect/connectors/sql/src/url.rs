@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use connect_model::settings::{FromSetting, Key, Problems, Settings};
+use connect_model::settings::{DriverParameter, FromSetting, Key, Problems, Settings};
 use percent_encoding::percent_decode_str;
 
 use crate::dialect::Dialect;
@@ -29,6 +29,8 @@ pub(crate) struct Url {
     pub(crate) zone: Zone,
     /// Those that no driver has taken yet.
     parameters: BTreeMap<String, String>,
+    /// The URL as it was written.
+    written: String,
 }
 
 pub(crate) fn problem(message: impl Display) -> Problems {
@@ -57,6 +59,7 @@ impl Url {
         mut parameters: BTreeMap<String, String>,
         zone: Zone,
     ) -> Result<Self, Problems> {
+        let written = text.to_owned();
         let decode =
             |text: &str| percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned();
         let (text, query) = text.split_once('?').unwrap_or((text, ""));
@@ -95,6 +98,7 @@ impl Url {
             database: if dialect == Dialect::Sqlite { database.into() } else { decode(database) },
             zone,
             parameters,
+            written,
         })
     }
 
@@ -106,24 +110,44 @@ impl Url {
         value.transpose().map_err(|why| problem(format!("the parameter {name} {why}")))
     }
 
-    /// Refuses the parameters that are left, except those among `harmless`, which describe what happens anyway.
+    /// Refuses the parameters that are left, except those for tuning, and those among `harmless`, which describe what happens anyway.
     pub(crate) fn finish(&self, harmless: &str) -> Result<(), Problems> {
         let mut problems = Problems::default();
         for (name, value) in &self.parameters {
-            if !harmless.split_whitespace().any(|pair| pair.eq_ignore_ascii_case(&format!("{name}={value}")))
-            {
-                problems.add(
+            let is_harmless =
+                harmless.split_whitespace().any(|pair| pair.eq_ignore_ascii_case(&format!("{name}={value}")));
+            match Some(DriverParameter::of(name)).filter(|_| self.dialect != Dialect::Sqlite) {
+                _ if is_harmless => {}
+                Some(DriverParameter::Tuning) => {}
+                Some(DriverParameter::Unknown) => problems.join(self.unknown(name)),
+                _ => problems.add(
                     URL.name,
                     format!("the parameter {name:.60} is not supported with this value; remove it"),
-                );
+                ),
             }
         }
         problems.or(())
+    }
+
+    fn unknown(&self, name: &str) -> Problems {
+        let (start, query) = self.written.split_once('?').unwrap_or((&self.written, ""));
+        let (own, others): (Vec<_>, Vec<_>) =
+            query.split('&').partition(|pair| pair.split('=').next() == Some(name));
+        if own.is_empty() {
+            return Problems::unknown(&format!("connection.{name}"), &[PASSWORD.name, "connection.user"]);
+        }
+        Problems::stray_part(
+            URL.name,
+            format!("no driver has the parameter {name:.60}"),
+            format!("{start}?{}", others.join("&")),
+        )
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use connect_model::settings::{Config, below, leniently};
+
     use super::*;
 
     fn parse(text: &str) -> Result<Url, Problems> {
@@ -141,6 +165,26 @@ mod tests {
             let Url { host, port, database, .. } = parse(text).unwrap();
             assert_eq!(format!("{host} {port} {database}"), expected);
         }
+    }
+
+    #[test]
+    fn parameters_for_tuning_and_unknown_ones_pass() {
+        let read = |more: &str, query: &str| {
+            let config = Config::from([
+                (URL.name.into(), format!("jdbc:mysql://db/shop?{query}")),
+                (format!("connection.{more}"), "1".into()),
+            ]);
+            let mut remarks = Vec::new();
+            let read = leniently(config, &mut remarks, &mut |config| {
+                let mut keys = below(config, "connection.");
+                Url::parse(&keys.remove("url").unwrap(), keys, Zone::UTC)?.finish("")
+            });
+            read.ok().map(|()| remarks.len())
+        };
+        assert_eq!(read("cachePrepStmts", "tcpNoDelay=true"), Some(0));
+        assert_eq!(read("driver_class", "schema=a&other=b"), Some(3));
+        assert_eq!(read("socksProxyHost", ""), None);
+        assert_eq!(read("cachePrepStmts", "sslmod=verify-full"), None);
     }
 
     #[test]

@@ -101,7 +101,7 @@ async fn add(worker: &Worker, stages: &mut Vec<Stage>, gaps: &mut Vec<Failure>) 
             "only {SOURCES_MAX} of the {sources} sources at {} are shown with their topics",
             worker.url()
         );
-        gaps.push(Failure::runtime("worker-failed", reason));
+        gaps.push(Failure::runtime("connect", reason));
     }
     Ok(())
 }

@@ -23,9 +23,13 @@ def play(stage: Stage) -> None:
             with stage.stopped("shared"):
                 true(len(stage.events("shared")) < ROWS, "the stop has missed the transaction")
                 stage.sql("alter table shared drop extra; insert into shared values (0, 'before')")
-                processes.wait_until(lambda: replica.attempt("select id from shared where id = 0").stdout, 60, "the replica", pause=0.2)
+                processes.wait_until(
+                    lambda: replica.attempt("select id from shared where id = 0").stdout, 60, "the replica", pause=0.2
+                )
                 replica.sql("stop replica; insert into shared values (-1, 'after')")
-                stage.rest.call("PATCH", "/connectors/shared/config", {"database.port": str(replica.port), "max.batch.size": "1000"})
+                stage.rest.call(
+                    "PATCH", "/connectors/shared/config", {"database.port": str(replica.port), "max.batch.size": "1000"}
+                )
             rows = stage.rows("shared", ROWS + 2)
             equal([each["id"] for each in rows], [*range(1, ROWS + 1), 0, -1], "the rows")
             equal(rows[-1], {"id": -1, "item": "after"}, "the last row")
@@ -46,4 +50,6 @@ def follow(stage: Stage, replica: MariaDb) -> None:
     else:
         done = stage.sql("select @@gtid_binlog_pos")[0]
         source = f"change master to X_{place}, X_use_gtid = slave_pos".replace("X_", "master_")
-        replica.sql(f"alter database shop charset utf8mb4; reset master; set global gtid_slave_pos = '{done}'; {source}; start replica")
+        replica.sql(
+            f"alter database shop charset utf8mb4; reset master; set global gtid_slave_pos = '{done}'; {source}; start replica"
+        )

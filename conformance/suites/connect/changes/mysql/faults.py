@@ -29,7 +29,13 @@ def play(stage: Stage, kills: int) -> None:
             stage.set_batches(load.rest, "stock", 2)
             # Each statement has its own event, and a batch ends only between events.
             keys = (row.split("|") for row in stage.sql("select hex(name), id from stock"))
-            stage.sql("begin;" + "".join(f"update stock set version = version + 1 where name = _utf8mb4 x'{name}' and id = {id};" for name, id in keys) + "commit")
+            stage.sql(
+                "begin;"
+                + "".join(
+                    f"update stock set version = version + 1 where name = _utf8mb4 x'{name}' and id = {id};" for name, id in keys
+                )
+                + "commit"
+            )
             for _ in range(kills // 2):
                 load.kill(lambda offset: "row" in offset)
             load.judge()
@@ -40,14 +46,18 @@ class Load:
 
     def __init__(self, stage: Stage, group: Sequence[workers.Worker], rows: int):
         self.stage, self.group, self.rest, self.rows, self.chance = stage, group, group[0].rest, 0, random.Random(1)
-        stage.sql("create table stock (name varchar(200) collate utf8mb4_general_ci, id int, version int, x0 int, primary key (name, id))")
+        stage.sql(
+            "create table stock (name varchar(200) collate utf8mb4_general_ci, id int, version int, x0 int, primary key (name, id))"
+        )
         self.insert(rows)
         self.turn = 0
         settings = {"max.batch.size": "2", "exactly.once.support": "required", "provide.transaction.metadata": "true"}
         self.rest.call("POST", "/connectors", stage.connector("stock", settings))
 
     def insert(self, count: int) -> None:
-        self.stage.sql(f"insert into stock (name, id, version) select {KEY}, n, 0 from {self.stage.numbers(self.rows + 1, self.rows + count)}")
+        self.stage.sql(
+            f"insert into stock (name, id, version) select {KEY}, n, 0 from {self.stage.numbers(self.rows + 1, self.rows + count)}"
+        )
         self.rows += count
 
     def kill(self, is_inside: Callable[[Any], bool]) -> None:

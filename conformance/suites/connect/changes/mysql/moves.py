@@ -42,7 +42,11 @@ def play(stage: Stage, java: Rest) -> None:
         ids("halved", java, 10)
         java.change("halved", "stop")
         equal(len(stage.events("halved")) < rows, True, "the stop is within the transaction")
-        stage.rest.call("POST", "/connectors", stage.connector("halved", {"schema.history.internal.kafka.topic": "new"}) | {"initial_state": "STOPPED"})
+        stage.rest.call(
+            "POST",
+            "/connectors",
+            stage.connector("halved", {"schema.history.internal.kafka.topic": "new"}) | {"initial_state": "STOPPED"},
+        )
         stage.rest.await_state("halved", "STOPPED")
         stage.rest.call("PATCH", "/connectors/halved/offsets", java.offsets("halved"))
         stage.rest.change("halved", "resume")

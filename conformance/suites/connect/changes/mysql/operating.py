@@ -19,12 +19,19 @@ RARE = {
     "national char(3)": ["'é'"],
     "char(3) charset binary": ["'a'"],
     "varchar(9) charset cp850": ["'é░'"],
-    "varchar(9) charset sjis": ["'日本'"],
+    "varchar(9) charset sjis": ["'日本'", "x'5c7e815f8160817c'"],
+    "varchar(9) charset big5": ["'測試'", "x'a1e3a145'"],
+    "varchar(9) charset ujis": ["'丂ｱ'", "x'a1c1a1dd'"],
+    "enum('😀','?','ok')": ["1", "2"],
+    "set('👍','x')": ["3", "1"],
     "varchar(9) charset euckr": ["'한글'"],
     "text charset utf32": ["'é😀'"],
 }
 OF_MARIADB = {"uuid": ["'123e4567-e89b-12d3-a456-426655440000'"], "inet6": ["'2001:db8::'"], "inet4": ["'10.1.0.0'"]}
-OF_MYSQL = {"vector(2)": ["string_to_vector('[1.5, -2]')"]}
+OF_MYSQL = {
+    "vector(2)": ["string_to_vector('[1.5, -2]')"],
+    "json null": ["json_array(timestamp'2020-01-01 01:02:03.5', time'-10:00:01')"],
+}
 
 
 def play(stage: Stage, steps: int, large_rows: int) -> None:
@@ -41,7 +48,10 @@ def play(stage: Stage, steps: int, large_rows: int) -> None:
 
 def plain_row(row: dict[str, Any]) -> dict[str, Any]:
     """A snapshot has MySQL's JSON with spaces."""
-    return {name: json.loads(value) if str(value)[:1] in "{[" and isinstance(value, str) and value else value for name, value in row.items()}
+    return {
+        name: json.loads(value) if str(value)[:1] in "{[" and isinstance(value, str) and value else value
+        for name, value in row.items()
+    }
 
 
 def random_changes(stage: Stage, steps: int) -> None:
@@ -74,7 +84,12 @@ def both_ways(stage: Stage) -> None:
         stage.story("twice", 3)
         stage.sql(f"insert into twice values {row(3)}, {row(4)}, {row(5)}")
         rows = [dict(zip(["id", *kinds], plain_row(each).values())) for each in stage.rows("twice", 6)]
-        different = [(kind, read[kind], streamed[kind]) for read, streamed in zip(rows, rows[3:]) for kind in kinds if read[kind] != streamed[kind]]
+        different = [
+            (kind, read[kind], streamed[kind])
+            for read, streamed in zip(rows, rows[3:])
+            for kind in kinds
+            if read[kind] != streamed[kind]
+        ]
         equal(different, [], "the values that differ")
         found = [rows[3][kind] for kind in ("time(1)", "timestamp", "varchar(9) charset cp850", "year(4)")]
         equal(found, [-3020399000000, "2038-01-19T03:14:07Z", "é░", 0], "some values")
@@ -85,8 +100,12 @@ def large(stage: Stage, rows: int) -> None:
     with stage.following("bulk"):
         stage.story("bulk", 1)
         before = processes.resident_megabytes(stage.worker.pid, "VmHWM")
-        stage.sql(f"insert into bulk select n, repeat('x', 100) from {stage.numbers(2, rows)}; insert into bulk values (0, 'the end')")
-        processes.wait_until(lambda: b"the end" in b"".join(stage.read("bulk.shop.bulk", "-o", "-3")), 900, "the last row", pause=1)
+        stage.sql(
+            f"insert into bulk select n, repeat('x', 100) from {stage.numbers(2, rows)}; insert into bulk values (0, 'the end')"
+        )
+        processes.wait_until(
+            lambda: b"the end" in b"".join(stage.read("bulk.shop.bulk", "-o", "-3")), 900, "the last row", pause=1
+        )
         growth = processes.resident_megabytes(stage.worker.pid, "VmHWM") - before
         true(growth < 60, f"the worker has grown by {growth} MB")
     stage.sql("drop table bulk")
@@ -102,7 +121,9 @@ def without_history(stage: Stage) -> None:
         equal(stage.rows("orphan", 2)[1], {"id": 2, "item": "a"}, "the row")
         with stage.stopped("orphan"):
             stage.rest.call("PATCH", "/connectors/orphan/config", {"schema.history.internal.kafka.topic": "also-empty"})
-            stage.sql("insert into orphan values (3, 'b'); alter table orphan rename column item to thing; insert into orphan values (4, 'c')")
+            stage.sql(
+                "insert into orphan values (3, 'b'); alter table orphan rename column item to thing; insert into orphan values (4, 'c')"
+            )
         true("neither the history nor the server" in stage.rest.await_trace("orphan", "FAILED"), "the cause")
         with stage.stopped("orphan"):
             stage.rest.call("PATCH", "/connectors/orphan/config", {"inconsistent.schema.handling.mode": "warn"})
@@ -142,7 +163,9 @@ def sessions(stage: Stage) -> None:
 
 def least_rights(stage: Stage) -> None:
     """a user of a managed server needs no RELOAD, and a missing right or a taken id is named"""
-    stage.sql(f"drop user if exists reader; create user reader identified by '{stage.database.password}'; grant select on shop.* to reader")
+    stage.sql(
+        f"drop user if exists reader; create user reader identified by '{stage.database.password}'; grant select on shop.* to reader"
+    )
     with stage.following("managed", {"database.user": "reader"}):
         true("grant" in stage.rest.await_trace("managed", "FAILED"), "the remedy")
         with stage.stopped("managed"):
@@ -150,5 +173,7 @@ def least_rights(stage: Stage) -> None:
         stage.story("managed", 1)
         stage.sql("insert into managed values (2, '')")
         equal(stage.story("managed", 2), "r1 c2", "the events")
-        with stage.following("twin", {"database.server.id": stage.rest.call("GET", "/connectors/managed/config")["database.server.id"]}):
+        with stage.following(
+            "twin", {"database.server.id": stage.rest.call("GET", "/connectors/managed/config")["database.server.id"]}
+        ):
             true("its own database.server.id" in stage.rest.await_trace("managed", "FAILED"), "the remedy")

@@ -21,21 +21,28 @@ VARIANTS = {
     },
     "connect": {
         **{"decimal.handling.mode": "double", "time.precision.mode": "connect", "tombstones.on.delete": "false"},
-        **{"column.exclude.list": "shop.early.c0", "column.mask.with.3.chars": "shop.keyless.secret", "extended.headers.enabled": "false"},
+        **{
+            "column.exclude.list": "shop.early.c0",
+            "column.mask.with.3.chars": "shop.keyless.secret",
+            "extended.headers.enabled": "false",
+        },
         **{"message.key.columns": "shop.keyless:b,a", "column.truncate.to.1.chars": "shop.keyless.note"},
     },
 }
 OTHERS = """create table keyless (a int not null, b int not null, secret text, note varchar(9));
     create table unique_key (a int not null, b int, unique (b), unique (a));"""
 OTHER_ROWS = "insert into keyless values ({0}, 2, 'pin', 'long'); insert into unique_key values ({0}, {0});"
-# Where Debezium's record is wrong or depends on how a table was created. docs/connect-mysql.md has the reasons.
-EXCUSED = re.compile(r"NOTHING")
+# After a snapshot, Debezium takes the default of a TIMESTAMP in the zone of the server for one in UTC.
+SHIFTED_DEFAULT = re.compile(r".*early_required .*/c2[89]/default")
+FRACTION_ZEROS = re.compile(r"(T\d\d:\d\d:\d\d\.\d*[1-9])0+Z")
 
 
 def play(stage: Stage, java: Rest, steps: int) -> None:
     load = workload.Workload("changing", seed=1, kinds=workload.ALL)
     stage.sql(workload.types("early") + workload.typed_rows("early", 1) + OTHERS + OTHER_ROWS.format(1) + load.create())
-    connectors = [(api, f"{side}_{variant}", variant) for side, api in [("java", java), ("ours", stage.rest)] for variant in VARIANTS]
+    connectors = [
+        (api, f"{side}_{variant}", variant) for side, api in [("java", java), ("ours", stage.rest)] for variant in VARIANTS
+    ]
     for api, name, variant in connectors:
         api.create(connector(stage, name, variant))
         stage.await_text(api, name, name, '"snapshot":"last"')
@@ -48,12 +55,14 @@ def play(stage: Stage, java: Rest, steps: int) -> None:
         api.delete(name)
     for variant in VARIANTS:
         with stage.case(f"the records are Debezium's, with the settings `{variant}`"):
-            compare(*(list(comparable(stage, f"{side}_{variant}")) for side in ("ours", "java")))
+            compare(*(without_empty_transactions(comparable(stage, f"{side}_{variant}")) for side in ("ours", "java")))
 
 
 def connector(stage: Stage, name: str, variant: str) -> dict[str, Any]:
     """It writes into one topic, so that the order between tables is compared, too."""
-    connector = stage.connector(name, {"topic.prefix": variant, "table.include.list": "shop.(early|later|key|unique|changing).*"} | SCHEMAS)
+    connector = stage.connector(
+        name, {"topic.prefix": variant, "table.include.list": "shop.(early|later|key|unique|changing).*"} | SCHEMAS
+    )
     connector["config"] |= {
         **{"transforms": "name,route", "transforms.name.type": "org.apache.kafka.connect.transforms.InsertField$Value"},
         **{"transforms.route.type": "org.apache.kafka.connect.transforms.RegexRouter", "transforms.route.regex": ".*"},
@@ -71,25 +80,44 @@ def compare(ours: list[dict[str, Any]], java: list[dict[str, Any]]) -> None:
         path: f"{own!r:.150}, but Debezium has {theirs!r:.150}"
         for a, b in zip(ours, java)
         for path, own, theirs in differences(a, b, a["title"])
-        if not EXCUSED.fullmatch(path)
+        if not SHIFTED_DEFAULT.fullmatch(path)
     }
     true(not found, "\n".join(f"{path}: {text}" for path, text in found.items()))
     print(f"       {len(ours)} records compared", flush=True)
 
 
+def without_empty_transactions(records: Iterator[dict[str, Any]]) -> list[dict[str, Any]]:
+    """In MariaDB, Debezium also has one for each statement of DDL."""
+    kept: list[dict[str, Any]] = []
+    for record in records:
+        if record["title"].endswith(" END") and kept[-1]["title"].endswith(" BEGIN"):
+            kept.pop()
+        else:
+            kept.append(record)
+    return kept
+
+
 def comparable(stage: Stage, topic: str) -> Iterator[dict[str, Any]]:
-    """The records up to the last change, without clocks, run ids, and the snapshot's position and DDL."""
+    """The records up to the last change, without clocks, run ids, the snapshot's position, and the differences in docs/connect-mysql.md."""
     for line in stage.read(topic, form="%k\\t%s\\t%h\\n"):
-        *data, headers = line.decode().split("\t")
+        *data, headers = (FRACTION_ZEROS.sub(r"\1Z", line.decode()) if b'"op":"r"' in line else line.decode()).split("\t")
         key, value = (None if each == "NULL" else json.loads(each) for each in data)
         event = value["payload"] if value else {}
         if "ddl" in event:
-            if event["source"]["snapshot"] not in (None, "false") or not event["tableChanges"]:
+            if event["source"]["snapshot"] not in (None, "false") or not event["tableChanges"] or " index " in event["ddl"]:
                 continue
             # Of a table, the names and the order of its columns count. Debezium writes its own DDL for some statements.
             change = event["tableChanges"][0]
+            # Debezium names both tables of a RENAME in each record.
+            event["source"]["table"] = ""
             columns = [(each["name"], each["optional"]) for each in (change["table"] or {}).get("columns", [])]
             event |= {"ddl": "", "tableChanges": [change["type"], columns, (change["table"] or {}).get("primaryKeyColumnNames")]}
+        if "ddl" in event or event.get("op") == "t":
+            # For a statement, Debezium leaves the row of the previous event there, and cuts the time.
+            event["source"] |= {"row": 0, "ts_us": 0, "ts_ns": 0}
+        if event.get("status") == "BEGIN":
+            # In MariaDB, Debezium takes the time of the previous event.
+            blank(event, "ts_ms")
         if "source" in event:
             blank(event, *CLOCKS)
             if event.get("op") == "r":

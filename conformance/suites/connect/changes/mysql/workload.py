@@ -112,7 +112,9 @@ class Workload:
     def ddl(self) -> str:
         table, new, kind = self.table, f"c{self.number()}", self.chance.choice(list(self.kinds))
         old = self.chance.choice(list(self.columns) or [""])
-        place = self.chance.choice(["", " first", f" after {self.chance.choice([each for each in self.columns if each != old] or ['id'])}"])
+        place = self.chance.choice(
+            ["", " first", f" after {self.chance.choice([each for each in self.columns if each != old] or ['id'])}"]
+        )
         match self.chance.randrange(8) if len(self.columns) > 2 else 0:
             case 0 | 1 if len(self.columns) < 9:
                 self.columns[new] = kind

@@ -14,7 +14,9 @@ PLACEHOLDER = len("__debezium_unavailable_value")
 
 
 def play(stage: Stage) -> None:
-    stage.sql(f"create table papers (id int primary key, reads int, body text, draft text); insert into papers values (1, 0, {LARGE}, {LARGE})")
+    stage.sql(
+        f"create table papers (id int primary key, reads int, body text, draft text); insert into papers values (1, 0, {LARGE}, {LARGE})"
+    )
     with stage.case("an unchanged large value is selected again, unless its row is gone"), stage.following("papers", RESELECT):
         stage.story("papers", 1)
         stage.sql("update papers set reads = 1")

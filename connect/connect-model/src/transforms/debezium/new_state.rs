@@ -19,6 +19,7 @@ const MODE: Key = Key::string(
 .default("tombstone")
 .one_of(&["drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone", "drop-with-tombstone", "tombstone-with-tombstone"]);
 const FORMER: [&str; 2] = ["delete.handling.mode", "drop.tombstones"];
+const SOURCE_FIELDS: &str = "add.source.fields";
 
 pub(in crate::transforms) const KEYS: &[Key] = &[
     MODE,
@@ -42,6 +43,7 @@ pub(in crate::transforms) const KEYS: &[Key] = &[
         FORMER[1],
         "Of Debezium 2: whether tombstones are dropped. Beside the previous key, its default is true.",
     ),
+    Key::list(SOURCE_FIELDS, "Of Debezium 1: fields of `source` to add."),
     Key::original(include_str!("new_state.keys")),
 ];
 
@@ -110,6 +112,10 @@ pub(in crate::transforms) fn create(settings: &Settings) -> Created {
 
 /// The two keys of Debezium 2 have their successor only as a pair.
 fn refuse_former_keys(settings: &Settings) -> Result<(), Problems> {
+    if let Some(names) = settings.optional::<Vec<String>>(SOURCE_FIELDS)? {
+        let fields = Vec::from_iter(names.iter().map(|name| format!("source.{name}:{name}")));
+        return Err(Problems::former(SOURCE_FIELDS, vec![("add.fields".into(), fields.join(","))]));
+    }
     let deletes =
         settings.text(FORMER[0]).map_or("drop", |mode| if mode == "none" { "tombstone" } else { mode });
     let mode = format!(

@@ -15,8 +15,8 @@ use crate::{DataError, Value};
 
 pub(in crate::transforms) const KEYS: &[Key] = &[
     Key::string("converted.timezone", "A name such as `Asia/Tokyo`, or an offset such as `+05:30`. Texts get this zone; numbers are taken as its local times.").required(),
-    Key::list("include.list", "What is converted: `source:TABLE` or `topic:TOPIC`, each also with `:FIELD`; or `NAME:FIELD`.").default(""),
-    Key::list("exclude.list", "What is not converted, in the same form.").default(""),
+    Key::list("include.list", "What is converted: `source:TABLE` or `topic:TOPIC`, each also with `:FIELD`; or `NAME:FIELD`."),
+    Key::list("exclude.list", "What is not converted, in the same form."),
 ];
 
 struct Zone(TimeZone);
@@ -25,12 +25,11 @@ struct Zone(TimeZone);
 struct Rules(BTreeMap<(String, String), Vec<String>>);
 
 pub(in crate::transforms) fn create(settings: &Settings) -> Created {
-    let (Zone(zone), included, excluded): (_, Rules, Rules) =
-        (settings.get("converted.timezone")?, settings.get("include.list")?, settings.get("exclude.list")?);
-    let (includes, rules) = match (included.0.is_empty(), excluded.0.is_empty()) {
-        (false, false) => return Err(Problems::of("exclude.list", "cannot be used with include.list")),
-        (false, true) => (true, included),
-        (true, _) => (false, excluded),
+    let Zone(zone) = settings.get("converted.timezone")?;
+    let (includes, rules) = match (settings.optional("include.list")?, settings.optional("exclude.list")?) {
+        (Some(_), Some(_)) => return Err(Problems::of("exclude.list", "cannot be used with include.list")),
+        (Some(included), None) => (true, included),
+        (None, excluded) => (false, excluded.unwrap_or(Rules(BTreeMap::new()))),
     };
     keeping(move |record| {
         let Some(schema) = envelope(&record.value).filter(|_| !record.value.value.is_null()) else {

@@ -83,6 +83,7 @@ fn what_does_not_fit_or_cannot_be_read_is_forgotten() {
         "alter table other add x char(1) default 'open",
         "drop table t;; create table t (x int) select 1 y",
         "rename table unknown to t",
+        "alter table t charset = default;; alter table t add x text",
         "drop database d",
         "drop database d;; create table t (x text)",
     ] {
@@ -117,6 +118,17 @@ fn only_ddl_that_can_change_records_touches_a_table() {
             .iter()
             .any(|sql| touches(sql))
     );
+}
+
+#[test]
+fn a_partition_that_comes_or_goes_changes_rows_without_events() {
+    let moved =
+        |clause: &str| Statement::read(&format!("alter table t {clause}"), "d", true).unlogged().0.to_vec();
+    assert_eq!(moved("exchange partition p with table u"), [name("t"), name("u")]);
+    assert_eq!(moved("convert table u to partition p values in (1)"), [name("t"), name("u")]);
+    assert_eq!(moved("drop partition p, q"), [name("t")]);
+    assert_eq!(moved("add partition (partition p values in (1))"), []);
+    assert_eq!(outline("alter table t drop partition p, change"), outline(""));
 }
 
 #[test]

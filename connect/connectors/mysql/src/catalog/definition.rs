@@ -26,6 +26,7 @@ pub(super) struct Changes {
     renamed_indexes: Vec<(String, String)>,
     /// Without a name, it is the primary key.
     keys: Vec<(Option<String>, Vec<String>)>,
+    /// Empty for that of the database, which is not known here.
     charset: Option<String>,
     /// Whether all columns get that character set.
     converts: bool,
@@ -193,6 +194,9 @@ impl Changes {
             match column::charset(&mut tokens) {
                 Some(charset) => self.charset = Some(charset),
                 None if tokens.eat("with system versioning") => self.is_versioned = Some(true),
+                None if tokens.eat_any(&["character set", "char set", "charset"]) => {
+                    self.charset = Some(String::new())
+                }
                 None => _ = tokens.next(),
             }
         }

@@ -62,7 +62,7 @@ impl Catalog {
                 };
                 self.put(table, known.or(created));
             }
-            Kind::Alter { table, changes, new_name } => {
+            Kind::Alter { table, changes, new_name, .. } => {
                 let altered =
                     self.take(table).zip(changes.as_ref()).and_then(|(known, changes)| changes.apply(known));
                 self.put(new_name.as_ref().unwrap_or(table), altered);

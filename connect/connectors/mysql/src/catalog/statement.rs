@@ -6,6 +6,16 @@ use super::column;
 use super::definition::Changes;
 use super::tokens::{self, Token, Tokens};
 
+const MOVES: [&str; 7] = [
+    "truncate partition",
+    "drop partition",
+    "exchange partition",
+    "convert partition",
+    "discard",
+    "import tablespace",
+    "import partition",
+];
+
 #[derive(Debug)]
 pub(crate) struct Statement(pub(super) Kind);
 
@@ -21,6 +31,8 @@ pub(super) enum Kind {
         table: TableName,
         changes: Option<Changes>,
         new_name: Option<TableName>,
+        /// The tables that gain or lose a whole partition or file of rows.
+        moved: Vec<TableName>,
     },
     Rename(Vec<(TableName, TableName)>),
     Drop(Vec<TableName>),
@@ -98,9 +110,18 @@ impl Statement {
         if let Kind::Truncate(table) = &self.0 { Some(table) } else { None }
     }
 
-    /// The tables whose rows may have changed without events for these rows.
-    pub(crate) fn unlogged(&self) -> &[TableName] {
-        if let Kind::Rows(tables) = &self.0 { tables } else { &[] }
+    /// The tables whose rows may have changed without events for these rows, and how.
+    pub(crate) fn unlogged(&self) -> (&[TableName], &'static str) {
+        match &self.0 {
+            Kind::Rows(tables) => {
+                (tables, "a session with another binlog_format than ROW has changed a table")
+            }
+            Kind::Alter { moved, .. } => (
+                moved,
+                "a table has gained or lost the rows of a partition or a file, which the binlog lacks",
+            ),
+            _ => (&[], ""),
+        }
     }
 
     pub(crate) fn is_reset(&self) -> bool {
@@ -214,6 +235,14 @@ impl Reader<'_> {
     fn alter(&mut self) -> Option<Kind> {
         self.tokens.eat("if exists");
         let (table, mut changes, mut new_name) = (self.table()?, Some(Changes::default()), None);
+        let (mut rest, mut moved) = (self.tokens, Vec::new());
+        if rest.eat_any(&MOVES) || rest.is_at(&["convert table"]) {
+            moved.push(table.clone());
+            while !rest.eat("table") && rest.next().is_some() {}
+            moved.extend(Reader { tokens: rest, database: self.database }.table());
+            // Commas separate partitions here.
+            self.tokens.0 = &[];
+        }
         for mut tokens in self.tokens.parts() {
             if !tokens.is_at(&["rename column", "rename index", "rename key"])
                 && tokens.eat_any(&["rename to", "rename as", "rename"])
@@ -223,7 +252,7 @@ impl Reader<'_> {
                 changes = changes.and_then(|mut changes| changes.alter(tokens).map(|()| changes));
             }
         }
-        Some(Kind::Alter { table, changes, new_name })
+        Some(Kind::Alter { table, changes, new_name, moved })
     }
 
     fn index(&mut self) -> Option<Kind> {
@@ -239,7 +268,7 @@ impl Reader<'_> {
         if !is_dropped {
             changes.add_key(Some(name), false, self.tokens)?;
         }
-        Some(Kind::Alter { table, changes: Some(changes), new_name: None })
+        Some(Kind::Alter { table, changes: Some(changes), new_name: None, moved: Vec::new() })
     }
 }
 

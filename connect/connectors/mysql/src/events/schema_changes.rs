@@ -98,7 +98,9 @@ impl SchemaChanges {
                 entry.ddl.as_str().into(),
                 Value::Array(changes),
             ];
-            events.plain(options.prefix.clone(), &self.0, database, value).partition = Some(0);
+            let headers = events.headers().to_vec();
+            let record = events.plain(options.prefix.clone(), &self.0, database, value);
+            (record.partition, record.headers) = (Some(0), headers);
         };
         if !options.has_schema_changes {
             return Ok(());

@@ -42,6 +42,13 @@ impl Table {
                 "leave the table out",
             ));
         }
+        let topic = options.topic(name);
+        if !topic.ends_with(name.table.as_str()) {
+            notices.warn(
+                &name.to_string(),
+                format_args!("its topic is {topic}, which a table with a similar name can have, too"),
+            );
+        }
         let path = |column: &Column| format!("{name}.{}", column.name);
         let member =
             |at: usize| Member::new(at, &definition.columns[at], path(&definition.columns[at]), options);

@@ -8,7 +8,7 @@ use connector::Fault;
 use mysql_connection::{Fields, malformed};
 
 use super::unread::Unread;
-use super::{Capture, Site};
+use super::{Capture, Site, definitions};
 use crate::binlog::{Content, Event, Query, Rows, TableMap};
 use crate::catalog::{Definition, Statement};
 use crate::events::{self, Table};
@@ -203,15 +203,14 @@ impl Decoder {
         let ddl = definitions.charset(side, charset).await?.decode(&query.text).into_owned();
         let statement = Statement::read(&ddl, &query.database, query.has_escapes);
         let place = Place { pos: event.end, ..position.place.clone() };
-        for name in statement.unlogged() {
+        // Debezium names the thread only for rows.
+        events.source.thread.take_if(|_| statement.is_ddl() || statement.truncated().is_some());
+        let (unlogged, reason) = statement.unlogged();
+        for name in unlogged {
             if definitions.known(name, &position.place).is_some()
                 && options.captures(&definitions.catalog.key(name))?
             {
-                notices.dropped(
-                    "a session with another binlog_format than ROW has changed a table",
-                    1,
-                    format_args!("{name} at {place}"),
-                );
+                notices.dropped(reason, 1, format_args!("{name} at {place}"));
             }
         }
         if let Some(name) = statement.truncated().map(|name| definitions.catalog.key(name))
@@ -348,8 +347,9 @@ async fn mapped(capture: &mut Capture<'_>, file: &Text, event: &Event) -> Result
 async fn fitted(
     capture: &mut Capture<'_>,
     map: &TableMap,
-    definition: Definition,
+    mut definition: Definition,
 ) -> Result<Option<Mapped>, Fault> {
+    definitions::restore_labels(capture.site, &mut capture.side, &map.name, &mut definition).await?;
     let (mut stored, mut wires) = (map.columns.iter().flatten().cloned(), Vec::new());
     for column in &definition.columns {
         let charset = capture.definitions.charset(&mut capture.side, &column.charset).await?;

@@ -163,3 +163,38 @@ impl Definitions {
         Ok(())
     }
 }
+
+/// Gives labels the letters back that a definition of the server has lost.
+pub(super) async fn restore_labels(
+    site: Site<'_>,
+    side: &mut Session,
+    name: &TableName,
+    definition: &mut Definition,
+) -> Result<(), Fault> {
+    let shown = |label: &String| label.replace(|letter| letter > '\u{ffff}', "?");
+    for column in &mut definition.columns {
+        let has_emoji =
+            ["utf8mb4", "utf16", "utf16le", "utf32", "gb18030"].contains(&column.charset.as_str());
+        if !has_emoji || !column.labels.iter().any(|label| label.contains('?')) {
+            continue;
+        }
+        let reason = match side.labels(name, column).await {
+            Ok(mut labels)
+                if labels.iter().map(shown).take(column.labels.len()).eq(column.labels.iter().map(shown)) =>
+            {
+                labels.truncate(column.labels.len());
+                column.labels = labels;
+                continue;
+            }
+            Ok(_) => "the column has changed".to_owned(),
+            Err(fault) if fault.is_temporary() => return Err(fault),
+            Err(fault) if fault.has_code("1044") => {
+                "grant CREATE TEMPORARY TABLES, and restart the task".to_owned()
+            }
+            Err(fault) => fault.to_string(),
+        };
+        let text = format!("a ? in its labels may be an emoji that the server does not show: {reason}");
+        site.notices.warn(&format!("{name}.{}", column.name), text);
+    }
+    Ok(())
+}

@@ -119,7 +119,8 @@ impl Incremental {
         let mut table = present_table(site, session, &self.name).await?;
         let order = Order::of(&table);
         if order.is_empty() || !table.has_unique_key() {
-            let cause = "the key of its records is no primary key of numbers, strings or dates";
+            let cause =
+                "the key of its records is no primary key of exact numbers, strings, dates or an ENUM";
             return Err(Fault::lasting(cause, "give the table one, or leave it out of message.key.columns"));
         }
         let select = order.select(&table, job.last(&order.identity), job.condition.as_deref());

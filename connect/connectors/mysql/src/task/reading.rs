@@ -9,10 +9,13 @@ use super::Site;
 use crate::catalog::{Catalog, Column};
 use crate::events::Table;
 use crate::server::{Session, identifier, literal, quoted};
-use crate::values::Cell;
+use crate::values::{Cell, Charset};
 
 /// The types whose texts do not compare as their columns sort.
-const UNORDERED: [&str; 7] = ["enum", "set", "float", "double", "bit", "time", "json"];
+const UNORDERED: [&str; 6] = ["set", "float", "double", "bit", "time", "json"];
+
+/// With a number, it names the result of [`stored`] for a column of the key.
+const STORED: &str = "stored key #";
 
 /// The key of a table. Without columns, reading cannot be continued.
 pub(super) struct Order {
@@ -21,6 +24,8 @@ pub(super) struct Order {
     /// Each with its place in a row.
     columns: Vec<(usize, Column)>,
     table: String,
+    /// The number of the table's columns.
+    width: usize,
 }
 
 /// The table as it is now. The session's transaction keeps DDL from it afterwards.
@@ -52,7 +57,12 @@ impl Order {
         let key = String::from_iter(
             columns.iter().map(|(_, column)| format!(" {} {} {}", column.name, column.kind, column.charset)),
         );
-        Self { identity: format!("{}:{key}", table.shape.path), columns, table: quoted(&table.shape.name) }
+        Self {
+            identity: format!("{}:{key}", table.shape.path),
+            columns,
+            table: quoted(&table.shape.name),
+            width: table.definition.columns.len(),
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -73,6 +83,12 @@ impl Order {
                     if column.kind == "float" { " + 0e0" } else { "" }
                 )
             });
+        let stored = self
+            .columns
+            .iter()
+            .enumerate()
+            .filter_map(|(rank, (_, column))| Some(format!("{} AS `{STORED}{rank}`", stored(column)?)));
+        let columns = columns.chain(stored);
         let names = Vec::from_iter(self.columns.iter().map(|(_, column)| identifier(&column.name)));
         let after = (!last.is_empty()).then(|| self.is_after(&names, last));
         let conditions = after
@@ -88,15 +104,21 @@ impl Order {
         )
     }
 
-    /// The place of a row in the order.
+    /// The place of a row in the order. The rows of [`Self::select`] have the stored forms behind the table's columns.
     pub(super) fn place(&self, row: &[Cell<'_>]) -> Vec<String> {
-        let text = |(at, _): &(usize, Column)| match &row[*at] {
-            Cell::Integer(number) => number.to_string(),
-            Cell::Text(text) => text.to_string(),
-            Cell::Bytes(bytes) => hex(bytes),
-            Cell::Null | Cell::Real(_) => String::new(),
-        };
-        self.columns.iter().map(text).collect()
+        let text =
+            |(rank, (at, column)): (usize, &(usize, Column))| match (row.get(self.width + rank), &row[*at]) {
+                (Some(Cell::Text(stored)), _) => stored.to_string(),
+                (_, Cell::Text(text)) if column.kind == "enum" => {
+                    column.labels.iter().position(|label| label == text).map_or(0, |at| at + 1).to_string()
+                }
+                (_, Cell::Text(text)) if stored(column).is_some() => format!("'{text}"),
+                (_, Cell::Text(text)) => text.to_string(),
+                (_, Cell::Integer(number)) => number.to_string(),
+                (_, Cell::Bytes(bytes)) => hex(bytes),
+                (_, Cell::Null | Cell::Real(_)) => String::new(),
+            };
+        self.columns.iter().enumerate().map(text).collect()
     }
 
     /// Whether a row comes after `last`. Only the server knows the order of other types than integers.
@@ -106,10 +128,10 @@ impl Order {
         row: &[Cell<'_>],
         last: &[String],
     ) -> Result<bool, Fault> {
-        let own = self.place(row);
+        let own = self.place(&row[..self.width]);
         let numbers =
             |texts: &[String]| texts.iter().map(|text| text.parse().ok()).collect::<Option<Vec<i128>>>();
-        if self.columns.iter().all(|(_, column)| column.kind.ends_with("int")) {
+        if self.columns.iter().all(|(_, column)| column.kind.ends_with("int") || column.kind == "enum") {
             return Ok(numbers(&own) > numbers(last));
         }
         // The union gives the values the types and collations of the columns.
@@ -118,7 +140,13 @@ impl Order {
             Vec::from_iter(self.columns.iter().zip(&own).map(|((_, column), text)| constant(column, text)));
         let typed = format!(
             "SELECT {} FROM {} WHERE FALSE UNION ALL SELECT {}",
-            names.join(", "),
+            Vec::from_iter(self.columns.iter().zip(&names).map(|((_, column), name)| {
+                match column.kind == "enum" {
+                    true => format!("{name} + 0 AS {name}"),
+                    false => name.clone(),
+                }
+            }))
+            .join(", "),
             self.table,
             values.join(", ")
         );
@@ -135,15 +163,33 @@ impl Order {
     }
 }
 
+/// An expression for a column of a key whose text does not tell its place: several sequences of bytes can have the same letter.
+fn stored(column: &Column) -> Option<String> {
+    let name = identifier(&column.name);
+    match column.kind.as_str() {
+        "enum" => Some(format!("{name} + 0")),
+        _ => (column.has_letters() && Charset::named(&column.charset).is_none())
+            .then(|| format!("HEX({name})")),
+    }
+}
+
 /// The texts come from offsets, which people can change.
 fn constant(column: &Column, text: &str) -> String {
     let is_number = !text.is_empty()
         && text.trim_start_matches('-').bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
         && !text.starts_with("--");
-    match of_hex(text).filter(|_| column.has_bytes()) {
+    let is_coded = column.kind != "enum" && stored(column).is_some();
+    match of_hex(text).filter(|_| column.has_bytes() || is_coded) {
+        Some(bytes) if is_coded => format!(
+            "_{} X'{}'",
+            column.charset.replace(|letter: char| !letter.is_ascii_alphanumeric(), ""),
+            hex(&bytes)
+        ),
+        None if is_coded => literal(text.strip_prefix('\'').unwrap_or(text)),
         Some(bytes) => format!("X'{}'", hex(&bytes)),
         None if is_number
-            && (column.kind.ends_with("int") || column.kind == "decimal" || column.kind == "year") =>
+            && (column.kind.ends_with("int")
+                || ["decimal", "year", "enum"].contains(&column.kind.as_str())) =>
         {
             text.into()
         }
@@ -157,13 +203,23 @@ pub(super) struct Layout(Vec<Option<(usize, bool)>>, usize);
 impl Layout {
     pub(super) fn of(session: &Session, table: &Table) -> Self {
         let columns = &table.definition.columns;
-        let place = |name: &str| {
-            columns.iter().position(|column| column.is(name)).map(|at| (at, columns[at].has_bytes()))
+        let ranks = table.definition.key().len();
+        let place = |name: &str| match columns.iter().position(|column| column.is(name)) {
+            Some(at) => Some((at, columns[at].has_bytes())),
+            None => name
+                .strip_prefix(STORED)?
+                .parse()
+                .ok()
+                .filter(|rank| *rank < ranks)
+                .map(|rank: usize| (columns.len() + rank, false)),
         };
-        Self(session.connection.columns.iter().map(|column| place(&column.name)).collect(), columns.len())
+        Self(
+            session.connection.columns.iter().map(|column| place(&column.name)).collect(),
+            columns.len() + ranks,
+        )
     }
 
-    /// A cell for each column of the table. Those that the result lacks are null.
+    /// A cell for each column of the table, and then for each of its key. Those that the result lacks are null.
     pub(super) fn cells<'a>(&self, row: &'a [u8]) -> Result<Vec<Cell<'a>>, Fault> {
         let (mut fields, mut cells) = (Fields(row), vec![Cell::Null; self.1]);
         for place in &self.0 {

@@ -1,6 +1,7 @@
 //! The character sets of columns and of statements. The binlog has the bytes as they are stored.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use encoding_rs::Encoding;
@@ -9,23 +10,21 @@ use encoding_rs::Encoding;
 pub(crate) enum Charset {
     /// The letter for each byte, as the server has told them.
     Bytes(Arc<[char]>),
+    /// The letter for each sequence of up to three bytes, as the server has told them. Its tables differ from those of browsers.
+    Sequences(Arc<BTreeMap<Vec<u8>, char>>),
     Utf32,
     Other(&'static Encoding),
 }
 
 impl Charset {
-    /// The character set with this name, if it has letters of several bytes.
+    /// The character set with this name, if it has all letters of Unicode.
     pub(crate) fn named(name: &str) -> Option<Self> {
         Some(Self::Other(match name {
             "" | "binary" | "utf8" | "utf8mb3" | "utf8mb4" => encoding_rs::UTF_8,
             "ucs2" | "utf16" => encoding_rs::UTF_16BE,
             "utf16le" => encoding_rs::UTF_16LE,
             "utf32" => return Some(Self::Utf32),
-            "big5" => encoding_rs::BIG5,
-            "gb2312" | "gbk" | "gb18030" => encoding_rs::GB18030,
-            "sjis" | "cp932" => encoding_rs::SHIFT_JIS,
-            "ujis" | "eucjpms" => encoding_rs::EUC_JP,
-            "euckr" => encoding_rs::EUC_KR,
+            "gb18030" => encoding_rs::GB18030,
             _ => return None,
         }))
     }
@@ -33,6 +32,18 @@ impl Charset {
     pub(crate) fn decode<'a>(&self, bytes: &'a [u8]) -> Cow<'a, str> {
         match self {
             Self::Bytes(letters) => bytes.iter().map(|byte| letters[usize::from(*byte)]).collect(),
+            Self::Sequences(letters) => {
+                let mut rest = bytes;
+                let next = || {
+                    let found = (1..=rest.len().min(3))
+                        .rev()
+                        .find_map(|length| Some((*letters.get(&rest[..length])?, length)));
+                    let (letter, length) = found.unwrap_or(('?', 1));
+                    rest = rest.get(length..)?;
+                    Some(letter)
+                };
+                std::iter::from_fn(next).collect()
+            }
             Self::Utf32 => bytes
                 .as_chunks()
                 .0

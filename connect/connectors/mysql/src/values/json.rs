@@ -42,7 +42,7 @@ fn write(value: Value<'_>, out: &mut String, depth: usize) -> Result<()> {
                 JsonScalar::Number(JsonNumber::Decimal(number)) => write!(out, "{number}"),
                 JsonScalar::Number(JsonNumber::Double(number)) => write!(out, "{}", java::float_text(number)),
                 JsonScalar::String(text) => write!(out, "{}", serde_json::Value::from(text)),
-                JsonScalar::DateTime(time) => write!(out, "\"{time}\""),
+                JsonScalar::DateTime(time) => write!(out, "\"{time:.6}\""),
                 other => write!(out, "{}", serde_json::Value::from(JsonDom::Scalar(other))),
             };
         }

@@ -48,7 +48,7 @@ impl Modes {
             ("smallint" | "mediumint", _) | ("int", false) => (Kind::Int32, Type::Int32.into()),
             ("bigint", true) if self.has_precise_bigints => {
                 let (number, schema) = Decimals::Precise.mapping(Some(0));
-                (Kind::Number(number), schema)
+                (Kind::Number(number), schema.with_parameters([("connect.decimal.precision", "20")]))
             }
             ("int" | "bigint", _) => (Kind::Int64, Type::Int64.into()),
             ("float", _) if column.scale.is_none() => (Kind::Float32, Type::Float32.into()),

@@ -9,7 +9,7 @@ use postgres_connection::{Connection, Purpose, Reader, malformed};
 use tokio::time::Instant;
 
 use super::Capture;
-use super::snapshot::{cells, places};
+use super::answers::{cells, places};
 use crate::database::order::Order;
 use crate::database::routes::Selection;
 use crate::database::{self, OWN_PATH, USER_PATH, catalog};

@@ -3,6 +3,7 @@
 //! *Invariant:* the records up to an offset give the rows that the snapshot has read, as they were at the offset's LSN. An
 //! interrupted snapshot gets a newer view. It first streams the changes of those rows up to that view, and then reads the other rows.
 
+mod answers;
 mod decoding;
 mod incremental;
 mod reselection;

@@ -7,6 +7,7 @@ use change_events::{now_us, progress};
 use connector::{Commit, Fault};
 use postgres_connection::{Connection, Reader, literal, malformed, number};
 
+use super::answers::{cells, places};
 use super::unread::Unread;
 use super::{Capture, stream};
 use crate::database::catalog::{self, Listed};
@@ -16,7 +17,7 @@ use crate::database::slot::View;
 use crate::database::{OWN_PATH, USER_PATH, partitions};
 use crate::events::Table;
 use crate::position::Progress;
-use crate::relation::{Cell, quoted};
+use crate::relation::quoted;
 
 /// The rows come from the index of the key. The planner would rather sort a large table on the server's disk.
 const NO_SORT: &str = "SET enable_sort = off";
@@ -167,22 +168,4 @@ impl Snapshot<'_, '_> {
         self.capture.position.snapshot = Some(self.progress.clone());
         self.capture.send(Commit::Boundary).await
     }
-}
-
-/// For each column of the table, its place in the rows of the answer.
-pub(super) async fn places(connection: &mut Connection, table: &Table) -> Result<Vec<Option<usize>>, Fault> {
-    let no_query =
-        || Fault::lasting("the statement is no query", "correct snapshot.select.statement.overrides");
-    let description = connection.next_of(b'T').await?.ok_or_else(no_query)?;
-    let names = Reader(&description).column_names().ok_or_else(malformed)?;
-    Ok(table
-        .relation
-        .columns
-        .iter()
-        .map(|column| names.iter().position(|name| *name == column.name))
-        .collect())
-}
-
-pub(super) fn cells<'a>(places: &[Option<usize>], texts: &[Option<&'a str>]) -> Vec<Cell<'a>> {
-    places.iter().map(|at| at.and_then(|at| *texts.get(at)?).map_or(Cell::Null, Cell::Text)).collect()
 }

@@ -11,8 +11,8 @@ use super::answers::{CellType, Error, Row, Shape};
 use crate::dialect::OTHER_IDENTITY;
 use crate::url::{Url, problem};
 
-const HARMLESS: &str = "stringtype=unspecified reWriteBatchedInserts=true tcpKeepAlive=true prepareThreshold=0 \
-    preferQueryMode=simple gssEncMode=disable targetServerType=any characterEncoding=UTF-8";
+const HARMLESS: &str =
+    "stringtype=unspecified gssEncMode=disable targetServerType=any characterEncoding=UTF-8";
 const MODES: [&str; 6] = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
 /// These settings precede each message, and end with it: a pooler can give each transaction another session, which it shares with
 /// other clients.

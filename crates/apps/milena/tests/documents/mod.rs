@@ -70,7 +70,9 @@ const LANGUAGES_PAGE: &str = "docs/testing.md";
 
 /// The files of the conformance suites that run the examples.
 const EXAMPLES_SUITES: &[&str] = &[
+    "conformance/suites/connect/changes/mysql/page.py",
     "conformance/suites/connect/connect_pages.py",
+    "conformance/suites/connect/parts/mirror_groups.py",
     "conformance/suites/events/aws/protocol.py",
     "conformance/suites/events/commands/page.py",
     "conformance/suites/program/quickstart.py",

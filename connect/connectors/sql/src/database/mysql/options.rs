@@ -9,11 +9,9 @@ use crate::database::answers::Access;
 use crate::times::Zone;
 use crate::url::{Url, problem};
 
-const HARMLESS: &str = "allowPublicKeyRetrieval=true autoReconnect=true tcpKeepAlive=true rewriteBatchedStatements=true \
-    useUnicode=true useUnicode=yes characterEncoding=utf8 characterEncoding=UTF-8 characterEncoding=utf8mb4 \
-    useCursorFetch=true useServerPrepStmts=false allowMultiQueries=true nullCatalogMeansCurrent=true \
-    nullDatabaseMeansCurrent=true tinyInt1isBit=false useLegacyDatetimeCode=false allowLoadLocalInfile=false \
-    allowLocalInfile=false allowUrlInLocalInfile=false trustCertificateKeyStoreType=JKS \
+const HARMLESS: &str = "allowPublicKeyRetrieval=true useUnicode=true useUnicode=yes characterEncoding=utf8 characterEncoding=UTF-8 \
+    characterEncoding=utf8mb4 nullCatalogMeansCurrent=true nullDatabaseMeansCurrent=true tinyInt1isBit=false allowLoadLocalInfile=false \
+    useLegacyDatetimeCode=false allowLocalInfile=false allowUrlInLocalInfile=false trustCertificateKeyStoreType=JKS \
     trustCertificateKeyStoreType=PKCS12 clientCertificateKeyStoreType=JKS clientCertificateKeyStoreType=PKCS12";
 
 const SESSION: &str = "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, lock_wait_timeout = 5, innodb_lock_wait_timeout = 5";

@@ -81,11 +81,11 @@ impl State {
             (_, "/connector-plugins/Shop/config") => {
                 json!([{"name": "pin", "type": "PASSWORD", "required": true}])
             }
-            (_, "/connector-plugins/Shop/config/validate") if body["port"] == "x" => {
+            (_, "/connector-plugins/Shop/config/validate?remarks=true") if body["port"] == "x" => {
                 let errors = [format!("no connection with {}", body["pin"])];
                 json!({"error_count": 1, "configs": [{"value": {"name": "port", "errors": errors}}]})
             }
-            (_, "/connector-plugins/Shop/config/validate") => json!({"error_count": 0}),
+            (_, "/connector-plugins/Shop/config/validate?remarks=true") => json!({"error_count": 0}),
             (_, "/connectors?expand=status&expand=info") => json!({}),
             ("GET", "/connectors") => Value::from_iter(self.config["name"].as_str()),
             ("POST", "/connectors") => {
