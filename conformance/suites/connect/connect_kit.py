@@ -19,6 +19,8 @@ from suites.connect.parts import plain
 from suites.connect.sinks.pipe import NODE, Bench
 
 ADAPTERS = [*sinks.ADAPTERS, *lakes.ADAPTERS, *sources.ADAPTERS, router.Router]
+# They carry no items, so no rule applies. The suite connect-worker has their cases.
+WITHOUT_ITEMS = {f"org.apache.kafka.connect.mirror.Mirror{kind}Connector" for kind in ("Checkpoint", "Heartbeat")}
 # Otherwise a client can create a deleted topic before the case does.
 BROKER = NODE | {"auto.create.topics.enable": "false", "offsets.topic.num.partitions": 1}
 WORKER = {"plugin.path": "plugins", "offset.flush.interval.ms": 300, "heartbeat.interval.ms": 100} | SHORT_WAITS
@@ -31,7 +33,7 @@ def run(world: Any) -> None:
         with plain.worker(node, WORKER | plain.topics("kit"), **VARIABLES) as worker:
             served = {each["class"] for each in worker.rest.call("GET", "/connector-plugins")}
             with case("each class has an adapter"):
-                equal(sorted(served - {each.connector for each in ADAPTERS}), [], "the classes without one")
+                equal(sorted(served - WITHOUT_ITEMS - {each.connector for each in ADAPTERS}), [], "the classes without one")
             chosen = [each for each in ADAPTERS if is_named(each.__name__) and not (world.ci and each.server)]
             bench = Bench(node, worker)
             with ThreadPoolExecutor(len(ADAPTERS)) as pool:

@@ -1,4 +1,4 @@
-"""The connector for MySQL and MariaDB writes Debezium's records, continues at its offsets, and neither loses nor repeats a change.
+"""The source for MySQL and MariaDB writes Debezium's records, continues at its offsets, and neither loses nor repeats a change.
 
 `MILENA_SCENES=MariaDb,MySql` chooses the servers, and `MILENA_SCENES=beside_debezium,alone,killed,failing_over` the parts.
 """
@@ -30,7 +30,7 @@ def run(world: Any) -> None:
         if not chosen:
             continue
         title = f"{kind.name}{' by position' if kind is MySql and settings != GTIDS else ''}"
-        with case(f"{title}: everything starts"), kind(BINLOG | settings) as database:
+        with case(f"{title}: everything starts"), kind(BINLOG | settings | {"binlog-ignore-db": "skipped"}) as database:
             for play in chosen:
                 with case(f"{title}, {play.__name__.replace('_', ' ')}: all was tried"), world.Node(overrides=BROKER) as node:
                     play(world, Stage(node, database, title))

@@ -5,6 +5,7 @@ use connector::{Gauge, Notices};
 use crate::now_us;
 
 const MINUTE_MS: i64 = 60_000;
+const NAMES_SHOWN_MAX: usize = 10;
 
 /// `time_us` is that of the last change, and `None` while the source is idle.
 pub fn lag(time_us: Option<i64>, notices: &Notices) {
@@ -39,5 +40,15 @@ pub fn snapshot(table: &str, rows: i64, tables: usize, notices: &Notices) {
             "the snapshot",
             format_args!("has read {rows} rows of {table}; further tables: {}", tables - 1),
         ),
+    }
+}
+
+/// A list of bounded length for a message; `None` without names.
+pub fn some_of(names: impl IntoIterator<Item: ToString>) -> Option<String> {
+    let mut names = names.into_iter();
+    let shown = Vec::from_iter(names.by_ref().take(NAMES_SHOWN_MAX).map(|name| name.to_string())).join(", ");
+    match names.count() {
+        0 => (!shown.is_empty()).then_some(shown),
+        more => Some(format!("{shown} and {more} more")),
     }
 }

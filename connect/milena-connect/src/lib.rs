@@ -106,7 +106,7 @@ fn run(arguments: &Arguments) -> Result<(), Failure> {
     }
     let mut settings = settings.map_err(|problems| Failure::usage("setting", problems))?;
     if arguments.check {
-        return check::run(&settings);
+        return check::run(&settings, arguments.config.is_some());
     }
     let mut own_trail = settings.start_trail()?;
     if arguments.of_node {

@@ -61,6 +61,10 @@ impl From<Error> for Fault {
             Error::Fault(fault) => return fault,
             Error::Server(error) => error,
         };
+        // Commands hide what follows `password:`.
+        let message = message
+            .replace("(using password: YES)", "with a password")
+            .replace("(using password: NO)", "without a password");
         // A message about syntax quotes the statement.
         let cause = format!("{:.500} (error {code})", message.split(" near '").next().unwrap_or_default());
         let fault = match code {

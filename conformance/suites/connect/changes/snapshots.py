@@ -108,8 +108,19 @@ def refusals(stage: AnyStage) -> None:
             ([f"{stage.schema}.other"], "no captured table"),
             ([f"{stage.schema}.keyed", "--condition", "missing = 1"], "missing"),
         ]:
-            ask(stage, "keyed", *words)
-            stage.await_notice("keyed", notice)
+            stage.rest.wait_until("keyed", lambda: stage.rest.offsets("keyed")["offsets"], "the first offset")
+            command = [
+                "connector",
+                "snapshot",
+                "keyed",
+                *words,
+                "-b",
+                stage.node.bootstrap,
+                "--connect",
+                f"http://{stage.worker.id}",
+            ]
+            done = processes.finish([Milena.binary(), *command])
+            true(done.returncode != 0 and notice in done.stderr.decode(), done.stderr.decode())
         why = processes.finish(
             [Milena.binary(), "why", "connector", "keyed", "-b", stage.node.bootstrap, "--connect", f"http://{stage.worker.id}"]
         )

@@ -1,4 +1,4 @@
-"""What the cases for all databases share: a broker, a database, and connectors that are named after their table and their topics."""
+"""What all databases share: a broker, a database, and connectors that are named after their table and their topics."""
 
 import abc
 import contextlib

@@ -33,7 +33,7 @@ def of_http(node: Node, rest: Rest) -> None:
             with case(f"the HTTP sink logs in at its proxy: {name}"):
                 own = {"http.api.url": f"{service.url}/a?b=c", "http.proxy.password": proxy.password}
                 rest.create(plain.connector(name, "HttpSink", through | more | own))
-                rest.wait_until(name, lambda: service.taken, "the request")  # noqa: B023
+                rest.wait_until(name, lambda: service.taken, "the request")
                 equal([(path, body) for path, _, body in service.taken], [("/a?b=c", "good")], "the requests")
                 true(proxy.said(f"{line}127.0.0.1:{service.server_port}"), "the proxy has seen no request")
         with case("a proxy that asks for a login fails the task, and no record is blamed"):

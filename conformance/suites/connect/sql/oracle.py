@@ -6,8 +6,8 @@ from harness import processes
 from harness.checks import case, equal
 from harness.clients import maven
 from harness.connect import workers
-from suites.connect.parts import plain
 from suites.connect.changes.postgres import columns, workload
+from suites.connect.parts import plain
 from suites.connect.sql import changes
 from suites.connect.sql.site import Database, Site
 

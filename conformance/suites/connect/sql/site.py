@@ -13,8 +13,8 @@ from harness.nodes.brokers import Node
 from harness.services.mariadb import MariaDb
 from harness.services.mysql import MySql
 from harness.services.postgres import Postgres
-from suites.connect.parts import plain
 from suites.connect.changes.stage import JSON
+from suites.connect.parts import plain
 from suites.connect.sinks.pipe import IMPATIENT, Bench, Pipe
 
 SINK = {"connector.class": "io.confluent.connect.jdbc.JdbcSinkConnector", "value.converter": JSON}

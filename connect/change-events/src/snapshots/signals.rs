@@ -18,7 +18,9 @@ impl Snapshots {
         let cell = |at: usize| {
             if let Value::Struct(cells) = row { cells.get(at).and_then(Value::as_str) } else { None }
         };
-        self.add(json!({ "type": cell(1), "data": parsed(cell(2).unwrap_or("{}").as_bytes()) }));
+        self.add(
+            json!({ "id": cell(0), "type": cell(1), "data": parsed(cell(2).unwrap_or("{}").as_bytes()) }),
+        );
     }
 
     /// Takes the value of a record in the topic of signals.
@@ -39,7 +41,11 @@ impl Snapshots {
         for signal in std::mem::take(&mut self.signals) {
             match self.carry_out(&signal, tables, notices) {
                 Ok(()) => notices.clear("the last signal"),
-                Err(reason) => notices.warn("the last signal", format_args!("is ignored: {reason}")),
+                Err(reason) => {
+                    notices.warn("the last signal", format_args!("is ignored: {reason}"));
+                    let id = signal["id"].as_str().unwrap_or("without an id");
+                    notices.dropped("a signal cannot be carried out", 1, format_args!("{id:.100}: {reason}"));
+                }
             }
         }
         self.show(notices);
@@ -59,6 +65,12 @@ impl Snapshots {
                     }
                     for table in found {
                         jobs.push(Job { condition: condition(data, &table)?, table, ..Job::default() });
+                    }
+                }
+                let chosen = Vec::from_iter(jobs.iter().map(|job| job.table.clone()));
+                for entry in items(&data["additional-conditions"]) {
+                    if matching(entry["data-collection"].as_str().unwrap_or_default(), &chosen)?.is_empty() {
+                        return Err("one of its conditions is for none of its tables".into());
                     }
                 }
                 if self.jobs.len() + jobs.len() > QUEUE_MAX {

@@ -134,7 +134,8 @@ impl Problems {
         if ["_", "#", "//", "comment_"].iter().any(|mark| key.starts_with(mark)) {
             return Self::stray(key, "this key is ignored, like a comment");
         }
-        let guarded = known.iter().copied().find(|known| is_guard(known) && is_slip(key, known));
+        let mut guards = known.iter().copied().filter(|known| is_guard(known) && is_slip(key, known));
+        let guarded = spelling::nearest(key, guards.clone()).or_else(|| guards.next());
         let meant = spelling::or_nearest(guarded.or_else(|| spelling::nearest(key, known.iter().copied())));
         let message = format!("this key is not supported{meant}");
         if guarded.is_some() || key.split('.').any(|word| ["milena", "ssl", "sasl"].contains(&word)) {

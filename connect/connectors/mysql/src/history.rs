@@ -49,6 +49,7 @@ pub(crate) struct History {
     replayed: BTreeSet<String>,
 }
 
+#[derive(Clone)]
 pub(crate) struct Entry {
     /// For DDL of the stream, the GTIDs before it, and the position after it.
     pub(crate) place: Place,

@@ -24,6 +24,8 @@ pub(crate) struct Position {
     pub(crate) place: Place,
     /// The server whose files the place means; `None` in an offset that Debezium or a person has written.
     pub(crate) server: Option<Text>,
+    /// When that server has created the file of the place, since 1970.
+    pub(crate) file_time_s: Option<i64>,
     /// The next transaction, if a part of it is reported.
     pub(crate) partial: Option<Partial>,
     /// Of the last transaction, since 1970.
@@ -115,6 +117,7 @@ impl Position {
         Some(Self {
             place: Place { file: text("file")?.into(), pos: number("pos")??.cast_unsigned(), gtids },
             server: text("milena_server").map(Into::into),
+            file_time_s: number("milena_file_time")?,
             partial: (event > 0 || row > 0).then_some(partial),
             time_s: number("ts_sec")?.unwrap_or(0),
             snapshot: is_in_snapshot.then_some(progress),
@@ -129,6 +132,7 @@ impl Position {
         ];
         members.push(("gtids", self.place.gtids.as_ref().map(Gtids::to_string).into()));
         members.push(("milena_server", self.server.clone().into()));
+        members.push(("milena_file_time", self.file_time_s.into()));
         if let Some(Partial { gtid, event, row, total }) = self.partial.clone() {
             members.extend([
                 ("event", event.into()),
@@ -159,6 +163,7 @@ mod tests {
         let position = Position {
             place: Place { file: "b.000009".into(), pos: 120, gtids: Gtids::parse("0-1-5") },
             server: Some("1".into()),
+            file_time_s: Some(8),
             partial: Some(Partial { gtid: Some("0-1-6".into()), event: 2, row: 3, total: Some(7) }),
             time_s: 9,
             snapshot: Some(Progress {

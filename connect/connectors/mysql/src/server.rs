@@ -17,9 +17,10 @@ use crate::values::Charset;
 
 /// A source stops reading while Kafka is slow or the connector is paused. Other modes would change `SHOW CREATE TABLE`.
 const SESSION: &str = "SET NAMES utf8mb4, time_zone = '+00:00', sql_mode = '', autocommit = 1, sql_quote_show_create = 1, \
-    net_write_timeout = 2000000, wait_timeout = 2000000, lock_wait_timeout = 30, lc_messages = 'en_US', sql_select_limit = DEFAULT";
+    net_write_timeout = 2000000, wait_timeout = 2000000, lock_wait_timeout = 30, lc_messages = 'en_US', sql_select_limit = 18446744073709551615";
 const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'log_bin', 'binlog_format', 'binlog_row_image', \
-    'binlog_row_value_options', 'gtid_mode', 'server_uuid', 'server_id', 'lower_case_table_names', 'character_set_server', 'read_only')";
+    'binlog_row_value_options', 'gtid_mode', 'server_uuid', 'server_id', 'lower_case_table_names', 'character_set_server', 'read_only', \
+    'show_gipk_in_create_table_and_information_schema')";
 
 /// A connection for queries, each within `database.query.timeout.ms`.
 pub(crate) struct Session {
@@ -37,6 +38,8 @@ pub(crate) struct Facts {
     pub(crate) is_read_only: bool,
     pub(crate) charset: String,
     pub(crate) ignores_case: bool,
+    /// Whether definitions lack the first column that the server gives a table without a key.
+    pub(crate) hides_keys: bool,
     /// Why changes cannot be streamed.
     pub(crate) obstacle: Option<Fault>,
 }
@@ -49,7 +52,7 @@ pub(crate) struct Listed {
 
 impl Session {
     pub(crate) async fn open(login: &Login, query_time: Duration) -> Result<Self, Fault> {
-        let opened = timeout(query_time.min(Duration::from_secs(60)), Connection::open(login)).await;
+        let opened = timeout(query_time.min(Duration::from_secs(30)), Connection::open(login)).await;
         let mut session = Self {
             connection: opened.map_err(|_| Fault::temporary("the login gets no answer"))??,
             query_time,
@@ -96,6 +99,7 @@ impl Session {
             is_read_only: value("read_only") != "OFF",
             charset: value("character_set_server").into(),
             ignores_case: value("lower_case_table_names") != "0",
+            hides_keys: value("show_gipk_in_create_table_and_information_schema") == "OFF",
             obstacle: obstacle.map(|(name, wanted)| {
                 Fault::lasting(
                     format!("{name} is {}", value(name)),
@@ -107,9 +111,7 @@ impl Session {
 
     /// The end of the binlog, which can be ahead of what queries see.
     pub(crate) async fn end(&mut self, facts: &Facts) -> Result<Place, Fault> {
-        let is_renamed = !facts.is_mariadb && facts.version >= (8, 2);
-        let [file, pos, _, _, mut gtids] =
-            self.row(if is_renamed { "SHOW BINARY LOG STATUS" } else { "SHOW MASTER STATUS" }).await?;
+        let [file, pos, _, _, mut gtids] = self.status(facts).await?;
         if facts.is_mariadb {
             [gtids] = self.row("SELECT @@gtid_binlog_pos").await?;
         }
@@ -118,6 +120,12 @@ impl Session {
             pos: number(&pos)?,
             gtids: Gtids::parse(&gtids).filter(|_| facts.has_gtids),
         })
+    }
+
+    /// The file, the position, `binlog-do-db`, `binlog-ignore-db`, and MySQL's GTIDs.
+    pub(crate) async fn status(&mut self, facts: &Facts) -> Result<[String; 5], Fault> {
+        let is_renamed = !facts.is_mariadb && facts.version >= (8, 2);
+        self.row(if is_renamed { "SHOW BINARY LOG STATUS" } else { "SHOW MASTER STATUS" }).await
     }
 
     /// Begins a transaction in MariaDB, which tells the place of its view. The place has no GTIDs.

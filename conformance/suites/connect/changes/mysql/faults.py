@@ -47,7 +47,8 @@ class Load:
     def __init__(self, stage: Stage, group: Sequence[workers.Worker], rows: int):
         self.stage, self.group, self.rest, self.rows, self.chance = stage, group, group[0].rest, 0, random.Random(1)
         stage.sql(
-            "create table stock (name varchar(200) collate utf8mb4_general_ci, id int, version int, x0 int, primary key (name, id))"
+            "create table stock (name varchar(200) collate utf8mb4_general_ci, id int, version int, x0 int, "
+            "primary key (name, id))"
         )
         self.insert(rows)
         self.turn = 0
@@ -56,7 +57,8 @@ class Load:
 
     def insert(self, count: int) -> None:
         self.stage.sql(
-            f"insert into stock (name, id, version) select {KEY}, n, 0 from {self.stage.numbers(self.rows + 1, self.rows + count)}"
+            f"insert into stock (name, id, version) "
+            f"select {KEY}, n, 0 from {self.stage.numbers(self.rows + 1, self.rows + count)}"
         )
         self.rows += count
 
@@ -74,7 +76,8 @@ class Load:
         self.turn += 1
         self.stage.sql(f"""update stock set version = version + 1 where {some(20)}; delete from stock where {some(3)};
             alter table stock change x{self.turn - 1} x{self.turn} int {"first" if self.turn % 2 else "after version"};
-            update stock set name = concat('z', name) order by name limit 1; update stock set name = concat('0', name) order by name desc limit 2""")
+            update stock set name = concat('z', name) order by name limit 1;
+            update stock set name = concat('0', name) order by name desc limit 2""")
         victim.start()
 
     def judge(self) -> None:

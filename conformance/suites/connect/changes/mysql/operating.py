@@ -1,4 +1,4 @@
-"""What happens to a running connector: DDL while it is stopped, purged files, wrong settings of the server, large transactions."""
+"""What happens to a running connector: DDL while it is stopped, purged files, wrong settings, large transactions."""
 
 import json
 from typing import Any
@@ -122,7 +122,8 @@ def without_history(stage: Stage) -> None:
         with stage.stopped("orphan"):
             stage.rest.call("PATCH", "/connectors/orphan/config", {"schema.history.internal.kafka.topic": "also-empty"})
             stage.sql(
-                "insert into orphan values (3, 'b'); alter table orphan rename column item to thing; insert into orphan values (4, 'c')"
+                "insert into orphan values (3, 'b'); alter table orphan rename column item to thing; "
+                "insert into orphan values (4, 'c')"
             )
         true("neither the history nor the server" in stage.rest.await_trace("orphan", "FAILED"), "the cause")
         with stage.stopped("orphan"):
@@ -164,7 +165,8 @@ def sessions(stage: Stage) -> None:
 def least_rights(stage: Stage) -> None:
     """a user of a managed server needs no RELOAD, and a missing right or a taken id is named"""
     stage.sql(
-        f"drop user if exists reader; create user reader identified by '{stage.database.password}'; grant select on shop.* to reader"
+        f"drop user if exists reader; create user reader identified by '{stage.database.password}'; "
+        "grant select on shop.* to reader"
     )
     with stage.following("managed", {"database.user": "reader"}):
         true("grant" in stage.rest.await_trace("managed", "FAILED"), "the remedy")

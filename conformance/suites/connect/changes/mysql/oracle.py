@@ -98,7 +98,7 @@ def without_empty_transactions(records: Iterator[dict[str, Any]]) -> list[dict[s
 
 
 def comparable(stage: Stage, topic: str) -> Iterator[dict[str, Any]]:
-    """The records up to the last change, without clocks, run ids, the snapshot's position, and the differences in docs/connect-mysql.md."""
+    """The records up to the last change, without clocks, run ids, the snapshot's position, and known differences."""
     for line in stage.read(topic, form="%k\\t%s\\t%h\\n"):
         *data, headers = (FRACTION_ZEROS.sub(r"\1Z", line.decode()) if b'"op":"r"' in line else line.decode()).split("\t")
         key, value = (None if each == "NULL" else json.loads(each) for each in data)

@@ -1,12 +1,23 @@
 """Corners from which bug reports about sources for MySQL have come."""
 
-from harness.checks import equal
+from harness.checks import equal, true
 from suites.connect.changes import snapshots
 from suites.connect.changes.mysql.stage import Stage
 
 
 def play(stage: Stage) -> None:
-    for check in (partitions, odd_keys, default_charset):
+    for check in (
+        partitions,
+        odd_keys,
+        default_charset,
+        database_charset,
+        select_limit,
+        idle_patterns,
+        prepared,
+        hidden_columns,
+        reset,
+        unlogged,
+    ):
         with stage.case(str(check.__doc__)):
             check(stage)
 
@@ -45,3 +56,74 @@ def default_charset(stage: Stage) -> None:
         )
         stage.sql("insert into returned values (2, 'é')")
         equal(stage.rows("returned", 2)[1], {"id": 2, "note": "é"}, "the row")
+
+
+def database_charset(stage: Stage) -> None:
+    """a new database gets the character set of its session"""
+    stage.sql("drop database if exists other")
+    with stage.following("abroad", {"database.include.list": "shop,other", "table.include.list": ".*abroad"}):
+        stage.story("abroad", 1)
+        stage.sql("set character_set_server = cp1251; create database other; create table other.abroad (a text)")
+        stage.sql("insert into other.abroad values ('Ж'); drop database other")
+        stage.await_text(stage.rest, "abroad", "abroad.other.abroad", "Ж")
+
+
+def select_limit(stage: Stage) -> None:
+    """the server's limit on the rows of a query cuts no snapshot"""
+    stage.sql(
+        "create table limited (id int primary key); insert into limited values (1), (2), (3); set global sql_select_limit = 2"
+    )
+    try:
+        with stage.following("limited"):
+            equal(stage.story("limited", 3), "r1 r2 r3", "the events")
+    finally:
+        stage.sql("set global sql_select_limit = default")
+
+
+def idle_patterns(stage: Stage) -> None:
+    """patterns that match nothing are named"""
+    with stage.following("open", {"table.include.list": "shop.open,closed", "column.exclude.list": "open.item"}):
+        stage.await_notice("open", "match nothing: closed, open.item;")
+
+
+def prepared(stage: Stage) -> None:
+    """an XA transaction that a snapshot falls into is counted, and a later one is reported"""
+    prepare = "xa start 'a'; insert into pending values ({}); xa end 'a'; xa prepare 'a';"
+    stage.sql("create table pending (id int primary key); insert into pending values (1);" + prepare.format(2))
+    with stage.following("pending"):
+        stage.story("pending", 1)
+        stage.sql("xa commit 'a';" + prepare.format(3) + "xa commit 'a'; insert into pending values (4)")
+        equal(stage.story("pending", 3), "r1 c3 c4", "the events")
+        stage.await_notice("pending", "dropped 1: an XA transaction")
+
+
+def hidden_columns(stage: Stage) -> None:
+    """a copy of a foreign table with a hidden column is read, although it is altered before the connector gets there"""
+    index = "index ((id + 1))" if stage.is_mysql else "unique (item)"
+    stage.sql(f"create database if not exists other; create table other.template (id int primary key, item text, {index})")
+    with stage.following("copied"):
+        stage.story("copied", 1)
+        with stage.stopped("copied"):
+            stage.sql("drop table copied; create table copied like other.template; insert into copied values (2, 'a')")
+            stage.sql("alter table copied add more int")
+        equal(stage.rows("copied", 2)[1], {"id": 2, "item": "a"}, "the row")
+    stage.sql("drop database other")
+
+
+def reset(stage: Stage) -> None:
+    """a binlog that was reset and has grown beyond the offset fails the task"""
+    begin_anew = "reset binary logs and gtids" if stage.is_mysql else "reset master"
+    stage.sql(begin_anew)
+    with stage.following("renewed"):
+        stage.rest.wait_until("renewed", lambda: "milena_file_time" in str(stage.rest.offsets("renewed")), "the time of the file")
+        with stage.stopped("renewed"):
+            # Files have their time in seconds.
+            stage.sql(f"do sleep(1); {begin_anew};" + "".join(f"insert into renewed values ({id}, '');" for id in range(2, 30)))
+        true("was reset" in stage.rest.await_trace("renewed", "FAILED"), "the cause")
+
+
+def unlogged(stage: Stage) -> None:
+    """a database that the server does not log fails the task"""
+    stage.sql("create database if not exists skipped; create table if not exists skipped.a (id int)")
+    with stage.following("deaf", {"database.include.list": "skipped", "table.include.list": "skipped.a"}):
+        true("binlog-ignore-db" in stage.rest.await_trace("deaf", "FAILED"), "the remedy")

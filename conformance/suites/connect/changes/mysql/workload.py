@@ -129,7 +129,8 @@ class Workload:
                 return f"alter table shop.{table} modify {old} {self.columns[old]} null{place};"
             case 5:
                 self.columns[new] = kind
-                copy = f"create table ghost like {table}; insert into ghost select * from {table}; alter table ghost add {new} {kind} null;"
+                copy = f"create table ghost like {table}; insert into ghost select * from {table}; "
+                copy += f"alter table ghost add {new} {kind} null;"
                 return copy + f"rename table {table} to former, ghost to {table}; drop table former;"
             case 6:
                 return f"create index {new} on {table} (note); drop index {new} on {table};"

@@ -33,11 +33,11 @@ def play(stage: Stage, java: Worker) -> None:
         equal(stage.story("moved", len(story)), " ".join(story), "all events")
 
     with case("a key that is not served ends a move before anything stops"):
-        java.rest.create(stage.connector("tuned", {"snapshot.max.threads": "4"}))
+        java.rest.create(stage.connector("tuned", {"column.propagate.source.type": ".*"}))
         command = [brokers.Milena.binary(), "connector", "move", "tuned", "--connect", java.id, "--to", stage.worker.id]
         command += ["-b", stage.node.bootstrap, f"--timeout={rest.SECONDS}s"]
         done = processes.finish(command, seconds=3 * rest.SECONDS, environment={"XDG_CONFIG_HOME": str(stage.node.scratch)})
-        search(b"snapshot.max.threads.*remove the key", done.stderr)
+        search(b"column.propagate.source.type.*remove the key", done.stderr)
         states = [[each["state"] for each in api.statuses("tuned")] for api in (java.rest, stage.rest)]
         equal(states, [["RUNNING", "RUNNING"], []], "the states at both workers")
         java.rest.delete("tuned")

@@ -9,8 +9,8 @@ from harness.checks import case, equal, true
 from harness.connect.rest import Rest
 from suites.connect.changes.comparing import CLOCKS, blank, differences
 from suites.connect.changes.postgres.stage import Stage
-from suites.connect.changes.stage import SCHEMAS
 from suites.connect.changes.postgres.workload import LAST, Workload
+from suites.connect.changes.stage import SCHEMAS
 
 TYPES = {"table.include.list": "public.(scalars|arrays|extremes|required|defaults|toasted),public.plain"}
 VARIANTS = {

@@ -15,7 +15,8 @@ PLACEHOLDER = len("__debezium_unavailable_value")
 
 def play(stage: Stage) -> None:
     stage.sql(
-        f"create table papers (id int primary key, reads int, body text, draft text); insert into papers values (1, 0, {LARGE}, {LARGE})"
+        "create table papers (id int primary key, reads int, body text, draft text); "
+        f"insert into papers values (1, 0, {LARGE}, {LARGE})"
     )
     with stage.case("an unchanged large value is selected again, unless its row is gone"), stage.following("papers", RESELECT):
         stage.story("papers", 1)

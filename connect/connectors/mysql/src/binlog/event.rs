@@ -63,6 +63,8 @@ pub(crate) struct Query {
     pub(crate) text: Vec<u8>,
     /// That of the client.
     pub(crate) charset: String,
+    /// `character_set_server` of the session.
+    pub(crate) server_charset: String,
     pub(crate) has_escapes: bool,
     pub(crate) thread: u32,
 }
@@ -98,7 +100,8 @@ impl Event {
         })
     }
 
-    pub(super) fn is_format(&self) -> bool {
+    /// Whether it is the first event of a file. It has the time at which the file was created.
+    pub(crate) fn is_format(&self) -> bool {
         self.kind == 15
     }
 
@@ -165,6 +168,7 @@ impl Event {
             database: event.schema().into(),
             text,
             charset: String::new(),
+            server_charset: String::new(),
             has_escapes: true,
             thread: event.thread_id(),
         };
@@ -176,8 +180,9 @@ impl Event {
                 Some(Ok(StatusVarVal::SqlMode(mode))) => {
                     query.has_escapes = mode.0 & NO_BACKSLASH_ESCAPES == 0
                 }
-                Some(Ok(StatusVarVal::Charset { charset_client, .. })) => {
-                    query.charset = Collation::from(CollationId::from(charset_client)).charset().into();
+                Some(Ok(StatusVarVal::Charset { charset_client, collation_server, .. })) => {
+                    [query.charset, query.server_charset] = [charset_client, collation_server]
+                        .map(|id| Collation::from(CollationId::from(id)).charset().into());
                 }
                 _ => {}
             }

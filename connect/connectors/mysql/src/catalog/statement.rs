@@ -106,6 +106,20 @@ impl Statement {
         if let Kind::Database { name, .. } | Kind::DropDatabase(name) = &self.0 { Some(name) } else { None }
     }
 
+    /// A new table, and the one after `LIKE`.
+    pub(crate) fn copied(&self) -> Option<(&TableName, &TableName)> {
+        if let Kind::Create { table, content: Content::Like(template), .. } = &self.0 {
+            Some((table, template))
+        } else {
+            None
+        }
+    }
+
+    /// Whether it creates a database without a character set.
+    pub(crate) fn inherits_charset(&self) -> bool {
+        matches!(self.0, Kind::Database { charset: None, is_new: Some(_), .. })
+    }
+
     pub(crate) fn truncated(&self) -> Option<&TableName> {
         if let Kind::Truncate(table) = &self.0 { Some(table) } else { None }
     }

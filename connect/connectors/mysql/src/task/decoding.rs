@@ -19,6 +19,7 @@ use crate::values::Wire;
 
 /// The server gives a table a new id whenever it opens it again.
 const TABLES_MAX: usize = 10_000;
+const PREPARED_MAX: usize = 10_000;
 
 pub(super) struct Decoder {
     /// By id, each with the event that has described it.
@@ -89,7 +90,11 @@ impl Decoder {
             // The server writes no part of a transaction into another file, but it can have crashed within one.
             (self.group, capture.position.place.file, capture.position.place.pos) = (None, file, pos);
             capture.position.partial.take_if(|_| std::mem::take(&mut self.is_beyond_positions));
+            capture.position.file_time_s = None;
             return Ok(());
+        }
+        if event.is_format() && capture.position.server.as_ref() == Some(&capture.site.facts.identity) {
+            capture.position.file_time_s = Some(event.time_s);
         }
         let source = &mut capture.events.source;
         (source.server_id, source.pos, source.row) =
@@ -181,6 +186,7 @@ impl Decoder {
             );
             capture.site.notices.warn("a rollback in the binlog", text);
         }
+        follow_xa(capture, &query.text);
         let is_end = query.text == b"COMMIT" || query.text == b"ROLLBACK";
         if !is_end {
             Box::pin(self.statement(capture, event, query)).await?;
@@ -198,7 +204,7 @@ impl Decoder {
         query: Query,
     ) -> Result<(), Fault> {
         let site @ Site { options, notices, .. } = capture.site;
-        let Capture { side, definitions, events, schema_changes, position, .. } = capture;
+        let Capture { side, definitions, events, schema_changes, position, has_new_ddl, .. } = capture;
         let charset = if query.text.is_ascii() || query.charset == "unknown" { "" } else { &query.charset };
         let ddl = definitions.charset(side, charset).await?.decode(&query.text).into_owned();
         let statement = Statement::read(&ddl, &query.database, query.has_escapes);
@@ -232,6 +238,15 @@ impl Decoder {
         if statement.is_ddl() {
             self.tables.clear();
             events.snapshots.discard();
+            *has_new_ddl = true;
+            if let Some((table, template)) = statement.copied()
+                && options.describes(table)?
+                && definitions.known(template, &position.place).is_none()
+            {
+                // The user need not have rights on the template.
+                let found = definitions.look_up(site, side, template, &position.place).await;
+                found.map(drop).or_else(|fault| if fault.is_temporary() { Err(fault) } else { Ok(()) })?;
+            }
             let entry = Entry {
                 place,
                 database: query.database,
@@ -239,7 +254,15 @@ impl Decoder {
                 is_snapshot: false,
                 has_escapes: query.has_escapes,
             };
-            definitions.change(&entry).await?;
+            // The history lacks the session, whose default a new database gets.
+            let is_inherited =
+                statement.inherits_charset() && !["", "unknown"].contains(&query.server_charset.as_str());
+            let ddl = if is_inherited {
+                format!("{}\nCHARSET {}", entry.ddl, query.server_charset)
+            } else {
+                entry.ddl.clone()
+            };
+            definitions.change(&Entry { ddl, ..entry.clone() }).await?;
             if !self.group.as_ref().is_some_and(|group| group.is_resumed) {
                 schema_changes.add(events, &entry, &statement, &definitions.catalog, options)?;
             }
@@ -307,6 +330,20 @@ impl Decoder {
     }
 }
 
+/// A snapshot lacks a prepared transaction, and the stream has only its commit.
+fn follow_xa(capture: &mut Capture<'_>, text: &[u8]) {
+    let Some(prepared) = &mut capture.prepared else { return };
+    prepared.extend(text.strip_prefix(b"XA END ").map(Vec::from));
+    text.strip_prefix(b"XA ROLLBACK ").inspect(|id| _ = prepared.remove(*id));
+    if let Some(id) = text.strip_prefix(b"XA COMMIT ").filter(|id| !prepared.remove(*id)) {
+        let reason =
+            "an XA transaction was prepared before the snapshot; milena connector snapshot reads its rows";
+        capture.site.notices.dropped(reason, 1, String::from_utf8_lossy(id));
+    }
+    // A commit in one phase has no statement.
+    capture.prepared.take_if(|prepared| prepared.len() > PREPARED_MAX);
+}
+
 /// How the rows of the table in an event `TABLE_MAP` are read.
 async fn mapped(capture: &mut Capture<'_>, file: &Text, event: &Event) -> Result<Mapped, Fault> {
     let (site, map) = (capture.site, event.table_map().ok_or_else(malformed)?);
@@ -321,21 +358,37 @@ async fn mapped(capture: &mut Capture<'_>, file: &Text, event: &Event) -> Result
         ));
     }
     let place = Place { file: file.clone(), ..capture.position.place.clone() };
-    let known = capture.definitions.known(name, &place);
-    if let Some(known) = known.filter(|known| Some(known.columns.len()) == map.columns.as_ref().map(Vec::len))
+    let (known, stored) = (capture.definitions.known(name, &place), map.columns.as_ref().map_or(0, Vec::len));
+    if let Some(known) = known.clone().filter(|known| known.columns.len() == stored)
         && let Some(mapped) = fitted(capture, &map, known).await?
     {
         return Ok(mapped);
     }
     // A table that the same transaction has created does not change after this event.
     let place = Place { pos: place.pos.max(event.end), ..place };
-    if let Some(present) = capture.definitions.look_up(site, &mut capture.side, name, &place).await?
-        && let Some(mapped) = fitted(capture, &map, present).await?
+    let present = capture.definitions.look_up(site, &mut capture.side, name, &place).await?;
+    let is_present = present.is_some();
+    if let Some(definition) = present.or(known)
+        && let Some(mapped) = fitted(capture, &map, definition).await?
     {
+        if !is_present {
+            let text =
+                "the binlog has further columns at the end, which are taken for the hidden ones of indexes";
+            site.notices.warn(&name.to_string(), text);
+        }
         return Ok(mapped);
     }
-    let cause = format!("neither the history nor the server has the definition that {name} had at {place}");
-    let remedy = "reset the offsets for a new snapshot; or drop these changes with inconsistent.schema.handling.mode=warn, and then run milena connector snapshot";
+    let (cause, remedy) = match is_present {
+        true => (
+            format!("the definition of {name} in the server does not fit its rows at {place}"),
+            "set show_gipk_in_create_table_and_information_schema=ON in MySQL; in MariaDB, renew an old format of times with \
+             ALTER TABLE … FORCE, and reset the offsets",
+        ),
+        false => (
+            format!("neither the history nor the server has the definition that {name} had at {place}"),
+            "reset the offsets for a new snapshot; or drop these changes with inconsistent.schema.handling.mode=warn, and then run milena connector snapshot",
+        ),
+    };
     if site.options.drops_unknown_tables {
         Ok(Mapped::Unknown(map.name))
     } else {
@@ -359,6 +412,12 @@ async fn fitted(
         wires.push(wire);
     }
     wires.extend(stored.map(Wire::hidden));
+    if capture.site.facts.hides_keys
+        && wires.len() > definition.columns.len()
+        && definition.primary.is_empty()
+    {
+        return Ok(None);
+    }
     Ok(Some(Mapped::Captured(Box::new((
         Table::new(&map.name, definition, capture.site.options, capture.site.notices)?,
         wires,

@@ -9,9 +9,11 @@ mod incremental;
 mod reading;
 mod snapshot;
 mod stream;
+mod survey;
 mod unread;
 mod view;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use change_events::settings::Pace;
@@ -20,9 +22,10 @@ use connect_model::Map;
 use connector::{Batch, Commit, Fault, Notices, Offsets, Outlet};
 use definitions::Definitions;
 use mysql_connection::Login;
+use tokio::time::timeout;
 use view::View;
 
-use crate::binlog::{is_lost, lost};
+use crate::binlog::{Binlog, is_lost, lost};
 use crate::events::{Events, SchemaChanges, Source};
 use crate::history::History;
 use crate::position::{Place, Position, Progress};
@@ -63,6 +66,10 @@ struct Capture<'a> {
     /// The position after the last record of `events`.
     position: Position,
     server_id: u32,
+    /// Whether DDL has come since the last [`survey`].
+    has_new_ddl: bool,
+    /// The XA transactions that are prepared; `None` unless this task has seen all since the first snapshot.
+    prepared: Option<BTreeSet<Vec<u8>>>,
 }
 
 pub(crate) fn partition(options: &Options) -> Map {
@@ -87,6 +94,8 @@ pub(crate) async fn run(start: Start, outlet: &mut Outlet) -> Result<(), Fault> 
         events,
         signals,
         position: Position::default(),
+        has_new_ddl: false,
+        prepared: None,
         // People choose small ids.
         server_id: options
             .server_id
@@ -116,6 +125,7 @@ impl Site<'_> {
 impl Capture<'_> {
     async fn run_from(&mut self, stored: Option<Position>) -> Result<(), Fault> {
         let mode = self.site.options.snapshot_mode;
+        Box::pin(survey::run(self.site, &mut self.side)).await?;
         let view = match stored {
             Some(stored) if mode == SnapshotMode::InitialOnly && stored.snapshot.is_none() => return Ok(()),
             Some(stored) => self.resume(stored).await.map(|()| None)?,
@@ -145,6 +155,12 @@ impl Capture<'_> {
             // A replica may catch up.
             return Err(if facts.is_read_only { Fault::temporary(cause) } else { lost(cause) });
         }
+        if stored.server.as_ref() == Some(&facts.identity) && Box::pin(self.is_replaced(&stored)).await? {
+            return Err(lost(format!(
+                "the binlog was reset: {} is another file than the one that was read",
+                stored.place.file
+            )));
+        }
         match options.snapshot_mode {
             SnapshotMode::Always => _ = stored.snapshot.get_or_insert_default(),
             SnapshotMode::NoData | SnapshotMode::Never => stored.snapshot = None,
@@ -153,6 +169,25 @@ impl Capture<'_> {
         self.definitions.recover(&stored.place).await?;
         self.position = stored;
         Ok(())
+    }
+
+    /// After a reset, files and GTIDs get the earlier numbers again.
+    async fn is_replaced(&mut self, Position { place, file_time_s, .. }: &Position) -> Result<bool, Fault> {
+        if file_time_s.is_none() || !self.side.files().await?.iter().any(|own| own.file == place.file) {
+            return Ok(false);
+        }
+        let start = Place { file: place.file.clone(), pos: 4, gtids: None };
+        let mut binlog =
+            Binlog::open(self.site.connect().await?, self.site.facts, &start, None, false).await?;
+        let silent = |_| Fault::temporary("the request for the start of a file gets no answer");
+        while let Some(event) =
+            timeout(self.site.options.query_time, binlog.next()).await.map_err(silent)??
+        {
+            if event.is_format() {
+                return Ok(Some(event.time_s) != *file_time_s);
+            }
+        }
+        Ok(false)
     }
 
     /// Sets the first position, and returns the view at it.
@@ -170,7 +205,9 @@ impl Capture<'_> {
         let entries = self.definitions.begin_anew(self.site, &mut self.side, &place, view.is_some()).await?;
         let has_rows = !matches!(options.snapshot_mode, SnapshotMode::NoData | SnapshotMode::Never);
         let (server, snapshot) = (Some(facts.identity.clone()), has_rows.then(Progress::default));
-        self.position = Position { place, server, partial: None, time_s: now_us() / 1_000_000, snapshot };
+        self.position =
+            Position { place, server, time_s: now_us() / 1_000_000, snapshot, ..Position::default() };
+        self.prepared = Some(BTreeSet::new());
         self.name_position();
         for entry in &entries {
             self.schema_changes.add(

@@ -38,7 +38,7 @@ pub(super) async fn run(capture: &mut Capture<'_>, view: Option<View>) -> Result
     tracing::info!(tables = tables.len(), %place, "reading a snapshot");
     let position = &mut capture.position;
     (position.place, position.partial, position.time_s) = (place, None, now_us() / 1_000_000);
-    position.server = Some(capture.site.facts.identity.clone());
+    (position.server, position.file_time_s) = (Some(capture.site.facts.identity.clone()), None);
     let progress = position.snapshot.clone().unwrap_or_default();
     capture.name_position();
     let mut snapshot = Snapshot { is_first: progress == Progress::default(), capture, session, progress };

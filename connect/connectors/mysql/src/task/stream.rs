@@ -11,7 +11,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until};
 use super::decoding::Decoder;
 use super::incremental::Incremental;
 use super::unread::Unread;
-use super::{Capture, Site};
+use super::{Capture, Site, survey};
 use crate::binlog::{self, Binlog, Content, Event, HEARTBEAT_TIME};
 use crate::position::Position;
 
@@ -80,6 +80,9 @@ impl Stream<'_, '_> {
                         return Err(Fault::temporary(format!("the stream has been silent for {silence:?}")));
                     }
                     self.measure().await?;
+                    if std::mem::take(&mut self.capture.has_new_ddl) {
+                        Box::pin(survey::run(self.capture.site, &mut self.capture.side)).await?;
+                    }
                     self.is_due |= self.capture.position != self.sent.0;
                 }
                 add = self.capture.signals.next() => {

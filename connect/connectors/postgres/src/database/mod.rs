@@ -13,6 +13,7 @@ pub(crate) mod watch;
 
 use std::time::Duration;
 
+use change_events::progress::some_of;
 use connector::Fault;
 use postgres_connection::{Connection, Purpose, Server, number};
 
@@ -28,7 +29,6 @@ pub(crate) const OWN_PATH: &str = "SET search_path = pg_catalog, pg_temp";
 /// For the statements in the settings. [`OWN_PATH`] must follow them.
 pub(crate) const USER_PATH: &str = "RESET search_path";
 const BEGIN_WRITING: &str = "BEGIN ISOLATION LEVEL READ COMMITTED";
-const NAMES_SHOWN_MAX: usize = 10;
 
 pub(crate) struct Facts {
     /// The major version.
@@ -62,16 +62,6 @@ pub(crate) async fn history(connection: &mut Connection) -> Result<History, Faul
         }
     }
     Ok(History::new(&system, timeline, number(&end)?, &file))
-}
-
-/// A list of bounded length for a message; `None` without names.
-fn some_of(names: impl IntoIterator<Item: ToString>) -> Option<String> {
-    let mut names = names.into_iter();
-    let shown = Vec::from_iter(names.by_ref().take(NAMES_SHOWN_MAX).map(|name| name.to_string())).join(", ");
-    match names.count() {
-        0 => (!shown.is_empty()).then_some(shown),
-        more => Some(format!("{shown} and {more} more")),
-    }
 }
 
 /// The statement that lowers the session's `lock_timeout` to `limit`.

@@ -1,9 +1,12 @@
 //! `milena connector snapshot`. The request goes into the offset of the stopped connector, so it needs no table or topic for signals.
 
+use std::time::Duration;
+
 use clap::Args;
 use schemas::json::{Comments, Json};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::Report;
+use tokio::time::{Instant, sleep};
 use web::client::Method;
 
 use super::session::{OUTCOME, Session, outcome, parse_name};
@@ -15,6 +18,9 @@ use crate::workers::{WorkerArguments, object};
 
 const CLASSES: [&str; 3] = ["Postgres", "MySql", "MariaDb"];
 const SIGNALS: &str = "milena_signals";
+const REFUSALS: [&str; 3] = [": is given up after ", ": no captured table matches", ": is ignored: "];
+/// A task tells its notices every ten seconds.
+const START_TIME_MAX: Duration = Duration::from_secs(12);
 
 #[derive(Args, Clone, Debug)]
 pub struct SnapshotArguments {
@@ -71,10 +77,34 @@ pub(super) async fn snapshot(arguments: &SnapshotArguments, session: Session<'_>
         .await;
         connector.turn(before).await?;
         written?;
+        if before == Target::Running && !arguments.stop {
+            await_start(&mut connector).await?;
+        }
     }
     let what = if arguments.stop { "told to end its snapshots" } else { "asked for a snapshot" };
     session.show(Report::one(outcome(&name, &connector.worker, &arguments.change.done(what)), OUTCOME))?;
     session.caller.advise(format_args!("milena why connector {name} shows how far it is"));
+    Ok(())
+}
+
+/// Fails if the first notices about the snapshot tell that it cannot be taken.
+async fn await_start(connector: &mut Connector) -> Result<(), Failure> {
+    let began = Instant::now();
+    while began.elapsed() < START_TIME_MAX {
+        connector.refresh().await?;
+        connector.check_failures()?;
+        let mut notices = connector.status.notices();
+        notices.retain(|line| {
+            line.contains(": the incremental snapshot of ") || line.contains(": the last signal: ")
+        });
+        if let Some(line) = notices.iter().find(|line| REFUSALS.iter().any(|words| line.contains(words))) {
+            return Err(connector.worker.failure(FailureClass::Refused, line));
+        }
+        if notices.iter().any(|line| !line.ends_with(": waits")) {
+            break;
+        }
+        sleep(Duration::from_millis(200)).await;
+    }
     Ok(())
 }
 

@@ -119,7 +119,7 @@ impl Connector {
         self.worker.call(method, &path(&self.name, below), body).await
     }
 
-    async fn refresh(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn refresh(&mut self) -> Result<(), Failure> {
         let answer = if_found(self.call(Method::GET, "/status", None).await)?;
         self.status = Status::read(&answer.unwrap_or(Json::Null), &self.worker.secrets);
         Ok(())

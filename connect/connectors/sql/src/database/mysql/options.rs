@@ -14,7 +14,8 @@ const HARMLESS: &str = "allowPublicKeyRetrieval=true useUnicode=true useUnicode=
     useLegacyDatetimeCode=false allowLocalInfile=false allowUrlInLocalInfile=false trustCertificateKeyStoreType=JKS \
     trustCertificateKeyStoreType=PKCS12 clientCertificateKeyStoreType=JKS clientCertificateKeyStoreType=PKCS12";
 
-const SESSION: &str = "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, lock_wait_timeout = 5, innodb_lock_wait_timeout = 5";
+const SESSION: &str = "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, lock_wait_timeout = 5, innodb_lock_wait_timeout = 5, \
+    sql_select_limit = 18446744073709551615";
 /// A source stops reading while Kafka is slow. MySQL would show a day-old `AUTO_INCREMENT`.
 const READER: &str = "SET net_write_timeout = 3600 /*!80003 , information_schema_stats_expiry = 0 */";
 /// Without the strict mode, the server cuts values off. The timeout ends the locks of a worker that hangs before its rollback.

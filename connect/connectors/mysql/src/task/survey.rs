@@ -1,0 +1,55 @@
+//! Finds the settings of the connector and the server that would silently leave changes out, or let a secret column in.
+
+use std::collections::BTreeSet;
+
+use change_events::progress::some_of;
+use connector::Fault;
+
+use super::Site;
+use crate::server::Session;
+use crate::settings::SnapshotMode;
+
+const UNMATCHED: &str = "patterns that match nothing";
+
+/// Fails if the server does not log a captured database.
+pub(super) async fn run(
+    Site { options, facts, notices, .. }: Site<'_>,
+    side: &mut Session,
+) -> Result<(), Fault> {
+    let (mut names, mut databases) = (Vec::new(), BTreeSet::new());
+    for table in side.tables().await? {
+        if options.captures(&table.name)? {
+            names.push(table.name.to_string());
+            databases.insert(table.name.schema);
+        }
+    }
+    let [_, _, only, ignored, _] = side.status(facts).await?;
+    let has = |list: &str, database: &str| list.split(',').any(|name| name == database);
+    let unlogged =
+        databases.iter().filter(|name| if only.is_empty() { has(&ignored, name) } else { !has(&only, name) });
+    if let Some(unlogged) = some_of(unlogged).filter(|_| options.snapshot_mode != SnapshotMode::InitialOnly) {
+        return Err(Fault::lasting(
+            format!("the server writes no changes of {unlogged} into its binlog"),
+            "correct its binlog-do-db or binlog-ignore-db, and take a new snapshot; or use database.exclude.list",
+        ));
+    }
+    let mut texts = options.tables.included.unmatched(&names).await?;
+    texts.extend(options.signal_table.as_deref().filter(|table| !names.iter().any(|name| name == table)));
+    let lists = options.column_lists();
+    if !lists.is_empty() {
+        let sql =
+            "SELECT CONCAT_WS('.', table_schema, table_name, column_name) FROM information_schema.columns";
+        let paths = Vec::from_iter(side.query(sql).await?.into_iter().map(|[path]| path));
+        for list in lists {
+            texts.extend(list.unmatched(&paths).await?);
+        }
+    }
+    match some_of(texts.into_iter().chain(names.is_empty().then_some("no table is captured"))) {
+        Some(texts) => notices.warn(
+            UNMATCHED,
+            format_args!("{texts}; a pattern must match all of database.table or database.table.column"),
+        ),
+        None => notices.clear(UNMATCHED),
+    }
+    Ok(())
+}
