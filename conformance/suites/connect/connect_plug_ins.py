@@ -66,10 +66,11 @@ def classes(bench: Bench) -> None:
     with case("validation and the form have the keys of the spec"):
         config = {"name": "a", "connector.class": "ReadingsSource", "batch.size": "0", "topik": "a"}
         rows = rest.call("PUT", "/connector-plugins/ReadingsSource/config/validate", config)["configs"]
-        equal([row["value"]["name"] for row in rows if row["value"]["errors"]], ["directory", "batch.size", "topik"], "errors")
+        equal([row["value"]["name"] for row in rows if row["value"]["errors"]], ["directory", "batch.size"], "errors")
         search("batch.size", plain.milena(bench.node, "connector", "plugins", "ReadingsSource", "--connect", bench.worker.id))
 
-    bench.refuses(sink, {"connector.class": "../milena-plugin-outside", "plugin.path": ".", "database": "../outside"})
+    bench.refuses(sink, {"connector.class": "../milena-plugin-outside", "database": "../outside"})
+    bench.remarks(sink, {"plugin.path": ".", "topik": "a"})
     bench.refuses({"connector.class": "FileStreamSink"}, {"file": "plugins/protocol.py"})
     with case("no other program has run"):
         true(not (bench.node.scratch / "plugins/started").exists(), "a program has run")

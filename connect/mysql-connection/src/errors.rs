@@ -3,7 +3,7 @@
 use connector::Fault;
 use net::tls::TlsHandshakeError;
 
-pub(crate) const TLS_REMEDY: &str = "correct the mode of TLS or the certificates";
+pub(crate) const TLS_REMEDY: &str = "correct the certificates, or sslMode in the URL, or database.ssl.mode";
 
 /// Why an exchange has failed.
 #[derive(Debug)]

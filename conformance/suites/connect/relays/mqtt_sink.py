@@ -26,7 +26,8 @@ def play(bench: Bench) -> None:
     identity = authority.identity("mosquitto")
     tls = {"listener": f"{port} 127.0.0.1", "cafile": authority.certificate, "certfile": identity, "keyfile": identity}
     with Mosquitto(tls | {"require_certificate": "true"}) as server:
-        bench.refuses(base(server), {"mqtt.clean.session.enabled": "false", "mqtt.topic": "a"})
+        bench.refuses(base(server), {"mqtt.clean.session.enabled": "false"})
+        bench.remarks(base(server), {"mqtt.topic": "a", "max.retry.time.ms": "5"})
         payloads(bench, server)
         outages(bench, server)
         certificates(bench, base(server) | {"mqtt.server.uri": f"ssl://127.0.0.1:{port}"}, authority)

@@ -40,7 +40,7 @@ def has(pipe: Pipe, *values: object) -> None:
 def play(bench: Bench) -> None:
     with Mosquitto() as server:
         mistakes = {"mqtt.topics": "a/#/b", "mqtt.qos": "3", "mqtt.server.uri": f"ws://{server.bootstrap}"}
-        for key, value in (mistakes | {"max.retry.time.ms": "5", "exactly.once.support": "required"}).items():
+        for key, value in (mistakes | {"exactly.once.support": "required"}).items():
             with case(f"{key} is refused by name"):
                 answer = bench.worker.rest.ask("PUT", "/connectors/refused/config", base(server) | {key: value})
                 equal((answer.status, f"{key}:" in answer.body.decode()), (400, True), answer.body.decode())

@@ -63,6 +63,16 @@ class Bench(NamedTuple):
                 answer = self.worker.rest.ask("PUT", path_of("refused", "config"), {**config, "topics": "none", key: value})
                 equal((answer.status, f"{key}:" in answer.body.decode()), (400, True), answer.body.decode())
 
+    def remarks(self, config: Mapping[str, str], idle: Mapping[str, str]) -> None:
+        """A case for each key that has no effect."""
+        for key, value in idle.items():
+            with case(f"{key}={value} is accepted with a remark"):
+                path = f"/connector-plugins/{config['connector.class']}/config/validate?remarks=true"
+                answer = self.worker.rest.call("PUT", path, {**config, "name": "idle", "topics": "none", key: value})
+                equal(
+                    (answer["error_count"], key in [each["key"] for each in answer["remarks"]]), (0, True), str(answer["remarks"])
+                )
+
 
 class Pipe:
     """What a case does with its topic and its sink."""

@@ -17,8 +17,8 @@ def play(bench: Bench, server: OpenSearch) -> None:
     base = confluent(server)
     bench.refuses(base, {"kerberos.keytab.path": "keytab", "data.stream.type": "logs", "connection.url": "no-scheme"})
     bench.refuses(base | AIVEN, {"aws.region": "eu-west-1", "connection.ssl.misspelt": "1"})
-    bench.refuses(base, {"max.connection.idle.time.ms": "1000", "type.name": "order"})
-    bench.refuses(base, {"linger.ms": "1000", "max.in.flight.requests": "2", "flush.synchronously": "false"})
+    bench.remarks(base, {"max.connection.idle.time.ms": "1000", "type.name": "order"})
+    bench.remarks(base, {"linger.ms": "1000", "max.in.flight.requests": "2", "flush.synchronously": "false"})
     documents(bench, server, base)
     logins(bench, server, base)
 
