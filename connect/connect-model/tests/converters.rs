@@ -89,3 +89,19 @@ fn headers_keep_what_java_loses() {
     let date = Data::new(Logical::Date, Value::Date(-1));
     assert_eq!(latin(headers.write(&date, &mut Vec::new()).unwrap()), "1969-12-31");
 }
+
+#[test]
+fn the_converter_of_debezium_leaves_all_but_bytes_to_its_delegate() {
+    use connect_model::converters::{Role, build};
+    use connect_model::{Data, Type, Value};
+
+    let written = |more: &str, data: &Data| {
+        let config = crate::golden::config(&format!("value.converter=BinaryDataConverter {more}"));
+        build(Role::Value, &config).unwrap().write(data, &mut Vec::new()).ok().flatten().map(Vec::from)
+    };
+    let json = "value.converter.delegate.converter.type=JsonConverter value.converter.delegate.converter.type.schemas.enable=false";
+    let (bytes, text) = (Data::new(Type::Bytes, Value::Bytes("a".into())), Data::new(Type::String, "a"));
+    assert_eq!(written(json, &bytes).unwrap(), b"a");
+    assert_eq!(written(json, &text).unwrap(), br#""a""#);
+    assert_eq!(written("", &text), None);
+}

@@ -1,6 +1,7 @@
 //! Kafka's converters between data and the bytes of keys, values and headers.
 
 mod binary;
+mod delegating;
 mod header;
 mod json;
 mod string;
@@ -76,7 +77,7 @@ macro_rules! binary {
     };
 }
 
-/// The first is only for headers.
+/// The first is only for headers, and the last is not Kafka's.
 static CONVERTERS: &[Plugin<Box<dyn Converter>>] = &[
     Plugin {
         class: "org.apache.kafka.connect.storage.SimpleHeaderConverter",
@@ -103,4 +104,10 @@ static CONVERTERS: &[Plugin<Box<dyn Converter>>] = &[
     binary!("Long", Int64, "An int64 in 8 bytes, big-endian."),
     binary!("Float", Float32, "A float32 in 4 bytes, big-endian."),
     binary!("Double", Float64, "A float64 in 8 bytes, big-endian."),
+    Plugin {
+        class: "io.debezium.converters.BinaryDataConverter",
+        summary: "Bytes as they are, and other data by another converter.",
+        keys: delegating::KEYS,
+        create: delegating::create,
+    },
 ];

@@ -8,8 +8,11 @@ use super::problems::Problems;
 use super::reading::Settings;
 
 /// Classes of earlier releases, and their successors.
-const RENAMED: [(&str, &str); 1] =
-    [("io.debezium.transforms.UnwrapFromEnvelope", "io.debezium.transforms.ExtractNewRecordState")];
+const RENAMED: [(&str, &str); 3] = [
+    ("io.debezium.converters.ByteArrayConverter", "io.debezium.converters.BinaryDataConverter"),
+    ("io.debezium.converters.ByteBufferConverter", "io.debezium.converters.BinaryDataConverter"),
+    ("io.debezium.transforms.UnwrapFromEnvelope", "io.debezium.transforms.ExtractNewRecordState"),
+];
 
 /// A class, and how a `T` is made of its settings.
 #[derive(Debug)]

@@ -108,7 +108,7 @@ pub(super) fn read(tokens: &mut Tokens<'_>) -> Option<Declared> {
         } else if tokens.eat("auto_increment") {
             (column.is_counter, column.is_required) = (true, true);
         } else if tokens.eat("null") {
-            column.is_required = false;
+            column.is_required = column.is_counter;
         } else if tokens.eat("default") {
             column.default = literal(tokens);
         } else if tokens.eat_any(&["unique key", "unique"]) {
@@ -160,6 +160,7 @@ fn read_type(tokens: &mut Tokens<'_>, column: &mut Column) -> Option<()> {
         let mut numbers = arguments.map(|mut part| part.name()?.parse().ok());
         (column.length, column.scale) = (numbers.next().flatten(), numbers.next().flatten());
     }
+    column.length.take_if(|length| *length == 0 && column.kind == "decimal");
     if column.kind == "float" && column.scale.is_none() && column.length.take() > Some(24) {
         column.kind = "double".into();
     }
