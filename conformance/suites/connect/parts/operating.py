@@ -91,9 +91,9 @@ def mistakes(worker: workers.Worker) -> None:
     }
     for key, value in wrong.items():
         with case(f"a mistake in {key} is refused by name"):
-            answer = worker.rest.ask(
-                "POST", "/connectors", plain.connector("wrong", "FileStreamSink", {"file": "a", "topics": "a", key: value})
-            )
+            listed = {"transforms": "x"} if key.startswith("transforms.") else {}
+            config = {"file": "a", "topics": "a", key: value} | listed
+            answer = worker.rest.ask("POST", "/connectors", plain.connector("wrong", "FileStreamSink", config))
             true(answer.status == 400 and f"\n{key}: " in answer.json()["message"], str(answer))
     for key in ("fiel", "value.converter.schemas.enable", "producer.override.lingr.ms"):
         with case(f"{key}, which Java's worker ignores, gets a warning"):

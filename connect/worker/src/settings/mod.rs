@@ -127,7 +127,8 @@ impl WorkerSettings {
                 ..topic_template(prefix, keys)?
             })
         };
-        let config_topic = topic("config.storage.")?;
+        // Its records need one order, whatever the brokers' default is.
+        let config_topic = NewTopic { partitions: Some(1), ..topic("config.storage.")? };
         let (offset_topic, status_topic) = (topic("offset.storage.")?, topic("status.storage.")?);
         if config_topic.name == offset_topic.name
             || [&config_topic.name, &offset_topic.name].contains(&&status_topic.name)
@@ -257,6 +258,13 @@ mod tests {
             ("offset.storage.partitions", "0"),
         ] {
             assert!(read(&[line]).err().unwrap().starts_with(line.0), "{line:?}");
+        }
+    }
+
+    #[test]
+    fn the_topic_for_configs_gets_one_partition() {
+        for lines in [&[][..], &[("config.storage.partitions", "5")]] {
+            assert_eq!(read(lines).unwrap().config_topic.partitions, Some(1));
         }
     }
 
