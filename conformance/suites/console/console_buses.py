@@ -35,7 +35,7 @@ def run(world: Any) -> None:
         rules(tab, bus, hook)
         failures(tab, bus, hook, console)
         the_rest(tab, bus, hook)
-        is_complete(tab, console, node)
+        is_complete(tab, console, world)
 
 
 def preview(tab: Tab, fields: Mapping[Name, str | bool]) -> None:
@@ -161,9 +161,10 @@ def the_rest(tab: Tab, bus: Bus, hook: Listener) -> None:
         tab.open(RULE, 404)
 
 
-def is_complete(tab: Tab, console: consoles.Console, node: Any) -> None:
+def is_complete(tab: Tab, console: consoles.Console, world: Any) -> None:
     with (
         tab.case("every page and every change that a worker adds to /api/openapi.json was visited, except those of connectors"),
+        world.Node() as node,
         consoles.started("-b", node.bootstrap) as plain,
         plain.tab(tab.context.browser, node) as other,
     ):

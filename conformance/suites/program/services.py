@@ -62,7 +62,9 @@ def worker(node: Whole) -> None:
         equal(node.milena("connector", "list", "-o", "name", "--connect", node.addresses["connect"]), "lines\n", "the list")
     with case("a worker of another group does not start on the same topics"):
         refused = node.attempt("connect", "--listener", "127.0.0.1:0", "--override", "group.id=other")
-        true(refused.returncode != 0 and b"each connector would run twice" in refused.stderr, f"it is refused: {refused.stderr!r}")
+        true(
+            refused.returncode != 0 and b"each connector would run twice" in refused.stderr, f"it is refused: {refused.stderr!r}"
+        )
     with case("no connector reads the node's data"):
         refused = node.attempt("connector", "create", "thief", *COPY, "file=milena-data/meta.properties")
         true(refused.returncode != 0 and b"milena.files.directories" in refused.stderr, f"it is refused: {refused.stderr!r}")

@@ -86,6 +86,8 @@ def all_services(scratch: pathlib.Path) -> None:
             equal(record.get("value_decoded"), "4711", f"the value in {record}")
         with case("milena doctor names a second writer of _schemas, until its advice is followed"):
             doctor = f"doctor --all --data-dir {cluster.broker(1).data}"
+            with open(cluster.administrator.settings, "a") as file:
+                file.write(f"\nschema.registry.ssl.ca.location={signer.certificate}\n")
             true("write _schemas" not in milena(doctor), "the registry alone is no finding")
             milena("acl allow ann write --topic *")
             processes.wait_until(lambda: "User:ann, by an ACL for the topic *" in milena(doctor), 60, "the warning")
