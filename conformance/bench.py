@@ -67,6 +67,8 @@ queues      a share group: CPU-seconds for a million records of 1 KB that 10 wor
 failover    three brokers and three controllers of each, with Kafka's timeouts, and a producer of Java with acks=all: its longest
             pause for each of 20 kills (kill -9) of the leader that it writes to, and for as many clean restarts; and the time
             from the kill of the active controller until a topic can be created (--kills N: so many)
+links       CPU-seconds for a gigabyte that a link, a follower and a warm MirrorMaker copy, in rounds of N/2 megabytes; the memory
+            and the failover of a link with 1,000 partitions (harness/costs/replicated/link_costs.py)
 acls        CPU of the broker process for a small request of a user who may do what it asks, with 1 and with 1,000 access rules
 silent      memory for each of up to 5,000 connections to a listener with TLS and logins, whose clients send nothing, or nothing
             after the handshake; and the 99th percentile of another client's waits beside them, divided by the one without them
@@ -160,7 +162,7 @@ from harness.costs.connect import (
 )
 from harness.costs.counts import metrics_costs
 from harness.costs.floors import librdkafka_costs, sync_floor, tls_floor
-from harness.costs.replicated import comparison
+from harness.costs.replicated import comparison, link_costs
 from harness.costs.stores import diskless_costs, tier_costs
 from harness.nodes import brokers, kafka
 from harness.rules import judges
@@ -170,6 +172,7 @@ MEASUREMENTS = [
     *("cluster", "idle", "many", "moves", "tiers", "diskless", "newcomer", "queues", "librdkafka", "cold", "crowded", "scaling"),
     *(
         "failover",
+        "links",
         "synced",
         "replicated",
         "replicated-floor",
@@ -307,6 +310,12 @@ def validation(kind: type[brokers.Node], megabytes: int) -> Iterator[throughput.
     """What the check of schema ids costs."""
     if kind is brokers.Milena:
         yield from validation_costs.measured(megabytes / 10)
+
+
+def links(kind: type[brokers.Node], megabytes: int) -> Iterator[throughput.Figure]:
+    """What a link to another cluster costs."""
+    if kind is brokers.Milena:
+        yield from link_costs.measured(megabytes // 2)
 
 
 def cluster(kind, megabytes):

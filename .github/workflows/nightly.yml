@@ -83,6 +83,7 @@ jobs:
           - { mode: --groups, seeds: 100 }
           - { mode: --diskless, seeds: 1000 }
           - { mode: --backup, seeds: 1000 }
+          - { mode: --links, seeds: 1000 }
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:

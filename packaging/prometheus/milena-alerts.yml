@@ -134,6 +134,33 @@ groups:
           summary: "A fault stops the backup on {{ $labels.instance }}"
           description: "The cluster does not own its objects in the store, or a lost log waits. Producers are refused."
           action: milena explain BackupFault
+      - alert: LinkBehind
+        expr: 'max by (job, link) (milena_link_lag_seconds{job=~"milena.*"}) > 600'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The link {{ $labels.link }} is more than ten minutes behind"
+          description: "A failover would lose the records of that time."
+          action: milena explain LinkBehind
+      - alert: LinkProblem
+        expr: 'max by (job, link) (milena_link_problems{job=~"milena.*"} + ignoring (state) milena_link_mirrors{job=~"milena.*", state="FAILED"}) > 0'
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The link {{ $labels.link }} does not copy everything"
+          description: "A mirror has failed, or topics, ACLs or offsets are not copied."
+          action: milena explain LinkProblem
+      - alert: LinkLateWrites
+        expr: 'max by (job, link) (milena_link_late_records{job=~"milena.*"}) > 0'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The source of the link {{ $labels.link }} has records that are not copied"
+          description: "They lie beyond the stop point of a promoted topic."
+          action: milena explain LinkLateWrites
       - alert: ConsumerGroupLag
         expr: 'max by (job, consumergroup, topic) (kafka_consumergroup_lag_seconds{job=~"milena.*"}) > 600'
         for: 10m

@@ -322,6 +322,45 @@ tests:
               summary: "A fault stops the backup on a"
               description: "The cluster does not own its objects in the store, or a lost log waits. Producers are refused."
               action: milena explain BackupFault
+  - name: a short problem of a link is no alert, and a lasting lag, a failed mirror and late writes are
+    interval: 1m
+    input_series:
+      - series: 'milena_link_lag_seconds{job="milena", instance="a", link="old"}'
+        values: 0 700+60x9
+      - series: 'milena_link_problems{job="milena", instance="a", link="old"}'
+        values: 0 1 0x8
+      - series: 'milena_link_mirrors{job="milena", instance="a", link="old", state="FAILED"}'
+        values: 0x3 1x6
+      - series: 'milena_link_late_records{job="milena", instance="a", link="old"}'
+        values: 0x3 5x6
+    alert_rule_test:
+      - {alertname: LinkBehind, eval_time: 3m}
+      - alertname: LinkBehind
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: milena, link: old}
+            exp_annotations:
+              summary: "The link old is more than ten minutes behind"
+              description: "A failover would lose the records of that time."
+              action: milena explain LinkBehind
+      - {alertname: LinkProblem, eval_time: 3m}
+      - alertname: LinkProblem
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: milena, link: old}
+            exp_annotations:
+              summary: "The link old does not copy everything"
+              description: "A mirror has failed, or topics, ACLs or offsets are not copied."
+              action: milena explain LinkProblem
+      - {alertname: LinkLateWrites, eval_time: 3m}
+      - alertname: LinkLateWrites
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: milena, link: old}
+            exp_annotations:
+              summary: "The source of the link old has records that are not copied"
+              description: "They lie beyond the stop point of a promoted topic."
+              action: milena explain LinkLateWrites
   - name: a service that one broker hears is up, and each lasting fault of a service is an alert
     interval: 1m
     input_series:

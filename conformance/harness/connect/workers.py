@@ -104,10 +104,11 @@ class MirrorMaker(Worker):
     """Kafka's `connect-mirror-maker`. It uses inner classes of the worker, so all its jars have the version of the connectors."""
 
     name = "MirrorMaker"
+    jvm: Sequence[str] = JVM
 
     def command(self) -> list[str]:
         main, jars = "org.apache.kafka.connect.mirror.MirrorMaker", plug_ins.class_path()
-        return kafka.java(main, self.properties_file, jvm=JVM, classes=jars, version=plug_ins.KAFKA_VERSION)
+        return kafka.java(main, self.properties_file, jvm=self.jvm, classes=jars, version=plug_ins.KAFKA_VERSION)
 
     def is_ready(self) -> bool:
         """MirrorMaker has no REST API to ask: callers wait for its copies."""

@@ -16,11 +16,13 @@ import time
 
 from harness import processes
 from harness.checks import case, equal, true
-from harness.clients import streams, wire
+from harness.clients import by_hand, kcat, streams, wire
 from harness.clients.libraries import CLIENTS
+from harness.commands import sample_files
 from harness.nodes import brokers, kafka, moves
 from harness.nodes.clusters import Cluster
 from harness.nodes.diskless import DisklessCluster
+from harness.nodes.links import Link
 from harness.nodes.whole import Secured, Whole
 from harness.services import prometheus
 from suites.console.parts import queues, stock
@@ -61,7 +63,7 @@ def run(world):
                 with case("a collector gets the numbers of the page"):
                     collected(collector)
                 fired = faults(server, cluster, disks, crowded)
-    fired |= diskless_faults() | backup_faults() | service_faults()
+    fired |= diskless_faults() | backup_faults() | service_faults() | link_faults()
     with case("each alert has fired, except those of buses"):
         equal(sorted(fired), sorted(name for name in prometheus.alerts() if not name.startswith("Bus")), "alerts")
 
@@ -170,6 +172,33 @@ def service_faults() -> set[str]:
                 old.start()
                 server.await_alert("CertificateExpires")
             return names & server.fired
+
+
+def link_faults() -> set[str]:
+    """A link that is slow with old records, has a failed mirror, and misses a late write; the alerts that have fired."""
+    page = f"127.0.0.1:{processes.free_port()}"
+    with brokers.Milena() as source, brokers.Milena(overrides={"milena.http.listener": page}) as target:
+        for topic in ("gone", "moved", "slow"):
+            wire.create_topic(source.port, topic, 1, {})
+        link = Link(target).create(source)
+        link.do("promote", "moved")
+        with prometheus.Prometheus({"milena": [page]}) as server:
+            with case("alert LinkLateWrites"):
+                kcat.produce(source, "moved", [b"late"])
+                server.await_alert("LinkLateWrites")
+            with case("alert LinkProblem"):
+                moves.milena(source, "topic", "delete", "gone")
+                server.await_alert("LinkProblem")
+            with case("alert LinkBehind"):
+                link.do("pause")
+                old = sample_files.batch(0, [(None, b"x" * 1000)], int(time.time() - 3600) * 1000)
+                by_hand.Partition(source, "slow", has_zone=False).produce(*[old] * 100)
+                link.do("alter", "-c", "bytes.per.second=1000")
+                with target.away():
+                    pass
+                link.do("resume")
+                server.await_alert("LinkBehind")
+            return server.fired
 
 
 def backup_faults() -> set[str]:

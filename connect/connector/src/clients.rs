@@ -7,6 +7,7 @@ use client::producer::TransactionError;
 use client::settings::{ClientKind, ConfigKey, SettingError};
 use client::{ClientError, ErrorCause, ErrorCode};
 use connect_model::settings::{Config, Problems, below};
+use security::aws::msk::{self, KeySource};
 use security::jaas::{JaasConfig, LoginModule};
 
 use crate::fault::Fault;
@@ -52,14 +53,22 @@ pub fn sole_keytab(jaas: &str) -> Option<String> {
 /// Checks the settings of a client whose login or servers a connector chooses. `own` is the connector's part of `keys`.
 ///
 /// # Errors
-/// If they select Kerberos with the keytabs or tickets of the worker's process.
-pub fn check_kerberos(keys: &Config, own: &Config, prefix: &str) -> Result<(), Problems> {
+/// If they select Kerberos or MSK's login with the keytabs, tickets or keys of the worker's process.
+pub fn check_own_login(keys: &Config, own: &Config, prefix: &str) -> Result<(), Problems> {
     let get = |key: &str| keys.get(key).map(|value| value.trim().to_ascii_uppercase()).unwrap_or_default();
     if get("security.protocol").starts_with("SASL")
         && matches!(get("sasl.mechanism").as_str(), "" | "GSSAPI")
         && own.get("sasl.jaas.config").and_then(|jaas| sole_keytab(jaas)).is_none()
     {
         let reason = "GSSAPI (Kerberos, the default) needs the connector's own sasl.jaas.config, with keyTab and without useTicketCache";
+        return Err(Problems::of("sasl.mechanism", reason).prefixed(prefix));
+    }
+    let source = own.get("sasl.jaas.config").and_then(|jaas| KeySource::of(&jaas.trim().parse().ok()?).ok());
+    if get("security.protocol").starts_with("SASL")
+        && msk::is_chosen(|key| keys.get(key).map_or("", String::as_str))
+        && !matches!(source, Some(KeySource::Options(_)))
+    {
+        let reason = "MSK's login needs the connector's own sasl.jaas.config, with awsAccessKeyId and awsSecretAccessKey";
         return Err(Problems::of("sasl.mechanism", reason).prefixed(prefix));
     }
     Ok(())

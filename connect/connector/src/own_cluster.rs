@@ -7,7 +7,7 @@ use client::settings::ClientKind;
 use connect_model::settings::{Problems, Settings};
 
 use crate::Context;
-use crate::clients::{check_kerberos, pairs, problem};
+use crate::clients::{check_own_login, pairs, problem};
 
 /// Without a client of its own, it is the worker's cluster. The worker's login goes to no brokers that a connector names.
 #[derive(Clone)]
@@ -30,7 +30,7 @@ impl OwnCluster {
             None if keys.is_empty() => return Ok(Self(None)),
             None => {}
         }
-        check_kerberos(&keys, &keys, family)?;
+        check_own_login(&keys, &keys, family)?;
         let client = match kind {
             ClientKind::Producer => ProducerConfig::from_settings(pairs(&keys)).map(|read| read.0),
             _ => ConsumerConfig::from_settings(pairs(&keys)).map(|read| read.0),

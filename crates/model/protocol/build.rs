@@ -21,13 +21,14 @@ fn main() -> Result<()> {
         messages.into_iter().partition(|message| message.kind.is_on_the_wire());
     write("messages.rs", &emit_messages(&on_the_wire))?;
     write("records.rs", &emit_messages(&in_logs))?;
-    write("layouts.rs", &emit_layouts(&in_logs))?;
     write("list.rs", &list)?;
     write("apis.rs", &emit_apis(&parse_apis(&read("apis.tsv")?)?))?;
     // Our own APIs, apart from Kafka's.
     let own = parse_messages(&read("milena-apis.txt")?).context("milena-apis.txt")?;
     write("private_messages.rs", &emit_messages(&own))?;
     write("private_list.rs", &emit_list("for_every_private_message", &own, |_| "private_messages"))?;
+    let own_records = own.into_iter().filter(|message| message.kind == Kind::Metadata);
+    write("layouts.rs", &emit_layouts(&in_logs.into_iter().chain(own_records).collect::<Vec<_>>()))?;
     write("private_apis.rs", &emit_apis(&parse_apis(&read("milena-apis.tsv")?)?))
 }
 

@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 65] = [
+const PAGES: [&str; 67] = [
     "alerts.md",
     "audit.md",
     "backup.md",
@@ -53,6 +53,7 @@ const PAGES: [&str; 65] = [
     "install.md",
     "kafka-commands.md",
     "kcat.md",
+    "links.md",
     "lost-controllers.md",
     "metrics.md",
     "migrate.md",
@@ -75,6 +76,7 @@ const PAGES: [&str; 65] = [
     "settings.md",
     "share-groups.md",
     "sql.md",
+    "standby.md",
     "streams-groups.md",
     "tiered-storage.md",
     "tutorial.md",

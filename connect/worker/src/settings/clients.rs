@@ -9,7 +9,7 @@ use client::producer::ProducerConfig;
 use client::settings::{ClientKind, ConfigKey};
 use connect_model::settings::{Config, Problems, Settings, below};
 use connector::Connector;
-use connector::clients::{check_kerberos, pairs, problem};
+use connector::clients::{check_own_login, pairs, problem};
 
 const SERVERS: &str = "bootstrap.servers";
 /// The keys that say which servers get a login.
@@ -166,7 +166,7 @@ impl ClientSettings {
             );
         }
         if chooses_login {
-            check_kerberos(&keys, &overrides, &prefix)?;
+            check_own_login(&keys, &overrides, &prefix)?;
         }
         Ok((prefix, keys))
     }

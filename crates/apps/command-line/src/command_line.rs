@@ -13,6 +13,7 @@ use commands::consume::ConsumeArguments;
 use commands::ctx::CtxVerb;
 use commands::feature::FeatureVerb;
 use commands::group::GroupVerb;
+use commands::link::LinkVerb;
 use commands::node::NodeVerb;
 use commands::partition::PartitionVerb;
 use commands::perf::PerfVerb;
@@ -141,6 +142,12 @@ pub enum Command {
     Backup(BackupArguments),
     /// Bring back a cluster or a topic from remote storage
     Restore(RestoreArguments),
+    /// Copy another cluster with the same offsets: move in from any Kafka, or keep a standby
+    Link {
+        /// The verb.
+        #[command(subcommand)]
+        verb: LinkVerb,
+    },
     /// Features of a cluster, such as metadata.version
     Feature {
         /// The verb.

@@ -3,7 +3,7 @@
 use clap::CommandFactory;
 use commands::caller::Caller;
 use commands::{
-    acl, audit, backup, balance, bus, cluster, config, connector, consume, ctx, feature, group, node,
+    acl, audit, backup, balance, bus, cluster, config, connector, consume, ctx, feature, group, link, node,
     partition, perf, produce, quota, restore, rule, schema, security, token, top, topic, txn, user, why,
 };
 use terminal::failure::Failure;
@@ -35,6 +35,7 @@ pub(crate) fn perform(command: Command) -> Result<(), Failure> {
         Command::Feature { verb } => feature::perform(&verb, &Caller::Shell),
         Command::Schema { verb } => schema::perform(&verb, &Caller::Shell),
         Command::Connector { verb } => connector::perform(&verb, &Caller::Shell),
+        Command::Link { verb } => link::perform(&verb, &Caller::Shell),
         Command::Bus { verb } => bus::perform(&verb, &Caller::Shell),
         Command::Rule { verb } => rule::perform(&verb, &Caller::Shell),
         Command::Quota { verb } => quota::perform(&verb, &Caller::Shell),

@@ -36,6 +36,7 @@ pub mod group;
 mod holders;
 pub mod key_value;
 mod last_moves;
+pub mod link;
 mod log_reader;
 mod loss;
 mod missing;

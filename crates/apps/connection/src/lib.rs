@@ -27,6 +27,7 @@ pub mod own_trail;
 mod randomness;
 mod runtime;
 pub mod services;
+pub mod source_settings;
 pub mod worker_refusals;
 
 pub use net::client::connect_tcp;

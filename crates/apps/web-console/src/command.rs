@@ -5,7 +5,7 @@ use client::Secret;
 use client::admin::Admin;
 use commands::caller::{Caller, Program};
 use commands::{
-    acl, audit, balance, bus, cluster, config, connector, feature, group, node, partition, quota, rule,
+    acl, audit, balance, bus, cluster, config, connector, feature, group, link, node, partition, quota, rule,
     schema, topic, txn, user, why,
 };
 use terminal::failure::Failure;
@@ -35,6 +35,8 @@ enum Noun {
     Feature(feature::FeatureVerb),
     #[command(subcommand)]
     Group(group::GroupVerb),
+    #[command(subcommand)]
+    Link(link::LinkVerb),
     #[command(subcommand)]
     Node(node::NodeVerb),
     #[command(subcommand)]
@@ -205,6 +207,7 @@ impl Command {
             Noun::Rule(verb) => rule::perform(verb, caller),
             Noun::Schema(verb) => schema::perform(verb, caller),
             Noun::Topic(verb) => topic::perform(verb, caller),
+            Noun::Link(verb) => link::perform(verb, caller),
             Noun::Txn(verb) => txn::perform(verb, caller),
             Noun::User(verb) => user::perform(verb, caller),
             Noun::Why(verb) => why::perform(verb, caller),

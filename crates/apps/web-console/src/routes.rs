@@ -9,8 +9,9 @@ use web_api::Response;
 
 use crate::html::Page;
 use crate::pages::{
-    access, analysis, audit, bus, bus_letters, connector, connectors, export, flow, groups, moves, nodes,
-    overview, queue, record, records, rule, streams, subject, subjects, tail, topic, topics, transactions,
+    access, analysis, audit, bus, bus_letters, connector, connectors, export, flow, groups, links, moves,
+    nodes, overview, queue, record, records, rule, streams, subject, subjects, tail, topic, topics,
+    transactions,
 };
 use crate::query::Query;
 use crate::visit::Visit;
@@ -116,6 +117,7 @@ pub(crate) const ROUTES: &[Route] = &[
     page("/transaction", "A transactional id, and what it waits for", &[("name", "The transactional id.")], transactions::describe),
     page("/nodes", "The brokers, the quorum and the features", &[], nodes::list),
     page("/nodes/{node}", "The directories, settings and history of a broker", &[FIND, CATEGORY], nodes::describe),
+    page("/links", "Links that copy other clusters, with the lag of each topic, and what is not copied", &[], links::show),
     page("/moves", "Moves between brokers and disks with their time left, and all data directories", &[], moves::show),
     page("/acls", "All ACLs, and which of them decides a question", MAY, access::acls),
     page("/users", "The users with SCRAM credentials", &[FIND], access::users),

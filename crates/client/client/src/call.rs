@@ -71,6 +71,7 @@ use protocol::messages::update_features_request::UpdateFeaturesRequest;
 use protocol::messages::write_txn_markers_request::WriteTxnMarkersRequest;
 use protocol::private_messages::backup_request::BackupRequest;
 use protocol::private_messages::end_connections_request::EndConnectionsRequest;
+use protocol::private_messages::link_request::LinkRequest;
 use protocol::private_messages::restore_request::RestoreRequest;
 use protocol::private_messages::why_request::WhyRequest;
 use protocol::{AnyRequest, AnyResponse, Request};
@@ -187,6 +188,7 @@ calls! {
     RestoreRequest,
     WhyRequest,
     EndConnectionsRequest,
+    LinkRequest,
 }
 
 /// Version 0 has the fields for task offsets, but brokers that know no later version make no use of them, and

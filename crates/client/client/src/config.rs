@@ -5,7 +5,7 @@ use std::time::Duration;
 use net::client::SaslLogin;
 use security::Secret;
 
-use crate::security::{ClientSecurity, token_login};
+use client_security::{ClientSecurity, token_login};
 
 /// What a client does if none of the brokers that it knows answers (KIP-899): `metadata.recovery.strategy`.
 ///

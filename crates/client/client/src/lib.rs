@@ -68,7 +68,6 @@ mod metadata;
 mod network_client;
 pub mod producer;
 mod retry_timer;
-mod security;
 pub mod serialization;
 pub mod settings;
 pub mod share_consumer;

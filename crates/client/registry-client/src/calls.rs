@@ -51,7 +51,7 @@ impl Setting {
         }
     }
 
-    fn path(self, subject: Option<&str>) -> String {
+    pub(crate) fn path(self, subject: Option<&str>) -> String {
         let route = if self == Self::Mode { "/mode" } else { "/config" };
         subject.map_or_else(|| route.to_owned(), |subject| format!("{route}/{}", escaped(subject)))
     }

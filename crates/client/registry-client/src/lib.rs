@@ -13,6 +13,7 @@
 
 mod cache;
 mod calls;
+mod contents;
 mod contexts;
 mod decoding;
 mod encoding;

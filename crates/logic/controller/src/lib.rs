@@ -22,6 +22,7 @@ mod decision;
 pub mod delegation_tokens;
 mod error;
 pub mod invariants;
+mod links;
 mod moves;
 pub mod partitions;
 mod placement;

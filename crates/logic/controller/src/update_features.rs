@@ -116,6 +116,7 @@ impl Controller {
             _ => check_dependencies(name, *level, level_after)?,
         }
         self.check_storage_feature(name, level_after)?;
+        self.check_linking_feature(update)?;
         let record = FeatureLevelRecord { name: name.clone(), feature_level: *level, ..Default::default() };
         Ok(Some(record.into()))
     }

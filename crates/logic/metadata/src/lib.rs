@@ -25,9 +25,9 @@ pub use error::{RecordError, ReplayError};
 pub use image::{
     AclsImage, BrokerRegistration, ClientQuotaEntity, ClientQuotasImage, ClusterImage, ConfigResource,
     ConfigResourceType, ConfigsImage, ControllerRegistration, DelegationTokensImage, Endpoint, FeaturesImage,
-    LeaderRecoveryState, MetadataImage, PartitionImage, ProducerIdsImage, Provenance, QuotaEntityMatch,
-    ScramImage, SecurityProtocol, TopicChange, TopicImage, TopicsImage, VersionRange, acl_of_record,
-    acl_record,
+    LeaderRecoveryState, LinksImage, MetadataImage, PartitionImage, ProducerIdsImage, Provenance,
+    QuotaEntityMatch, ScramImage, SecurityProtocol, TopicChange, TopicImage, TopicsImage, VersionRange,
+    acl_of_record, acl_record,
 };
 pub use image_loader::ImageLoader;
 pub use metadata_version::MetadataVersion;
@@ -38,7 +38,7 @@ pub use release_levels::{
     ELIGIBLE_LEADER_REPLICAS, FEATURE_DEPENDENCIES, feature_dependencies, release_levels,
 };
 pub use supported_features::{
-    DISKLESS_FEATURE, NO_REMOTE_STORAGE, OWN_FEATURES, SCHEMA_VALIDATION, TIERING_FEATURE,
-    brokers_without_schema_validation, supported_features,
+    DISKLESS_FEATURE, LINKING_FEATURE, NO_REMOTE_STORAGE, OWN_FEATURES, SCHEMA_VALIDATION, STORAGE_FEATURES,
+    TIERING_FEATURE, brokers_without_schema_validation, supported_features,
 };
 pub use user_groups::{GROUP_ACLS, group_features};

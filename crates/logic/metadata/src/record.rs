@@ -1,5 +1,7 @@
 //! Every record of the metadata log, as one enum.
 
+use protocol::private_messages::link_record::LinkRecord;
+use protocol::private_messages::mirror_record::MirrorRecord;
 use protocol::records::abort_transaction_record::AbortTransactionRecord;
 use protocol::records::access_control_entry_record::AccessControlEntryRecord;
 use protocol::records::begin_transaction_record::BeginTransactionRecord;
@@ -139,6 +141,10 @@ metadata_records! {
     ClearElr(ClearElrRecord),
     /// A controller was unregistered.
     UnregisterController(UnregisterControllerRecord),
+    /// A link to another cluster exists, is replaced as a whole, or is deleted. Only with [`crate::LINKING_FEATURE`].
+    Link(LinkRecord),
+    /// A topic is or was a mirror; replaces an earlier record. Only with [`crate::LINKING_FEATURE`].
+    Mirror(MirrorRecord),
 }
 
 fn body<T>(decoded: Result<T, DecodeError>) -> Result<T, RecordError> {

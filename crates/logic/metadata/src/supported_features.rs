@@ -8,8 +8,11 @@ use crate::{MetadataImage, VersionRange};
 pub const TIERING_FEATURE: &str = "milena.tiering";
 /// Allows diskless topics. Needs [`TIERING_FEATURE`].
 pub const DISKLESS_FEATURE: &str = "milena.diskless";
+pub use protocol::link_codes::LINKING_FEATURE;
+/// The features that diskless topics need.
+pub const STORAGE_FEATURES: [&str; 2] = [TIERING_FEATURE, DISKLESS_FEATURE];
 /// The features that Apache Kafka does not have. They are off until an operator finalizes them; then no node of Kafka can join.
-pub const OWN_FEATURES: [&str; 2] = [TIERING_FEATURE, DISKLESS_FEATURE];
+pub const OWN_FEATURES: [&str; 3] = [TIERING_FEATURE, DISKLESS_FEATURE, LINKING_FEATURE];
 
 /// By feature.
 const SUPPORTED: &[(&str, VersionRange)] = &[
@@ -18,6 +21,7 @@ const SUPPORTED: &[(&str, VersionRange)] = &[
     ("kraft.version", VersionRange { min: 0, max: 1 }),
     ("metadata.version", VersionRange { min: 7, max: 33 }),
     (DISKLESS_FEATURE, VersionRange { min: 0, max: 1 }),
+    (LINKING_FEATURE, VersionRange { min: 0, max: 1 }),
     (TIERING_FEATURE, VersionRange { min: 0, max: 1 }),
     ("share.version", VersionRange { min: 0, max: 2 }),
     ("streams.version", VersionRange { min: 0, max: 1 }),

@@ -3,6 +3,7 @@
 //! - [`acl`]: whether a principal may do something to a resource, and which rule decides.
 //! - [`sasl`]: both sides of an authentication, as machines that take a message and return the next one.
 //! - [`jaas`]: the login modules of a `server.properties`, read as data.
+//! - [`aws`]: keys and signatures for AWS.
 //! - [`der`]: the encoding of certificates and key stores.
 //! - [`java_options`]: settings that Kafka's users give to Java.
 //! - [`mapping`]: which principal the owner of a certificate is.
@@ -11,6 +12,7 @@
 //! *Boundary:* time, random bytes and the check of a token's signature are arguments.
 
 pub mod acl;
+pub mod aws;
 pub mod der;
 mod identity;
 pub mod jaas;

@@ -99,7 +99,7 @@ pub use schema_validation::{SchemaValidation, SubjectStrategy};
 pub use share_config::ShareConfig;
 pub use storage_mode::StorageMode;
 pub use tiering_config::{LedgerTopicConfig, Prices, TieringConfig};
-pub use topic_config::{CleanupPolicy, CompressionSetting, Extent, TopicConfig};
+pub use topic_config::{CleanupPolicy, CompressionSetting, Extent, Origin, TopicConfig};
 pub use topic_key::{BrokerSynonym, TopicKey, TopicOverrides, Unit};
 pub use topic_layers::{ConfigEntry, ConfigSource, ConfigSynonym, TopicConfigError, TopicLayers};
 pub use transaction_config::TransactionConfig;

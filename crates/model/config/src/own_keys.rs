@@ -68,6 +68,10 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("The largest size of a data directory's journal. It grows beyond 64 MiB only with hundreds of busy partitions, or while the disk lags behind."),
     implemented("milena.journal.enable", Boolean, None, Any)
         .meaning("Whether the replicas in a data directory share their syncs through a journal. If not set, only directories that were new to a release with journals have one. After an unclean stop with a journal, Apache Kafka and older releases need milena storage replay."),
+    implemented("milena.links.allowed.directories", List, Some(""), Any)
+        .meaning("The directories whose files the settings of a link may name, such as key stores and keytabs. Give all brokers the same list, and the same files."),
+    implemented("milena.links.allowed.urls", List, Some(""), Any)
+        .meaning("The addresses at which a link may get tokens for its source (sasl.oauthbearer.token.endpoint.url). Give all brokers the same list."),
     implemented("milena.log.format", Text, Some("text"), OneOf(&["text", "json"]))
         .meaning("The format of the log: text, or json for an object on each line. --log-format and the variable MILENA_LOG_FORMAT override it."),
     implemented("milena.metrics.names", Text, Some("exporter"), OneOf(&["exporter", "reporter", "both", "prometheus"]))

@@ -1,6 +1,6 @@
 //! The effective settings of one topic, typed.
 
-use types::TimestampType;
+use types::{LeaderEpoch, TimestampType};
 
 use crate::replication_throttles::ThrottledReplicas;
 use crate::schema_validation::SchemaValidation;
@@ -41,6 +41,36 @@ pub enum CompressionSetting {
     },
 }
 
+/// Who writes the records of a topic. No setting says that, but the metadata of links.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    /// Producers of this cluster.
+    Own,
+    /// A link copies them from another cluster.
+    Mirror,
+    /// Nobody: the link has stopped, and the topic is not writable yet.
+    Stopping,
+    /// Producers of this cluster, from this leader epoch on. The producers of earlier epochs were those of another cluster, which has
+    /// the same producer ids.
+    OwnSince(LeaderEpoch),
+}
+
+impl Origin {
+    /// The first leader epoch in which producers may write.
+    pub const fn writable_from(self) -> LeaderEpoch {
+        match self {
+            Self::Own => LeaderEpoch(i32::MIN),
+            Self::Mirror | Self::Stopping => LeaderEpoch(i32::MAX),
+            Self::OwnSince(epoch) => epoch,
+        }
+    }
+
+    /// The epoch of [`Self::OwnSince`].
+    pub const fn own_epoch(self) -> Option<LeaderEpoch> {
+        if let Self::OwnSince(epoch) = self { Some(epoch) } else { None }
+    }
+}
+
 /// The settings of one topic after broker defaults and overrides are merged. Times in milliseconds, sizes in bytes.
 #[derive(Clone, Debug, PartialEq)]
 #[allow(missing_docs, reason = "each field is the topic key of the same name, dots for underscores")]
@@ -67,6 +97,7 @@ pub struct TopicConfig {
     pub min_cleanable_dirty_ratio: f64,
     pub min_compaction_lag_ms: i64,
     pub min_insync_replicas: i32,
+    pub origin: Origin,
     pub preallocate: bool,
     /// −1: as the local retention; see [`TopicConfig::remote_copy_lag`].
     pub remote_copy_lag_bytes: i64,
@@ -153,6 +184,7 @@ impl Default for TopicConfig {
             min_cleanable_dirty_ratio: 0.5,
             min_compaction_lag_ms: 0,
             min_insync_replicas: 1,
+            origin: Origin::Own,
             preallocate: false,
             remote_copy_lag_bytes: -1,
             remote_copy_lag_ms: 0,

@@ -14,7 +14,7 @@ use crate::storage_mode::StorageMode;
 use crate::tiering_config;
 use crate::topic_key::{TopicKey, TopicOverrides, shown};
 use crate::topic_keys::{FOLLOWER_THROTTLED, LEADER_THROTTLED};
-use crate::{CleanupPolicy, CompressionSetting, TimestampType, TopicConfig};
+use crate::{CleanupPolicy, CompressionSetting, Origin, TimestampType, TopicConfig};
 
 /// Where a value comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -153,6 +153,7 @@ impl<'a> TopicLayers<'a> {
             },
             min_compaction_lag_ms: long("min.compaction.lag.ms"),
             min_insync_replicas: int("min.insync.replicas"),
+            origin: Origin::Own,
             preallocate: boolean("preallocate"),
             remote_copy_lag_bytes: long("remote.copy.lag.bytes"),
             remote_copy_lag_ms: long("remote.copy.lag.ms"),

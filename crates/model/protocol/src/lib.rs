@@ -18,6 +18,7 @@ mod field_value;
 pub mod frame;
 pub mod group_tags;
 pub mod layout;
+pub mod link_codes;
 pub mod load_tags;
 mod message;
 mod older_nodes;

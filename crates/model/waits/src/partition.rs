@@ -185,6 +185,15 @@ pub enum PartitionWait {
         /// First offset that was not cleaned.
         first_dirty: Offset,
     },
+    /// The topic is a mirror, to which only its link writes.
+    Mirror {
+        /// The name of the link.
+        link: String,
+        /// The state of the mirror, such as `FAILED`.
+        state: &'static str,
+        /// Why it has failed; otherwise empty.
+        cause: String,
+    },
     /// Its remote storage.
     Tier(TierWait),
     /// A producer with acks=all waits until its records are committed.
@@ -357,6 +366,15 @@ impl From<&PartitionWait> for Explanation {
                     "compaction has failed, and is not tried again; compacted up to offset {first_dirty}"
                 ),
                 "a restart of the node; its own log shows the error",
+            ),
+            PartitionWait::Mirror { link, state, cause } => Self::of(
+                "partition.mirror",
+                "producers are refused, because the topic is a mirror of another cluster",
+                format!(
+                    "its state in the link {link} is {state}{}{cause}",
+                    if cause.is_empty() { "" } else { ": " }
+                ),
+                "`milena link promote`; `milena link describe` shows the lag, and what the copy waits for",
             ),
             PartitionWait::Tier(wait) => wait.into(),
             PartitionWait::ProduceNotCommitted { client, end, waited_ms, left_ms } => Self::of(

@@ -118,13 +118,13 @@ impl AppliedMetadata {
     }
 
     /// Whether this broker has applied all that the controller has committed by now; false if that is not known within seconds.
-    pub(crate) async fn catch_up(&self, controller: &ControllerChannel) -> bool {
+    pub async fn catch_up(&self, controller: &ControllerChannel) -> bool {
         let Some(last) = last_committed(controller).await else { return false };
         timeout(ARRIVAL_MAX, self.applied(last)).await.is_ok()
     }
 
     /// Waits until `condition` holds. It is evaluated each time metadata has been applied.
-    pub(crate) async fn until(&self, condition: impl Fn() -> bool) {
+    pub async fn until(&self, condition: impl Fn() -> bool) {
         let mut applied = self.applied.subscribe();
         // Cannot fail: `self` owns the sender.
         let _ = applied.wait_for(|_| condition()).await;

@@ -299,6 +299,7 @@ impl Leaders {
                 PartitionAppendError::Append(
                     AppendError::Invalid(_) | AppendError::SegmentTooSmall { .. },
                 )
+                | PartitionAppendError::ReadOnly
                 | PartitionAppendError::Schema(SchemaError::Refused(_)) => {
                     WriteFailure::Refused(error.to_string())
                 }

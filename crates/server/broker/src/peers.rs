@@ -81,13 +81,11 @@ impl Peers {
         node: NodeId,
         request: &R,
     ) -> Result<R::Response, CallError> {
-        let address = self.address(image, node).ok_or_else(|| CallError::Unreachable {
-            address: format!("broker {node}"),
-            reason: format!("it has no listener {}", self.listener),
-        })?;
-        let connection = self.connection(node, &address).await?;
+        let connection = self.connection_to(image, node).await?;
         match connection.version::<R>(R::MAX_VERSION)? {
-            version if version < oldest => Err(CallError::UnsupportedApi { address, api: R::API }),
+            version if version < oldest => {
+                Err(CallError::UnsupportedApi { address: connection.address().to_owned(), api: R::API })
+            }
             version => connection.call_at(request, version).await,
         }
     }
@@ -97,8 +95,20 @@ impl Peers {
         self.connections.lock().values().filter(|it| !it.is_closed()).cloned().collect()
     }
 
+    /// The shared connection to a broker.
+    ///
+    /// # Errors
+    /// If the broker has no address, or the connection cannot be opened.
     #[io::boxed]
-    async fn connection(&self, node: NodeId, address: &str) -> Result<Arc<ApiConnection>, CallError> {
+    pub async fn connection_to(
+        &self,
+        image: &MetadataImage,
+        node: NodeId,
+    ) -> Result<Arc<ApiConnection>, CallError> {
+        let address = &self.address(image, node).ok_or_else(|| CallError::Unreachable {
+            address: format!("broker {node}"),
+            reason: format!("it has no listener {}", self.listener),
+        })?;
         let connections = || self.connections.lock();
         let known = connections().get(&node).cloned();
         if let Some(open) = known.filter(|open| open.address() == address && !open.is_closed()) {

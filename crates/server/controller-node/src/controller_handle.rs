@@ -290,6 +290,8 @@ impl ControllerHandle {
             let kraft_version = context.kraft_version();
             let decision =
                 context.controller().decide_update_features(&updates, kraft_version, validate_only)?;
+            let now_ms = context.now_ms();
+            context.controller().check_copied_producers(&updates, now_ms)?;
             // The voters tell the leader themselves which versions of the quorum they support.
             let of_metadata = updates.iter().find(|update| update.name != KRaftVersion::FEATURE);
             if let (Some(id), Some(FeatureUpdate { name, level, .. })) =
@@ -477,6 +479,22 @@ impl ControllerHandle {
         self.decide(move |context| {
             let entropy = context.entropy().clone();
             context.controller().decide_restore(job, &step, &mut || entropy.next_u64())
+        })
+        .await
+    }
+
+    /// Takes a step for a link to another cluster.
+    ///
+    /// # Errors
+    /// If the step is refused.
+    #[io::boxed]
+    pub async fn link(
+        &self,
+        change: protocol::private_messages::link_change::LinkChange,
+    ) -> Result<(), CallError> {
+        self.decide(move |context| {
+            let entropy = context.entropy().clone();
+            context.controller().decide_link(&change, &mut || entropy.next_u64())
         })
         .await
     }

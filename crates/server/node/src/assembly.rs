@@ -181,6 +181,7 @@ impl Node {
             self.tasks.spawn(tiered_storage::run_backups(tier.clone(), broker.topic_creation().clone()));
             tier.await_held_logs().await;
         }
+        self.tasks.spawn(links::run(self.handlers.links.clone()));
         self.directory_watch = Some(io::spawn(directory_watch_driver::run(broker.clone())));
         Ok(report)
     }

@@ -117,6 +117,24 @@ pub(crate) fn peers(config: &NodeConfig, environment: &Environment, link: &PeerL
     )
 }
 
+pub(crate) fn link_surroundings(
+    properties: &config::Properties,
+    environment: &Environment,
+) -> links::Surroundings {
+    let list =
+        |key| properties.get(key).unwrap_or_default().split(',').map(str::trim).filter(|it| !it.is_empty());
+    let Environment { connector, clock, entropy, disk, .. } = environment.clone();
+    links::Surroundings {
+        connector,
+        clock,
+        entropy,
+        disk,
+        allowed_directories: list("milena.links.allowed.directories").map(Into::into).collect(),
+        allowed_urls: list("milena.links.allowed.urls").map(Into::into).collect(),
+        has_authorizer: list("authorizer.class.name").next().is_some(),
+    }
+}
+
 pub(crate) fn broker_settings(config: &NodeConfig) -> BrokerSettings {
     BrokerSettings {
         heartbeat_interval: millis(config.lifecycle.broker_heartbeat_interval_ms.into()),

@@ -205,6 +205,7 @@ impl ServedNode {
         // broker, it would forget the known one, and some never reconnect.
         let handlers = Handlers { connections: clients.open_connections(), ..node.handlers().clone() };
         let _ = monitoring.sources.services.set(handlers.services.clone());
+        let _ = monitoring.sources.links.set(handlers.links.clone());
         listeners::serve(&clients, bound.clients, service(handlers));
         monitoring.health.enter(Stage::Serving);
         let trail = trail.connect_broker(node.broker());

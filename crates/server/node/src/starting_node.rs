@@ -17,7 +17,9 @@ use storage::log_dirs::LogDirs;
 use types::{BrokerEpoch, ErrorCode, NodeId, TopicPartition};
 
 use crate::balance_driver::BalanceDriver;
-use crate::broker_options::{broker_settings, endpoint, log_settings, millis, peers, remote_segments};
+use crate::broker_options::{
+    broker_settings, endpoint, link_surroundings, log_settings, millis, peers, remote_segments,
+};
 use crate::directories::{self, Directories};
 use crate::metadata_source::MetadataSource;
 use crate::security::Security;
@@ -154,6 +156,10 @@ impl StartingNode {
         // The first clients must not be judged by older rules.
         security.apply(&metadata.images().borrow());
         let handlers = Handlers {
+            links: Arc::new(links::Links::new(
+                broker.clone(),
+                link_surroundings(&config.properties, &environment),
+            )),
             broker,
             authorizer: security.broker_authorizer.clone(),
             sasl: security.sasl.clone(),

@@ -282,10 +282,11 @@ impl Log {
         let is_ahead =
             |header: &BatchHeader| header.leader_epoch != -1 && header.leader_epoch > leader_epoch.0;
         let context = AppendContext::of(AppendOrigin::Replication, leader_epoch, now_ms);
-        let first = self.append_numbered(ready(records.clone(), is_ahead)?, context)?;
-        let pointers = ready(records.slice(first.bytes as usize..), is_ahead);
-        // After an error, the next fetch brings the pointers again, and their append reports the error.
-        let appended = pointers
+        let own_epoch = self.config.load().origin.own_epoch();
+        let first = self.append_numbered(ready(records.clone(), own_epoch, is_ahead)?, context)?;
+        let rest = ready(records.slice(first.bytes as usize..), own_epoch, is_ahead);
+        // After an error, the next fetch brings the rest again, and its append reports the error.
+        let appended = rest
             .ok()
             .filter(|it| !it.headers.is_empty())
             .and_then(|it| self.append_numbered(it, context).ok());
@@ -303,7 +304,7 @@ impl Log {
         records: Bytes,
         context: AppendContext,
     ) -> Result<AppendInfo, AppendError> {
-        let ready = ready(records, |_| false)?;
+        let ready = ready(records, None, |_| false)?;
         if let Some(header) =
             ready.headers.iter().find(|header| header.leader_epoch != context.leader_epoch.0)
         {
@@ -344,6 +345,7 @@ impl Log {
         config: &TopicConfig,
     ) -> Result<AppendInfo, AppendError> {
         self.check_not_failed(state)?;
+        self.enter_epoch(state, config, LeaderEpoch(ready.headers[0].leader_epoch));
         let rules = AppendRules {
             origin: context.origin,
             guard: context.guard,
@@ -440,7 +442,12 @@ impl Log {
 
 /// The batches of `records` that are whole, each with a correct checksum and ascending offsets, up to the first for
 /// which `stops` is true. Unless they begin with a pointer, they end before the first pointer, which may need a new segment.
-fn ready(records: Bytes, stops: impl Fn(&BatchHeader) -> bool) -> Result<Ready, AppendError> {
+/// Copies from another cluster end before `own_epoch`, where their producers are forgotten.
+fn ready(
+    records: Bytes,
+    own_epoch: Option<LeaderEpoch>,
+    stops: impl Fn(&BatchHeader) -> bool,
+) -> Result<Ready, AppendError> {
     let mut ready = Ready {
         chunks: SmallVec::new(),
         headers: SmallVec::new(),
@@ -451,9 +458,11 @@ fn ready(records: Bytes, stops: impl Fn(&BatchHeader) -> bool) -> Result<Ready, 
     for batch in Batches::new(records.clone()) {
         let batch = batch.map_err(ValidateError::from)?;
         let header = parse(batch.bytes())?;
-        if stops(&header)
-            || header.is_pointer() && ready.headers.first().is_some_and(|first| !first.is_pointer())
-        {
+        let is_own = |header: &BatchHeader| own_epoch.is_some_and(|own| header.leader_epoch >= own.0);
+        let follows = |first: &BatchHeader| {
+            (first.is_pointer() || !header.is_pointer()) && is_own(first) == is_own(&header)
+        };
+        if stops(&header) || !ready.headers.first().is_none_or(follows) {
             break;
         }
         batch.verify_crc().map_err(ValidateError::from)?;

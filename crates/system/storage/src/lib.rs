@@ -27,6 +27,7 @@ mod log;
 pub mod log_dirs;
 #[cfg(test)]
 mod log_test;
+mod mirrored;
 mod open;
 mod open_files;
 mod presence;

@@ -94,6 +94,8 @@ impl Default for LogSettings {
 #[derive(Debug)]
 pub(crate) struct State {
     pub(crate) producers: ProducerState,
+    /// Of a former mirror, as of the last [`State::note_origin`]: its first own leader epoch, and where that begins.
+    pub(crate) own_start: Option<(types::LeaderEpoch, Offset)>,
     pub(crate) snapshots: ProducerSnapshots,
     /// When the oldest unflushed record was appended or found.
     pub(crate) unflushed_since_ms: Option<i64>,

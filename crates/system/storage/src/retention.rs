@@ -5,8 +5,7 @@
 
 use std::sync::Arc;
 
-use config::Extent;
-use config::StorageMode;
+use config::{Extent, Origin, StorageMode};
 use types::Offset;
 
 use crate::log::{DeletedFile, State};
@@ -127,6 +126,13 @@ impl Log {
                 {
                     tracing::warn!(%error, "an old segment has to wait until it can be copied");
                 }
+                break;
+            }
+            // The source of a mirror has to confirm the last batch after each interruption.
+            if keeps_start
+                && self.config.load().origin == Origin::Mirror
+                && view.end_of_segment(index) == view.end.offset
+            {
                 break;
             }
             count += 1;

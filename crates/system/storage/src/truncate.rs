@@ -79,6 +79,7 @@ impl Log {
         active.sync(next.recovery_point)?;
         self.sync_directory()?;
         self.change_epochs(state, offset, |epochs| epochs.truncate_from_end(offset));
+        state.note_origin(&self.config.load(), &self.epochs());
         load_producers(state, &next.segments, offset, now_ms, self.settings.producer_id_expiration.ms())?;
         // Transactions that ended below it must not block readers, even if the high watermark does not move again.
         state.producers.on_high_watermark_updated(next.high_watermark);

@@ -41,7 +41,7 @@ mod transactions;
 mod wire;
 
 pub use cluster::{
-    Measurement, Scenario, measure, run_backup, run_cluster, run_diskless, run_groups, run_growth,
+    Measurement, Scenario, measure, run_backup, run_cluster, run_diskless, run_groups, run_growth, run_links,
     run_quorum, run_scenario, run_tiered,
 };
 pub use invariants::Violation;

@@ -1,4 +1,4 @@
-//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered | --groups | --diskless | --backup]`.
+//! Runs seeds of the simulation: `cargo xtask sim [SEED] [--seeds N] [--long | --cluster | --quorum | --growth | --tiered | --groups | --diskless | --backup | --links]`.
 
 use std::process::ExitCode;
 
@@ -39,6 +39,9 @@ struct Options {
     /// Runs backups, accidents of operators, and restores.
     #[arg(long, conflicts_with_all = ["long", "cluster", "quorum", "growth", "tiered", "groups", "diskless", "scenario"])]
     backup: bool,
+    /// Runs two clusters with a link between them.
+    #[arg(long, conflicts_with_all = ["long", "cluster", "quorum", "growth", "tiered", "groups", "diskless", "backup", "scenario"])]
+    links: bool,
     /// Measures diskless topics in simulated time, without random faults.
     #[arg(long, requires = "diskless")]
     measure: Option<Measurement>,
@@ -74,6 +77,7 @@ fn main() -> ExitCode {
             None if options.growth => sim::run_growth(seed),
             None if options.tiered => sim::run_tiered(seed),
             None if options.groups => sim::run_groups(seed),
+            None if options.links => sim::run_links(seed),
             None if options.backup => sim::run_backup(seed),
             None if options.diskless => match options.measure {
                 Some(what) => sim::measure(what, seed, |figure| println!("seed {seed}: {figure}")),

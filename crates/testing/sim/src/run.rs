@@ -68,6 +68,7 @@ counts! {
     partitions_restored records_restored backups_complete backups_incomplete directories_lost take_overs
     strangers_refused restores_in_place deletions_undone topics_erased topics_expired forgetful_starts
     batches_on_older_disks store_faults_ended unsaved_stops topics_returned
+    links_stopped mirrors_failed mirrored_transactions_aborted colliding_batches
 }
 
 /// A run that broke a promise.

@@ -10,7 +10,7 @@
 
 use sim::{
     Counts, Failure, Report, Scenario, run_backup, run_cluster, run_diskless, run_groups, run_growth,
-    run_quorum, run_scenario, run_tiered,
+    run_links, run_quorum, run_scenario, run_tiered,
 };
 
 use crate::repetition::twice;
@@ -49,6 +49,13 @@ fn a_cluster_with_several_controllers_keeps_every_promise() {
 fn a_cluster_that_grows_and_shrinks_keeps_every_promise() {
     let counts = twice(0, run_growth, &["--growth"]).counts;
     assert!(counts.moves_between_brokers > 10, "{counts:?}");
+}
+
+#[test]
+fn a_link_between_two_clusters_keeps_every_promise() {
+    let mut counts = twice(0, run_links, &["--links"]).counts;
+    (1..4).for_each(|seed| counts.add(&run_links(seed).unwrap_or_else(|failure| panic!("{failure}")).counts));
+    assert!(counts.links_stopped > 0 && counts.colliding_batches > 0, "{counts:?}");
 }
 
 #[test]

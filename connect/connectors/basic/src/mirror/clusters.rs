@@ -6,7 +6,7 @@ use client::admin::{Admin, NewTopic};
 use client::settings::{ClientKind, ConfigKey};
 use client::{ClientConfig, NetworkClient};
 use connect_model::settings::{Config, Problems, Settings};
-use connector::clients::{check_kerberos, cluster_id, pairs, problem};
+use connector::clients::{check_own_login, cluster_id, pairs, problem};
 use connector::{Context, Fault};
 
 /// The cluster that gets the records; without settings of its own, it is the worker's.
@@ -21,7 +21,7 @@ pub(super) fn family(settings: &Settings, prefix: &str) -> Config {
 }
 
 fn admin(prefix: &str, keys: &Config) -> Result<ClientConfig, Problems> {
-    check_kerberos(keys, keys, prefix)?;
+    check_own_login(keys, keys, prefix)?;
     ClientConfig::from_settings(pairs(keys)).map_err(|error| problem(prefix, error))
 }
 

@@ -22,7 +22,7 @@ use std::time::Duration;
 use client::ClientConfig;
 use client::consumer::{ConsumerConfig, IsolationLevel};
 use connect_model::settings::{Config, Plugin, Problems, Settings};
-use connector::clients::{check_kerberos, pairs, problem};
+use connector::clients::{check_own_login, pairs, problem};
 use connector::{Class, Connector, Context, Fault, Kind, Offsets, Plan, Step, Task, TaskContext};
 use types::Mutex;
 
@@ -81,7 +81,7 @@ impl Mirror {
             .chain([("enable.auto.commit", "false")]);
         let mut all = Config::new();
         all.extend(keys.map(|(key, value)| (key.to_owned(), value.to_owned())));
-        check_kerberos(&all, &all, "source.cluster.")?;
+        check_own_login(&all, &all, "source.cluster.")?;
         let consumer =
             ConsumerConfig::from_settings(pairs(&all)).map_err(|error| problem("source.cluster.", error))?;
         let [topics, configs, acls] = ["refresh.topics", "sync.topic.configs", "sync.topic.acls"]

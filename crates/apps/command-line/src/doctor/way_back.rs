@@ -48,7 +48,7 @@ fn features(directory: &Path) -> Option<Finding> {
             State::Skipped,
             format!("Apache Kafka cannot take over {path}: its metadata has a feature of Milena"),
         )
-        .help("while this node runs: milena feature set --downgrade milena.diskless=0 milena.tiering=0"),
+        .help("while this node runs: milena feature set --downgrade milena.diskless=0 milena.tiering=0; after links, also milena.linking=0"),
         Err(error) => finding(State::Skipped, format!("the metadata in {path} cannot be read: {error}")),
     })
 }

@@ -14,6 +14,7 @@ mod group_acls;
 mod group_settings;
 mod groups;
 mod internal_topics;
+mod links;
 mod log_dirs;
 mod logs;
 mod moves;
@@ -98,6 +99,7 @@ async fn nodes(
     let present = admin.excluding_brokers(away);
     let reports = storage::check(&present, &facts, &mut findings).await;
     findings.extend(or_unanswered("backup", backup::check(&present, &facts, &reports).await));
+    findings.extend(or_unanswered("links", links::check(&present, &facts).await));
     findings.extend(way_back::check(&facts, &reports, registered));
     (merged(findings), facts)
 }

@@ -30,6 +30,9 @@ pub(super) fn check(
                 facts.texts("storage mode").concat()
             ));
         }
+        if features.iter().any(|it| it == metadata::LINKING_FEATURE) {
+            steps.push("links have to be deleted, and producer.id.expiration.ms must have passed since the last promotion".to_owned());
+        }
         let order = if steps.is_empty() { "" } else { "after these switches: " };
         let text = format!("Apache Kafka cannot take over, because of {}", features.join(" and "));
         let help = format!("{order}milena feature set --downgrade {}=0", features.join("=0 "));

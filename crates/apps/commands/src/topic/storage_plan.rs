@@ -2,7 +2,7 @@
 
 use client::admin::{ConfigChange, ConfigEntry, ConfigOperation, ConfigSource};
 use config::{StorageMode, TopicOverrides};
-use metadata::{OWN_FEATURES, TIERING_FEATURE};
+use metadata::{STORAGE_FEATURES, TIERING_FEATURE};
 use types::ColdCollect;
 
 const TIERED: &str = StorageMode::TIERED_KEY;
@@ -68,7 +68,7 @@ impl Storage {
     /// The features without which the controller refuses [`Self::changes`].
     pub(super) fn features(&self, target: StorageMode) -> &'static [&'static str] {
         match target {
-            StorageMode::Diskless => &OWN_FEATURES,
+            StorageMode::Diskless => &STORAGE_FEATURES,
             StorageMode::Tiered if self.compaction.is_none() => &[],
             _ => &[TIERING_FEATURE],
         }

@@ -5,6 +5,9 @@ use protocol::private_messages::backup_request::{BackupRequest, WantedCopy};
 use protocol::private_messages::describe_replicas_request::DescribeReplicasRequest;
 use protocol::private_messages::end_connections_request::EndConnectionsRequest;
 use protocol::private_messages::finish_switch_request::FinishSwitchRequest;
+use protocol::private_messages::link_metadata_request::LinkMetadataRequest;
+use protocol::private_messages::link_replicas_request::LinkReplicasRequest;
+use protocol::private_messages::link_request::LinkRequest;
 use protocol::private_messages::read_object_request::ReadObjectRequest;
 use protocol::private_messages::relay_request::RelayRequest;
 use protocol::private_messages::restore_metadata_request::RestoreMetadataRequest;
@@ -53,6 +56,29 @@ pub fn rows() -> Vec<Row> {
             EndConnectionsRequest::default(),
             |it| it.error_code,
             ALTER,
+            "INVALID_REQUEST",
+        ),
+        row(private::LINK, LinkRequest::default(), |it| it.error_code, &["Describe cluster"], "NONE"),
+        row(
+            private::LINK,
+            LinkRequest { action: 1, is_dry_run: true, ..Default::default() },
+            |it| it.error_code,
+            ALTER,
+            "INVALID_CONFIG",
+        ),
+        row(
+            private::LINK,
+            LinkRequest { action: 10, ..Default::default() },
+            |it| it.error_code,
+            &["Write cluster"],
+            "NONE",
+        ),
+        row(private::LINK_REPLICAS, LinkReplicasRequest::default(), |it| it.error_code, OF_BROKERS, "NONE"),
+        row(
+            private::LINK_METADATA,
+            LinkMetadataRequest::default(),
+            |it| it.error_code,
+            OF_BROKERS,
             "INVALID_REQUEST",
         ),
         row(private::RESTORE, dry_run, |it| it.error_code, ALTER, NO_STORE),

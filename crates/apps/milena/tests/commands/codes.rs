@@ -91,7 +91,10 @@ fn with_a_node(provoked: &mut BTreeSet<String>) {
     node.done(&["topic", "create", "rows", "-p", "1"]);
     node.ask_with_input(&["produce", "rows"], b"{\"a\":1}\n{\"b\":1}\n");
     let restart = ["cluster", "restart", "--accept-outage", "--patience", "1ms", "--command"];
-    let cases: [(&str, &[&str]); 17] = [
+    let source = Node::start();
+    source.done(&["topic", "create", "t"]);
+    let cases: [(&str, &[&str]); 18] = [
+        ("link", &["link", "check", "--from", &source.bootstrap]),
         ("backup", &["backup"]),
         ("restore", &["restore", "--from", "file:///nowhere"]),
         ("columns", &["consume", "rows", "--exit-at-end", "--csv"]),

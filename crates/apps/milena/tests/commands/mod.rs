@@ -19,6 +19,7 @@ mod kafka_commands;
 mod kubernetes;
 mod large_answers;
 mod launcher;
+mod links;
 mod lone_controller;
 mod losses;
 mod measures;

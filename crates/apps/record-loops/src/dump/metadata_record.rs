@@ -53,6 +53,7 @@ fn secrets(record: &MetadataRecord) -> &'static [&'static str] {
             &["value"]
         }
         MetadataRecord::UserScramCredential(_) => &["salt", "storedKey", "serverKey"],
+        MetadataRecord::Link(_) => &["settings"],
         _ => &[],
     }
 }

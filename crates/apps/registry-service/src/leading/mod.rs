@@ -6,16 +6,20 @@
 //! | `writer` | appends a decision unless another node has decided first |
 //! | `leader_driver` | the leader's queue of writes, and its repairs |
 //! | `forwarding` | a request on its way to the leader |
+//! | `links`, `copying_driver` | the links of the cluster that name another registry, and the copying of its schemas |
 
+mod copying_driver;
 mod election_driver;
 mod forwarding;
 mod leader_driver;
+mod links;
 pub(crate) mod writer;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use client::admin::Admin;
 use client::{ClientConfig, NetworkClient};
 use io::BoxFuture;
 use registry::RegistryError;
@@ -29,10 +33,12 @@ use crate::error::Error;
 use crate::settings::Settings;
 use crate::store::Health;
 use crate::topic::Loading;
+use copying_driver::CopyingDriver;
 pub(crate) use election_driver::Role;
 use forwarding::Outcome;
 pub(crate) use leader_driver::Decide;
 use leader_driver::{Job, LeaderDriver};
+use links::Links;
 
 /// Writes that wait for the leader at one time.
 const QUEUE_MAX: usize = 4096;
@@ -45,6 +51,7 @@ pub(crate) struct Leadership {
     pub url: String,
     pub role: watch::Receiver<Role>,
     jobs: mpsc::Sender<Job>,
+    links: Arc<Links>,
     settings: Arc<Settings>,
     http: web_api::Settings,
 }
@@ -76,20 +83,31 @@ impl Leadership {
         left: oneshot::Receiver<()>,
     ) -> (Self, BoxFuture<'static, ()>) {
         let ((published, role), (jobs, queue)) = (watch::channel(Role::Electing), mpsc::channel(QUEUE_MAX));
-        let leadership =
-            Self { url: identity.url(), role: role.clone(), jobs, settings: settings.clone(), http };
+        let client = NetworkClient::new(client);
+        let links = Arc::new(Links::new(Admin::new(client.clone())));
+        let leadership = Self {
+            url: identity.url(),
+            role: role.clone(),
+            jobs: jobs.clone(),
+            links: links.clone(),
+            settings: settings.clone(),
+            http,
+        };
         let task = async move {
             let mut member = None;
             let work = async {
                 let loaded = loading.wait_for(|it| matches!(it, Loading::Done(_))).await.map(|it| it.clone());
                 let Ok(Loading::Done(store)) = loaded else { return };
-                let (client, mut health) = (NetworkClient::new(client), store.health.subscribe());
+                let mut health = store.health.subscribe();
+                let copying =
+                    while_leading(role.clone(), CopyingDriver { links, store: store.clone(), jobs });
                 let (joined, roles) = election_driver::join(&client, &settings, identity, &published);
                 member = Some(joined);
                 tokio::select! {
                     biased;
                     () = async { _ = health.wait_for(|it| matches!(it, Health::Lost(_))).await } => {}
                     () = roles => return,
+                    () = copying => return,
                     () = LeaderDriver { settings, client, store, role, queue }.run() => return,
                 }
                 // A node that has lost the topic must not keep the other nodes from leading.
@@ -146,14 +164,27 @@ impl Leadership {
     }
 
     async fn queue(&self, write: &Write<'_>) -> Result<Json, Error> {
+        let decide = timeout_at(write.deadline, self.links.guarded(&write.decide))
+            .await
+            .map_err(|_| RegistryError::Timeout)?;
         let (reply, answer) = oneshot::channel();
-        self.jobs
-            .try_send(Job { decide: write.decide.clone(), reply })
-            .map_err(|_| Refusal::Busy("writes"))?;
+        self.jobs.try_send(Job { decide, reply }).map_err(|_| Refusal::Busy("writes"))?;
         timeout_at(write.deadline, answer)
             .await
             .ok()
             .and_then(Result::ok)
             .unwrap_or(Err(RegistryError::Timeout.into()))
+    }
+}
+
+/// Returns when the election has ended for good.
+async fn while_leading(mut role: watch::Receiver<Role>, driver: CopyingDriver) {
+    let leads = |role: &Role| matches!(role, Role::Leader { .. });
+    while role.wait_for(leads).await.is_ok() {
+        tokio::select! {
+            biased;
+            () = async { _ = role.wait_for(|it| !leads(it)).await } => {}
+            () = driver.run() => {}
+        }
     }
 }

@@ -119,7 +119,7 @@ pub(crate) fn badge(state: &str) -> Markup {
         "healthy" | "in sync" | "in service" | "online" | "voting" | "Stable" | "CompleteCommit" => "good",
         "Empty" | "Dead" | "Ongoing" | "CompleteAbort" | "unchecked" | "locked" | "sent back" => "",
         "offline" | "problem" | "not reached" | "other cluster" | "partly unavailable" | "malformed" => "bad",
-        "RUNNING" | "ok" | "enabled" | "completed" | "matches" => "good",
+        "RUNNING" | "MIRRORING" | "ok" | "enabled" | "completed" | "matches" => "good",
         "PAUSED" | "STOPPED" | "UNUSED" | "disabled" | "starting" | "running" | "no match" => "",
         "FAILED" | "MISSING" | "down" | "paused" | "revoked" | "dead letter" => "bad",
         _ => "warning",

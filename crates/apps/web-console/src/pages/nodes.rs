@@ -35,7 +35,7 @@ const DIRECTORIES: &[Column] = &[
 
 pub(crate) fn list(visit: &Visit) -> Result<Page, Failure> {
     let mut page = Page::new(Place::Nodes, "Nodes");
-    page.actions.push(visit.link("Moves", "/moves"));
+    page.actions.extend([visit.link("Moves", "/moves"), visit.link("Links", "/links")]);
     page.actions.extend(visit.change("Balance", "balance", &Query::default()));
     page.actions.extend(visit.change("Elect the preferred leaders", "elect", &Query::default()));
     let parts = [

@@ -43,6 +43,8 @@ mod delegation_tokens;
 mod end_connections;
 mod features;
 pub mod groups;
+#[doc(hidden)]
+pub mod links;
 mod log_dirs;
 mod metadata_listing;
 pub mod partitions;

@@ -5,7 +5,8 @@ use std::time::Duration;
 use super::values::Values;
 use super::{ClientKind, SettingError};
 use crate::config::{ClientConfig, MetadataRecovery};
-use crate::security::ClientSecurity;
+use client_security::ClientSecurity;
+use net::client::Connector;
 
 const SERVERS: &str = "bootstrap.servers";
 const CONTROLLERS: &str = "bootstrap.controllers";
@@ -49,12 +50,13 @@ impl ClientConfig {
         }
         let recoveries = [("none", MetadataRecovery::None), ("rebootstrap", MetadataRecovery::Rebootstrap)];
         let idle_max_ms: i64 = values.number("connections.max.idle.ms", i64::MIN)?;
-        let security =
-            ClientSecurity::new(|key| values.text(key)).map_err(|error| SettingError::Invalid {
+        let security = ClientSecurity::new(Connector::Tcp, |key| values.text(key)).map_err(|error| {
+            SettingError::Invalid {
                 key: error.key,
                 value: values.shown(error.key).to_owned(),
                 reason: error.reason,
-            })?;
+            }
+        })?;
         Ok(Self {
             asks_controllers,
             security,

@@ -64,7 +64,7 @@ pub(super) fn is_served_class(key: &str, class: &str) -> bool {
     let ending = match key {
         "key.serializer" | "value.serializer" => "Serializer",
         "key.deserializer" | "value.deserializer" => "Deserializer",
-        _ => return SERVED_CLASSES.contains(&(key, class)),
+        _ => return SERVED_CLASSES.iter().chain(&security::aws::msk::CLASSES).any(|it| *it == (key, class)),
     };
     let name = class.strip_prefix("org.apache.kafka.common.serialization.");
     name.and_then(|name| name.strip_suffix(ending)).is_some_and(|name| SERVED_SERIALIZERS.contains(&name))

@@ -136,7 +136,10 @@ impl Controller {
             ConfigResourceType::Topic if self.is_kept_for_restore(&resource.name, changes) => {
                 return Err(invalid_request("the topic is being restored; `milena restore` completes it"));
             }
-            ConfigResourceType::Topic => self.check_topic_settings(&resource.name, &after, before)?,
+            ConfigResourceType::Topic => {
+                self.check_mirror_settings(&resource.name, &records)?;
+                self.check_topic_settings(&resource.name, &after, before)?;
+            }
             ConfigResourceType::Group => self.group_layers().validate_group(&after)?,
             ConfigResourceType::ClientMetrics => ClientMetricsKey::validate(&after)?,
             _ => self.check_broker_settings(resource, changes, &after)?,
@@ -145,7 +148,7 @@ impl Controller {
         Ok(records)
     }
 
-    fn check_topic_settings(
+    pub(crate) fn check_topic_settings(
         &self,
         name: &str,
         after: &TopicOverrides,

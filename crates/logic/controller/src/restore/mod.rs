@@ -6,7 +6,7 @@
 mod settings;
 
 use backup::{RestoredSettings, restore_of};
-use metadata::{ConfigResourceType, MetadataImage, MetadataRecord, OWN_FEATURES, TopicImage};
+use metadata::{ConfigResourceType, MetadataImage, MetadataRecord, STORAGE_FEATURES, TopicImage};
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::partition_change_record::PartitionChangeRecord;
 use types::{LeaderEpoch, SortedSet, Uuid};
@@ -131,7 +131,7 @@ impl Controller {
         let users: SortedSet<&str> = self.image().scram.users().map(|(_, name)| name).collect();
         for record in wanted {
             match record {
-                MetadataRecord::FeatureLevel(it) if OWN_FEATURES.contains(&&*it.name) => {
+                MetadataRecord::FeatureLevel(it) if STORAGE_FEATURES.contains(&&*it.name) => {
                     features.push(FeatureUpdate {
                         name: it.name.clone(),
                         level: it.feature_level,

@@ -168,7 +168,7 @@ impl Controller {
         Ok((CreatedTopic { id, description }, records))
     }
 
-    pub(super) fn partition_record(
+    pub(crate) fn partition_record(
         &self,
         topic_id: Uuid,
         index: PartitionIndex,

@@ -2,7 +2,7 @@
 
 use config::INTERNAL_TOPICS;
 use metadata::{MetadataRecord, PartitionImage};
-use types::{NodeId, PartitionIndex};
+use types::{LeaderEpoch, NodeId, PartitionIndex};
 
 use super::counts;
 use super::partition_budget::PartitionBudget;
@@ -41,7 +41,8 @@ impl Controller {
         let mut records = BatchRecords::default();
         let mut budget = self.partition_budget();
         for topic in topics.iter().filter(|topic| times[&topic.topic] == 1) {
-            let added = self.add_partitions(topic, &mut budget, charge, random);
+            let is_allowed = self.check_not_mirror(&topic.topic, "partitions");
+            let added = is_allowed.and_then(|()| self.add_partitions(topic, &mut budget, charge, random));
             let result = added.and_then(|added| records.add(added));
             outcomes.push((topic.topic.clone(), result));
         }
@@ -49,6 +50,17 @@ impl Controller {
             true => Decision::unchanged(outcomes),
             false => Decision::atomic(records.into_vec(), outcomes),
         }
+    }
+
+    /// The records that give a mirror as many partitions as its source has.
+    pub(crate) fn grow_mirror(
+        &self,
+        topic: &str,
+        count: i32,
+        random: Random<'_>,
+    ) -> Result<Vec<MetadataRecord>, ControllerError> {
+        let wanted = PartitionsToAdd { topic: topic.to_owned(), count, assignments: None };
+        self.add_partitions(&wanted, &mut self.partition_budget(), &mut |_| Ok(()), random)
     }
 
     fn add_partitions(
@@ -101,10 +113,13 @@ impl Controller {
             self.check_remote_storage(&mut partitions.iter())?;
         }
         budget.take(&wanted.topic, added)?;
-        let record = |(index, partition): (usize, &PartitionImage)| {
-            self.partition_record(topic.id, PartitionIndex((present + index) as i32), partition)
+        // All partitions of a former mirror are writable from the same epoch on.
+        let leader_epoch = LeaderEpoch(self.image().links.mirror(topic.id).map_or(0, |it| it.own_epoch));
+        let record = |(index, partition): (usize, PartitionImage)| {
+            let partition = PartitionImage { leader_epoch, ..partition };
+            self.partition_record(topic.id, PartitionIndex((present + index) as i32), &partition)
         };
-        Ok(partitions.iter().enumerate().map(record).collect())
+        Ok(partitions.into_iter().enumerate().map(record).collect())
     }
 
     fn assigned_additions(

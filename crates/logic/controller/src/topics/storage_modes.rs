@@ -83,7 +83,7 @@ impl Controller {
         }
     }
 
-    fn default_storage_keys(&self) -> &'static [&'static str] {
+    pub(crate) fn default_storage_keys(&self) -> &'static [&'static str] {
         let layers = self.topic_layers();
         let dynamic = layers.dynamic_default.get(DEFAULT_MODE).map(String::as_str);
         match dynamic.or(layers.properties.get(DEFAULT_MODE)).map(str::trim) {

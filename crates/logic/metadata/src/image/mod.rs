@@ -6,6 +6,7 @@ mod cluster;
 mod configs;
 mod delegation_tokens;
 mod features;
+mod links;
 mod partition;
 mod producer_ids;
 mod registration;
@@ -18,7 +19,7 @@ mod image_test;
 
 use types::Offset;
 
-use crate::{MetadataRecord, MetadataVersion, ReplayError};
+use crate::{LINKING_FEATURE, MetadataRecord, MetadataVersion, ReplayError};
 
 pub use acls::{AclsImage, acl_of_record, acl_record};
 pub use client_quotas::{ClientQuotaEntity, ClientQuotasImage, QuotaEntityMatch};
@@ -26,6 +27,7 @@ pub use cluster::ClusterImage;
 pub use configs::{ConfigResource, ConfigResourceType, ConfigsImage};
 pub use delegation_tokens::DelegationTokensImage;
 pub use features::FeaturesImage;
+pub use links::LinksImage;
 pub use partition::{LeaderRecoveryState, PartitionImage};
 pub use producer_ids::ProducerIdsImage;
 pub use registration::{BrokerRegistration, ControllerRegistration, Endpoint, VersionRange};
@@ -72,6 +74,7 @@ pub struct MetadataImage {
     pub acls: AclsImage,
     pub scram: ScramImage,
     pub delegation_tokens: DelegationTokensImage,
+    pub links: LinksImage,
 }
 
 impl MetadataImage {
@@ -101,9 +104,17 @@ impl MetadataImage {
             R::RemoveTopic(record) => {
                 let name = self.topics.remove(record)?;
                 self.configs.remove_topic(&name);
+                self.links.remove_topic(record.topic_id);
             }
             R::Config(record) => self.configs.set(record),
-            R::FeatureLevel(record) => self.features.set(record)?,
+            R::FeatureLevel(record) => {
+                self.features.set(record)?;
+                if record.name == LINKING_FEATURE && record.feature_level == 0 {
+                    self.links = LinksImage::default();
+                }
+            }
+            R::Link(record) => self.links.put_link(record),
+            R::Mirror(record) => self.links.put_mirror(record),
             R::ClientQuota(record) => self.client_quotas.set(record),
             R::ProducerIds(record) => self.producer_ids.set(record),
             R::AccessControlEntry(record) => self.acls.insert(record),
@@ -134,5 +145,6 @@ impl MetadataImage {
             .chain(self.acls.records())
             .chain(self.scram.records(version))
             .chain(self.delegation_tokens.records(version))
+            .chain(self.links.records())
     }
 }

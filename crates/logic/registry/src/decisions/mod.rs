@@ -1,5 +1,6 @@
 //! The writes of the API, and the records that a leader writes by itself.
 
+mod copy;
 mod delete;
 mod known;
 mod register;

@@ -100,7 +100,7 @@ impl Registry {
         Ok(Version::new(subject.at(number), self.id_for(subject, &content)?, content))
     }
 
-    fn imported_version(
+    pub(super) fn imported_version(
         &self,
         search: &Search<'_>,
         request: &SchemaRequest,
@@ -164,7 +164,7 @@ impl Registry {
     }
 
     /// The record of a context that needs one.
-    fn new_context(&self, context: &Subject) -> Result<Option<Record>, RegistryError> {
+    pub(super) fn new_context(&self, context: &Subject) -> Result<Option<Record>, RegistryError> {
         if context.is_top_level() || self.contexts.contains(context) {
             return Ok(None);
         }

@@ -12,7 +12,7 @@ mod producer_state_test;
 mod transactions;
 mod verification;
 
-use types::{Offset, ProducerEpoch, ProducerId, SortedMap};
+use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, SortedMap};
 
 pub use entry::{BatchMetadata, ProducerEntry};
 pub use prepare::{AppendRules, PreparedAppend, ProducerStateError};
@@ -88,6 +88,8 @@ pub struct ProducerState {
     unreplicated: SortedMap<Offset, Transaction>,
     /// First offset that is not reflected in this state.
     end_offset: Offset,
+    /// See [`Self::expect_own_epoch`].
+    own_epoch: Option<LeaderEpoch>,
 }
 
 impl ProducerState {
@@ -139,6 +141,25 @@ impl ProducerState {
     /// What is known of one producer.
     pub fn producer(&self, producer_id: ProducerId) -> Option<&ProducerEntry> {
         self.producers.get(&producer_id)
+    }
+
+    /// Forgets the producers of the cluster from which the log was copied. Those of this cluster have the same ids, and their first batches
+    /// would pass for retries. An open transaction stays, because readers wait for its marker.
+    pub fn forget_copied(&mut self) {
+        self.own_epoch = None;
+        self.producers.retain(|_, entry| entry.current_transaction_first_offset.is_some());
+    }
+
+    /// Before a replay: all batches so far are copies, and so are those of later leader epochs below `epoch`.
+    pub fn expect_own_epoch(&mut self, epoch: LeaderEpoch) {
+        self.own_epoch = Some(epoch);
+    }
+
+    /// A replay comes to a batch of this leader epoch.
+    pub fn note_replayed_epoch(&mut self, epoch: LeaderEpoch) {
+        if self.own_epoch.is_some_and(|own| epoch >= own) {
+            self.forget_copied();
+        }
     }
 
     /// Forgets producers without open transaction that wrote nothing for `expiration_ms`. Returns how many.

@@ -1,7 +1,7 @@
 //! JAAS lines of a `server.properties` (`listener.name.NAME.MECHANISM.sasl.jaas.config`) and of clients
 //! (`sasl.jaas.config`), read as data: `org.apache.kafka…PlainLoginModule required user_alice="secret";`.
 //!
-//! No class is ever loaded. Kafka's four login modules for SASL are known by their names, and every other name is refused
+//! No class is ever loaded. Kafka's four login modules for SASL and that of MSK are known by their names, and every other name is refused
 //! (CVE-2023-25194, CVE-2025-27818 and CVE-2025-27819 made Kafka load modules that run the code of strangers).
 
 mod file;
@@ -30,6 +30,8 @@ pub enum LoginModule {
     OauthBearer,
     /// Java's `Krb5LoginModule`, for GSSAPI.
     Kerberos,
+    /// AWS's `IAMLoginModule`, for clients of MSK.
+    MskIam,
 }
 
 /// A login module with its options, all of which may be secret.
@@ -45,7 +47,7 @@ pub enum JaasError {
     /// The form is not `MODULE required NAME="VALUE" …;`.
     #[error("not a JAAS configuration: {0}; expected MODULE required NAME=\"VALUE\" ...;")]
     Form(&'static str),
-    /// The login module is not one of the four.
+    /// The login module is none of [`LoginModule`].
     #[error(
         "the login module {0} is not supported: there are PlainLoginModule, ScramLoginModule and \
          OAuthBearerLoginModule of org.apache.kafka.common.security, and com.sun.security.auth.module.Krb5LoginModule"
@@ -108,6 +110,7 @@ impl LoginModule {
             Some("scram.ScramLoginModule") => Ok(Self::Scram),
             Some("oauthbearer.OAuthBearerLoginModule") => Ok(Self::OauthBearer),
             None if name == "com.sun.security.auth.module.Krb5LoginModule" => Ok(Self::Kerberos),
+            None if name == "software.amazon.msk.auth.iam.IAMLoginModule" => Ok(Self::MskIam),
             _ => Err(JaasError::Module(name.to_owned())),
         }
     }
@@ -118,6 +121,7 @@ impl LoginModule {
         match self {
             Self::Plain => matches!(option, "username" | "password") || begins(&["user_"]),
             Self::Scram => matches!(option, "username" | "password" | "tokenauth"),
+            Self::MskIam => begins(&["aws"]),
             Self::Kerberos => KERBEROS_OPTIONS.split(' ').any(|known| known == option),
             Self::OauthBearer => {
                 matches!(option, "clientId" | "clientSecret" | "scope")

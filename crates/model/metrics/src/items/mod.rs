@@ -27,6 +27,7 @@ pub mod controller;
 pub mod diskless;
 pub mod exported_topics;
 pub mod groups;
+pub mod links;
 pub mod listeners;
 pub mod logs;
 pub mod process;
@@ -49,6 +50,7 @@ pub const SOURCES: &[(&str, &[&Metric])] = &[
     ("Logs and data directories", logs::ALL),
     ("Tiered storage", tiering::ALL),
     ("Diskless topics", diskless::ALL),
+    ("Links to other clusters", links::ALL),
     ("Consumer groups and topics, as kafka_exporter names them", exported_topics::ALL),
     ("Coordinator of groups", groups::ALL),
     ("Share groups", queues::ALL),

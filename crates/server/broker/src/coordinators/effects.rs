@@ -171,6 +171,7 @@ fn failure(error: &PartitionAppendError) -> AppendFailure {
         | PartitionAppendError::NoRoomForFallback
         | PartitionAppendError::Replaced(_)
         | PartitionAppendError::OwnerUnknown
+        | PartitionAppendError::ReadOnly
         | PartitionAppendError::Append(AppendError::Producer(_)) => AppendFailure::NotNow,
         PartitionAppendError::Append(
             AppendError::Invalid(ValidateError::TooLarge { .. }) | AppendError::SegmentTooSmall { .. },

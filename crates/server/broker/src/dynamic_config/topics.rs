@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
-use config::{INTERNAL_TOPICS, TopicConfig, TopicLayers};
+use config::{Extent, INTERNAL_TOPICS, Origin, TopicConfig, TopicLayers};
 use metadata::{ConfigResource, MetadataImage};
-use types::{Mutex, Offset, REMOTE_LOG_METADATA_TOPIC, SortedMap};
+use protocol::link_codes::LinkState;
+use protocol::private_messages::mirror_record::MirrorRecord;
+use types::{LeaderEpoch, Mutex, Offset, REMOTE_LOG_METADATA_TOPIC, SortedMap};
 
 use super::DynamicConfig;
 use crate::coordinators::durability;
@@ -37,7 +39,11 @@ impl DynamicConfig {
         let is_flushed = topic == REMOTE_LOG_METADATA_TOPIC
             || durability::COORDINATOR_TOPICS.contains(&topic) && self.flushes_coordinators(image);
         let flushed = if is_flushed { durability::flushed(image, topic, &config) } else { None };
-        flushed.map_or(config, Arc::new)
+        let config = flushed.map_or(config, Arc::new);
+        match image.topics.id_of(topic).and_then(|id| image.links.mirror(id)) {
+            Some(mirror) => Arc::new(of_mirror(mirror, &config)),
+            None => config,
+        }
     }
 
     /// The settings of topics without settings of their own.
@@ -80,5 +86,25 @@ impl DynamicConfig {
             dynamic_default: image.configs.of(&ConfigResource::broker_defaults()),
             dynamic_broker: image.configs.of(&ConfigResource::broker(self.node_id)),
         }
+    }
+}
+
+/// A mirror deletes only what its source has deleted, so it keeps its records when the source is lost.
+fn of_mirror(mirror: &MirrorRecord, config: &TopicConfig) -> TopicConfig {
+    let origin = match LinkState::of(mirror.state) {
+        LinkState::Stopped => {
+            return TopicConfig { origin: Origin::OwnSince(LeaderEpoch(mirror.own_epoch)), ..config.clone() };
+        }
+        LinkState::Stopping => Origin::Stopping,
+        _ => Origin::Mirror,
+    };
+    let Extent { bytes: local_retention_bytes, ms: local_retention_ms } = config.local_retention();
+    TopicConfig {
+        origin,
+        retention_ms: -1,
+        retention_bytes: -1,
+        local_retention_bytes,
+        local_retention_ms,
+        ..config.clone()
     }
 }

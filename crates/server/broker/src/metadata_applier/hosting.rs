@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use metadata::{MetadataImage, PartitionImage, TopicImage};
+use protocol::link_codes::LinkState;
 use storage::Log;
 use types::{LeaderEpoch, NodeId, PartitionIndex, SortedSet, TopicIdPartition, TopicPartition};
 
@@ -129,12 +130,13 @@ fn follow_later(broker: Arc<Broker>, partition: Arc<Partition>, change: Leadersh
     });
 }
 
-/// A topic that is being restored has no leader here, so that no client and no replica uses its logs.
+/// A topic that is being restored, or cut back for a link, has no leader here, so that no client and no replica uses its logs.
 fn change(metadata: &MetadataImage, topic: &TopicImage, image: &PartitionImage) -> LeadershipChange {
     LeadershipChange {
         leader: image
             .leader
             .filter(|_| backup::restore_of(metadata, &topic.name).is_none())
+            .filter(|_| metadata.links.state_of(topic.id) != Some(LinkState::Cutting))
             .unwrap_or(NodeId::NONE),
         leader_epoch: image.leader_epoch,
         partition_epoch: image.partition_epoch,

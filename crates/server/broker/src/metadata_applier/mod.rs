@@ -84,6 +84,7 @@ fn apply(broker: &Arc<Broker>, image: Arc<MetadataImage>, made: &SortedSet<Topic
     let changes = image.topics.changes_since(&before.topics);
     let mut deleted = SortedMap::new();
     let mut followed = Vec::new();
+    settings::apply_origins(broker, &before, &image);
     for change in &changes {
         if let TopicChange::Deleted(topic) = change {
             hosting::delete_topic(broker, topic);

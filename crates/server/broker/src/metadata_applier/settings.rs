@@ -27,6 +27,13 @@ pub(super) fn apply(broker: &Broker, before: &MetadataImage, image: &MetadataIma
     }
 }
 
+/// Tells partitions that they are mirrors now, or no longer. They must know that before the leader epoch that comes with the change.
+pub(super) fn apply_origins(broker: &Broker, before: &MetadataImage, image: &MetadataImage) {
+    for topic in image.links.changed_since(&before.links).filter_map(|id| image.topics.by_id(id)) {
+        give_settings(broker, image, topic);
+    }
+}
+
 /// Applies quotas, and the subscriptions to clients' metrics.
 pub(super) fn apply_to_clients(broker: &Broker, before: &MetadataImage, image: &MetadataImage) {
     if before.client_quotas != image.client_quotas {

@@ -216,6 +216,9 @@ impl Partition {
     /// Whether an append with these `acks` may be made; the epoch in which this broker leads.
     fn check_for_append(&self, acks: i16) -> Result<LeaderEpoch, PartitionAppendError> {
         let leadership = self.checked_leadership(None)?;
+        if self.is_read_only_in(leadership.leader_epoch()) {
+            return Err(PartitionAppendError::ReadOnly);
+        }
         // Without followers no setting is looked up.
         if acks == -1 && !leadership.followers().is_empty() {
             let (in_sync, needed) =

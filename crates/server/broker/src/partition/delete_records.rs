@@ -14,6 +14,9 @@ pub enum DeleteRecordsError {
     /// The topic is compacted and not deleted (`cleanup.policy`): its records go away by key.
     #[error("the records of a compacted topic are not deleted")]
     PolicyViolation,
+    /// The topic is a mirror, which starts where its source does.
+    #[error("the records of a mirror are not deleted")]
+    ReadOnly,
     /// The offset is beyond the high watermark, or the log cannot be changed.
     #[error(transparent)]
     Read(#[from] ReadError),
@@ -27,6 +30,9 @@ impl Partition {
     pub fn delete_records(&self, offset: Option<Offset>) -> Result<Offset, DeleteRecordsError> {
         let _writing = self.writing();
         self.check_epoch(None)?;
+        if self.is_read_only() {
+            return Err(DeleteRecordsError::ReadOnly);
+        }
         let policy = self.log.config().cleanup_policy;
         if policy.compact && !policy.delete {
             return Err(DeleteRecordsError::PolicyViolation);

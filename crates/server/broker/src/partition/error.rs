@@ -69,6 +69,9 @@ pub enum PartitionAppendError {
         "the broker has just started, and does not know yet whether another cluster has replaced this one"
     )]
     OwnerUnknown,
+    /// Only a link writes to a mirror.
+    #[error("the topic is a read-only mirror of another cluster, until `milena link promote`")]
+    ReadOnly,
     /// The topic validates schema ids, and the batch has not passed.
     #[error(transparent)]
     Schema(#[from] SchemaError),

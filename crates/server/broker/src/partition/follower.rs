@@ -28,7 +28,7 @@ pub(crate) struct Fetched {
 
 /// Why a replica did not do as its leader has it.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum FollowError {
+pub enum FollowError {
     /// The metadata names another leader, or none.
     #[error("the partition no longer follows in leader epoch {0}")]
     NotFollowing(LeaderEpoch),

@@ -16,6 +16,7 @@ mod follower;
 mod high_watermark;
 mod leading;
 mod list_offsets;
+mod mirror;
 mod nearest;
 mod read;
 mod refusal;
@@ -47,10 +48,12 @@ pub use context::{IsrChanges, PartitionContext};
 pub use delete_records::DeleteRecordsError;
 pub(crate) use diskless::BufferedBatch;
 pub use error::{LeadershipError, PartitionAppendError, PartitionReadError, SchemaError, TierError};
-pub(crate) use follower::{Fetched, FollowError};
+pub(crate) use follower::Fetched;
+pub use follower::FollowError;
 pub use high_watermark::Advance;
 pub use leading::{Acknowledgement, FetchingReplica, ReplicationProgress};
 pub use list_offsets::{ListOffsetsError, OffsetsRequest};
+pub use mirror::EndedCopy;
 pub use read::{FetchResult, Isolation, PartitionRead, ReadFrom, ReadRequest, Source};
 pub use storage::{
     AbortedTransaction, AppendError, FoundOffset, LogError, OffsetQuery, ReadError, VerificationGuard,
@@ -82,6 +85,8 @@ pub struct Partition {
     has_sync_failed: AtomicBool,
     /// Read by each request, so it is kept outside the log's settings.
     is_diskless: AtomicBool,
+    /// The first leader epoch in which producers may write. Read by each append, too.
+    writable_from: AtomicI32,
     /// The log is not served until it has been compared with the bucket.
     is_held: AtomicBool,
     /// See [`Self::doubt`]; 0 if the log is not doubted.
@@ -115,6 +120,7 @@ impl Partition {
             id,
             name,
             is_diskless: AtomicBool::new(log.config().storage_mode == StorageMode::Diskless),
+            writable_from: log.config().origin.writable_from().0.into(),
             is_held: AtomicBool::new(false),
             doubted_below: 0.into(),
             buffered: AtomicU32::new(0),
@@ -205,6 +211,9 @@ impl Partition {
                 tracing::error!(code = "disk-error", partition = %self.name, %error, "what was recovered cannot be flushed");
             }
         }
+        if leads_anew {
+            self.log.begin_to_lead(new.leader_epoch);
+        }
         if is_to_lead && self.is_doubted() {
             self.hold();
             self.context.bucket.held.notify_one();
@@ -236,8 +245,12 @@ impl Partition {
     /// newer than the leader's, and if no epoch is known.
     pub fn end_offset_for_epoch(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
         let current = self.leadership();
-        let led = (current.leads() && current.leader_epoch().0 >= 0)
-            .then(|| (current.leader_epoch(), current.epoch_start_offset()));
+        // The leader of a mirror appends the batches of older epochs: its own epoch has not begun.
+        let start = match self.is_read_only_in(current.leader_epoch()) {
+            true => self.log.log_end_offset(),
+            false => current.epoch_start_offset(),
+        };
+        let led = (current.leads() && current.leader_epoch().0 >= 0).then(|| (current.leader_epoch(), start));
         drop(current);
         let end = match led {
             Some(led) => self.log.end_offset_for_epoch_led(epoch, led),
@@ -249,6 +262,7 @@ impl Partition {
     /// Changes the topic's settings for appends from now on. With a smaller `min.insync.replicas`, earlier records may be committed.
     pub fn apply_config(&self, config: Arc<TopicConfig>) -> ReplicationProgress {
         self.is_diskless.store(config.storage_mode == StorageMode::Diskless, Ordering::Relaxed);
+        self.writable_from.store(config.origin.writable_from().0, Ordering::Release);
         self.log.update_config(config);
         ReplicationProgress::of(self.hurry_high_watermark())
     }

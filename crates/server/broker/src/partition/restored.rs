@@ -33,7 +33,7 @@ impl Partition {
         self.append_saved(epoch, batches, log_start, now_ms)
     }
 
-    fn check_closed(&self, epoch: LeaderEpoch) -> Result<(), FollowError> {
+    pub(super) fn check_closed(&self, epoch: LeaderEpoch) -> Result<(), FollowError> {
         let is_closed = self.leader_epoch() == epoch && !self.leadership().is_retired();
         is_closed.then_some(()).ok_or(FollowError::NotFollowing(epoch))
     }

@@ -139,7 +139,9 @@ fn is_too_large(error: &PartitionAppendError) -> bool {
 /// corrupt, a disk that has failed.
 fn is_expected(error: &PartitionAppendError) -> bool {
     match error {
-        PartitionAppendError::Leadership(_) | PartitionAppendError::Flush(_) => true,
+        PartitionAppendError::Leadership(_)
+        | PartitionAppendError::Flush(_)
+        | PartitionAppendError::ReadOnly => true,
         PartitionAppendError::NotEnoughReplicas { .. }
         | PartitionAppendError::NoRoomForFallback
         | PartitionAppendError::Replaced(_)

@@ -7,6 +7,7 @@
 //! | `former_traffic` | what clients did with partitions that are not here any more |
 //! | `listeners` | what happens after the offsets of a partition have changed |
 //! | `delete_records`, `describe_log_dirs` | the requests of these names |
+//! | `mirrors` | what a link does to the logs of its mirrors |
 //! | `why_partition`, `why_node` | what requests wait for, for `milena why` and `milena doctor` |
 
 mod delete_records;
@@ -14,6 +15,7 @@ mod describe_log_dirs;
 mod former_traffic;
 pub(crate) mod handovers;
 mod listeners;
+mod mirrors;
 mod registry;
 pub(crate) mod unopened_logs;
 mod why_node;

@@ -222,6 +222,7 @@ impl Partitions {
     fn holds(&self, partition: &Partition, why: &PartitionWhy, stands: &LogWhy) -> Vec<PartitionWait> {
         let mut waits = self.defects(partition, why.isr.len(), why.replicas.len());
         waits.extend(self.records_lost().remove(partition.name()));
+        waits.extend(self.mirror_wait(partition));
         let LogWhy { high_watermark, log_end, flushed, .. } = *stands;
         if high_watermark < log_end {
             waits.push(match partition.is_held_by_own_disk() {

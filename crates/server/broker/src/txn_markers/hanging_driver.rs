@@ -98,7 +98,11 @@ async fn look(markers: &TransactionMarkers) {
 fn open_transactions(partitions: &Partitions) -> Vec<Open> {
     let mut open = Vec::new();
     for partition in partitions.all() {
-        if partition.led_epoch().is_none() || partition.log().first_unstable_offset().is_none() {
+        // The transactions in a mirror are those of another cluster.
+        if partition.led_epoch().is_none()
+            || partition.is_read_only()
+            || partition.log().first_unstable_offset().is_none()
+        {
             continue;
         }
         for entry in partition.log().producers() {

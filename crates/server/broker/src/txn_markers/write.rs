@@ -112,6 +112,8 @@ impl TransactionMarkers {
         let terms = TransactionTerms { guard: None, transaction_version: end.transaction_version };
         let appended = match found.append_as_coordinator(batch, terms, now_ms) {
             Ok(appended) => appended,
+            // A mirror has no records of this cluster's transactions, which must end nevertheless.
+            Err(PartitionAppendError::ReadOnly) => return MarkerWrite::Done(Ok(())),
             Err(error) => return MarkerWrite::Done(Err(marker_error(partition, &error))),
         };
         self.partitions.listeners().after_append(&found, &appended);
@@ -152,6 +154,7 @@ fn marker_error(partition: &TopicPartition, error: &PartitionAppendError) -> Mar
         PartitionAppendError::Append(AppendError::Producer(error)) => refused(error),
         PartitionAppendError::Append(_)
         | PartitionAppendError::Flush(_)
+        | PartitionAppendError::ReadOnly
         | PartitionAppendError::Schema(_) => {
             tracing::error!(code = "transaction-stuck", %partition, %error, "a marker could not be appended");
             MarkerError::Storage

@@ -20,7 +20,7 @@ pub(super) fn of(request: &Request, operation: Operation) -> Kind {
         | Operation::AlterConfigs
         | Operation::CreateTokens => Kind::Admin,
         Operation::ClusterAction => match api_key {
-            api::private::RESTORE_METADATA => Kind::Admin,
+            api::private::RESTORE_METADATA | api::private::LINK_METADATA => Kind::Admin,
             api::WRITE_TXN_MARKERS if !claims_to_be_node(request) => Kind::Admin,
             api::DESCRIBE_QUORUM => Kind::Describe,
             _ => Kind::Cluster,

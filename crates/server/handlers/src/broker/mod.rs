@@ -34,6 +34,8 @@ pub(crate) mod init_producer_id;
 pub(crate) mod initialize_share_group_state;
 pub(crate) mod join_group;
 pub(crate) mod leave_group;
+pub(crate) mod link;
+pub(crate) mod link_replicas;
 pub(crate) mod list_config_resources;
 pub(crate) mod list_groups;
 pub(crate) mod list_offsets;
@@ -101,6 +103,8 @@ pub struct Handlers {
     pub connections: Connections,
     /// The services of the cluster.
     pub services: Arc<ServiceDirectory>,
+    /// The links to other clusters.
+    pub links: Arc<links::Links>,
 }
 
 impl Service for Handlers {
@@ -347,6 +351,8 @@ async fn route(handlers: &Handlers, request: &Request) -> Handled {
         api::private::BACKUP => backup::handle(handlers, request),
         api::private::RESTORE => restore::handle(handlers, request),
         api::private::RESTORE_REPLICAS => restore_replicas::handle(handlers, request),
+        api::private::LINK => link::handle(handlers, request),
+        api::private::LINK_REPLICAS => link_replicas::handle(handlers, request),
         api::private::WHY => why::handle(handlers, request),
         api::private::END_CONNECTIONS => end_connections::handle(handlers, request),
         key if Api::by_key(key).is_some_and(|api| api.forwarded) => {

@@ -238,12 +238,14 @@ impl World {
     /// Waits until the observer has what the controller has, and compares.
     async fn settle(&mut self, seed: u64) {
         self.reconnect();
-        let image = self.controller.as_ref().expect("it runs").handle.image();
+        // The controller may append a no-op meanwhile.
+        let image = || self.controller.as_ref().expect("it runs").handle.image();
         let observer = self.observer.as_mut().expect("it runs");
-        let caught_up = observer.images.wait_for(|known| known.provenance.offset >= image.provenance.offset);
+        let caught_up =
+            observer.images.wait_for(|known| known.provenance.offset >= image().provenance.offset);
         let known = tokio::time::timeout(Duration::from_secs(30), caught_up).await;
         let known = known.expect("in time").expect("it follows").clone();
-        assert_eq!(*known, *image, "seed {seed}");
+        assert_eq!(*known, *image(), "seed {seed}");
         let (theirs, ours) =
             (log_bytes(&self.node.options.disk), log_bytes(&Disk::Simulated(self.disk.clone())));
         assert!(theirs.ends_with(&ours) || ours.ends_with(&theirs), "seed {seed}: the logs differ");

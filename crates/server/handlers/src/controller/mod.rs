@@ -31,6 +31,7 @@ mod finish_switch;
 #[cfg(test)]
 mod following_test;
 pub(crate) mod incremental_alter_configs;
+mod link_metadata;
 pub(crate) mod list_partition_reassignments;
 #[cfg(test)]
 mod quorum_test;
@@ -185,6 +186,7 @@ async fn route(handlers: &ControllerHandlers, request: &Request) -> Handled {
         api::ALLOCATE_PRODUCER_IDS => {
             Box::pin(allocate_producer_ids::handle(controller, authorizer, request)).await
         }
+        api::private::LINK_METADATA => Box::pin(link_metadata::handle(controller, authorizer, request)).await,
         api::private::RESTORE_METADATA => {
             Box::pin(restore_metadata::handle(controller, authorizer, request)).await
         }

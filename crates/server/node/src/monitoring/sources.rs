@@ -48,6 +48,8 @@ pub(crate) struct Sources {
     pub(crate) tls: OnceLock<SortedMap<String, ServerTls>>,
     /// The services that the broker knows.
     pub(crate) services: OnceLock<Arc<ServiceDirectory>>,
+    /// The broker's links to other clusters.
+    pub(crate) links: OnceLock<Arc<links::Links>>,
 }
 
 impl Sources {
@@ -71,6 +73,7 @@ impl Sources {
             trail: OnceLock::new(),
             tls: OnceLock::new(),
             services: OnceLock::new(),
+            links: OnceLock::new(),
         }
     }
 
@@ -130,6 +133,9 @@ impl Sources {
         }
         if let Some(services) = self.services.get() {
             services.write_metrics(&mut page);
+        }
+        if let Some(links) = self.links.get() {
+            links.write_metrics(&mut page);
         }
         if let Some(controller) = self.controller.get() {
             let is_active = controller.is_active();

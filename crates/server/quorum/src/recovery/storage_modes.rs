@@ -2,7 +2,7 @@
 //! that the topic's logs show, and keeps the default retention from deleting them.
 
 use config::StorageMode;
-use metadata::{ConfigResource, MetadataImage, MetadataRecord, OWN_FEATURES, TIERING_FEATURE};
+use metadata::{ConfigResource, MetadataImage, MetadataRecord, STORAGE_FEATURES, TIERING_FEATURE};
 use protocol::records::config_record::ConfigRecord;
 use protocol::records::feature_level_record::FeatureLevelRecord;
 use types::{NodeId, REMOTE_LOG_METADATA_TOPIC, SortedMap};
@@ -63,7 +63,7 @@ pub(super) fn restore(
         let on = |name: &str| {
             FeatureLevelRecord { name: name.to_owned(), feature_level: 1, ..Default::default() }.into()
         };
-        replay(image, &OWN_FEATURES.map(on));
+        replay(image, &STORAGE_FEATURES.map(on));
     }
     restored.into_iter().collect()
 }

@@ -13,7 +13,7 @@ use object_store::{Attribute, Attributes, RetryConfig, StaticCredentialProvider}
 use remote_storage::SettingError;
 use remote_storage::settings::{
     AwsKeys, AzureSettings, BucketSettings, Cloud, Credentials, GcsCredentials, GcsSettings, Issuer,
-    S3Settings,
+    S3Settings, read_aws_keys,
 };
 
 use super::credentials::{InFile, Kept};
@@ -119,7 +119,7 @@ fn with_credentials(builder: AmazonS3Builder, credentials: &Credentials) -> Amaz
             return builder.with_credentials(Arc::new(StaticCredentialProvider::new(revealed(keys))));
         }
         Credentials::File(path) => {
-            let file = InFile { path: path.clone(), read: |path| Ok(revealed(&AwsKeys::read(path)?)) };
+            let file = InFile { path: path.clone(), read: |path| Ok(revealed(&read_aws_keys(path)?)) };
             return builder.with_credentials(Arc::new(file));
         }
         Credentials::WebIdentity { token_file, role, session, sts } => &[

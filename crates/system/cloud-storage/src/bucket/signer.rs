@@ -7,21 +7,19 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::UNIX_EPOCH;
 
-use aws_lc_rs::{digest, hmac};
 use io::Clock;
 use object_store::aws::AwsCredential;
 use object_store::client::HttpRequest;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 use remote_storage::{Cause, StoreError};
+use security::aws::{ALGORITHM, Signing, sha256};
 use types::ColdSort;
-use types::calendar::{Date, DateTime};
 
 use super::credentials::Kept;
 use super::route::Route;
 
 /// What a signature of S3 escapes.
 pub(super) const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
-const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 const CONTENT_HASH: &str = "x-amz-content-sha256";
 /// With a smaller difference of the clocks, a refusal has another reason, unless the store names the time.
 const SKEW_MS_MIN: i64 = 4 * 60_000;
@@ -82,14 +80,11 @@ impl Signer {
 
 /// Replaces the signature of a request; `seconds` are since 1970. A request without the hash of its content has no content.
 fn sign(request: &mut HttpRequest, host: &str, keys: &AwsCredential, region: &str, seconds: i64) {
-    let DateTime { date: Date { year, month, day }, hour, minute, second } = DateTime::of_seconds(seconds);
-    let date = format!("{year:04}{month:02}{day:02}");
-    let (time, scope) =
-        (format!("{date}T{hour:02}{minute:02}{second:02}Z"), format!("{date}/{region}/s3/aws4_request"));
+    let signing = Signing::new(seconds, region, "s3");
     let content_hash = request.headers().get(CONTENT_HASH).and_then(|it| it.to_str().ok());
     let content_hash = content_hash.map_or_else(|| sha256(""), str::to_owned);
     set(request, "host", host);
-    set(request, "x-amz-date", &time);
+    set(request, "x-amz-date", &signing.time);
     set(request, CONTENT_HASH, &content_hash);
     if let Some(token) = &keys.token {
         set(request, "x-amz-security-token", token);
@@ -103,15 +98,9 @@ fn sign(request: &mut HttpRequest, host: &str, keys: &AwsCredential, region: &st
     let (headers, names) = (names.iter().map(line).collect::<String>(), names.join(";"));
     let (method, path) = (request.method(), request.uri().path());
     let query = canonical_query(request.uri().query().unwrap_or_default());
-    let request_hash = sha256(&format!("{method}\n{path}\n{query}\n{headers}\n{names}\n{content_hash}"));
-
-    let text = format!("{ALGORITHM}\n{time}\n{scope}\n{request_hash}");
-    let mut signature = format!("AWS4{}", keys.secret_key).into_bytes();
-    for part in scope.split('/').chain([text.as_str()]) {
-        signature =
-            hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &signature), part.as_bytes()).as_ref().to_vec();
-    }
-    let (id, signature) = (&keys.key_id, hex(&signature));
+    let canonical = format!("{method}\n{path}\n{query}\n{headers}\n{names}\n{content_hash}");
+    let (id, scope, signature) =
+        (&keys.key_id, &signing.scope, signing.signature(&keys.secret_key, &canonical));
     set(
         request,
         "authorization",
@@ -135,17 +124,10 @@ fn set(request: &mut HttpRequest, name: &'static str, value: &str) {
         .insert(name, value.parse().expect("hosts, regions and keys are checked to be visible ASCII"));
 }
 
-fn sha256(text: &str) -> String {
-    hex(digest::digest(&digest::SHA256, text.as_bytes()).as_ref())
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use object_store::aws::AwsAuthorizer;
+    use types::calendar::{Date, DateTime};
 
     use super::*;
 

@@ -4,9 +4,10 @@ use std::fmt;
 use std::io::ErrorKind;
 
 use security::Secret;
+use security::aws::{KEY_VARIABLES, profile};
 use security::java_options::{self, system_property};
 
-use super::{AwsKeys, Environment, PlugIn, SettingError};
+use super::{AwsKeys, Environment, PlugIn, SettingError, read_aws_keys};
 
 const ID: &str = "storage.aws.access.key.id";
 const SECRET: &str = "storage.aws.secret.access.key";
@@ -105,7 +106,7 @@ impl Credentials {
             return Err(plug_in.wrong(TOKEN, format!("it needs {ID} and {SECRET}")));
         }
         if let Some(path) = plug_in.get(FILE) {
-            AwsKeys::read(path).map_err(|reason| plug_in.wrong(FILE, reason))?;
+            read_aws_keys(path).map_err(|reason| plug_in.wrong(FILE, reason))?;
             return Ok(Self::File(path.to_owned()));
         }
         let only = class
@@ -151,11 +152,7 @@ fn of_java_options(environment: Environment<'_>) -> Result<Option<Credentials>, 
 }
 
 fn of_variables(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {
-    Ok(keys(
-        environment,
-        ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"],
-        "the environment",
-    ))
+    Ok(keys(environment, KEY_VARIABLES, "the environment"))
 }
 
 fn of_web_identity(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {
@@ -187,11 +184,7 @@ fn of_profile(environment: Environment<'_>) -> Result<Option<Credentials>, Setti
     let config_entries = profile_entries(&config_path, &config_headings)?;
     let found =
         [(&path, &entries), (&config_path, &config_entries)].into_iter().find_map(|(path, entries)| {
-            keys(
-                |name| entries.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone()),
-                ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"],
-                &format!("{heading} of {path}"),
-            )
+            Some(Credentials::Keys { keys: profile::keys(entries)?, origin: format!("{heading} of {path}") })
         });
     if found.is_none() && (named.is_some() || !entries.is_empty()) {
         return Err(SettingError::new(
@@ -208,29 +201,7 @@ fn profile_entries(path: &str, headings: &[&String]) -> Result<Vec<(String, Stri
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(SettingError::new(path, error)),
         text => text.unwrap_or_default(),
     };
-    let lines = text.trim_start_matches('\u{feff}').lines().map(plain_line);
-    let mut lines = lines.skip_while(|line| headings.iter().all(|heading| *heading != line));
-    let heading = lines.next().unwrap_or_default();
-    let lines = Vec::from_iter(lines.take_while(|line| !line.starts_with('[')));
-    let pairs = lines.iter().filter_map(|line| line.split_once('='));
-    let entry = |(key, value): (&str, &str)| match key.trim() {
-        // The SDK prefers each of these entries to the keys of the same profile.
-        key @ ("role_arn" | "credential_process" | "sso_account_id") => {
-            Err(SettingError::new(path, format!("{heading} has {key}, which is not supported")))
-        }
-        key => Ok((key.to_owned(), value.trim().to_owned())),
-    };
-    pairs.map(entry).collect()
-}
-
-/// A line of a profile file without its comment. A heading also loses its needless spaces.
-fn plain_line(line: &str) -> String {
-    let line = line.trim();
-    if let Some((name, _)) = line.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-        return format!("[{}]", Vec::from_iter(name.split_whitespace()).join(" "));
-    }
-    let comment = [" #", " ;", "\t#", "\t;"].iter().filter_map(|mark| line.find(mark)).min();
-    line[..comment.unwrap_or(line.len())].to_owned()
+    profile::entries(&text, headings).map_err(|reason| SettingError::new(path, reason))
 }
 
 fn of_container(environment: Environment<'_>) -> Result<Option<Credentials>, SettingError> {

@@ -20,7 +20,9 @@ use config::{AIVEN_PLUG_IN as AIVEN, LOCAL_TIERED_STORAGE as LOCAL, Properties};
 use types::SortedSet;
 use web::client::HttpAddress;
 
-pub use self::aws_keys::AwsKeys;
+pub use security::aws::AwsKeys;
+
+pub use self::aws_keys::read_aws_keys;
 pub use self::azure::AzureSettings;
 pub use self::bucket::{BucketSettings, Cloud, Issuer};
 pub use self::credentials::Credentials;

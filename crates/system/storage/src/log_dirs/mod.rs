@@ -17,6 +17,7 @@ mod find;
 mod findings;
 mod journals;
 mod kept_copies;
+mod kept_tail;
 mod maintenance;
 mod moves;
 mod offline;

@@ -124,6 +124,7 @@ impl Log {
         let written_epochs = epochs.clone();
         let mut state = State {
             producers: ProducerState::default(),
+            own_start: None,
             snapshots: ProducerSnapshots::new(directory.clone(), files.snapshots.iter().copied()),
             unflushed_since_ms: None,
             flushed_end: None,
@@ -145,6 +146,7 @@ impl Log {
         let mut unflushed_bytes = 0;
         if !options.had_clean_shutdown {
             let mut checked = RecoveryProgress::default();
+            state.note_origin(&options.config, &epochs);
             is_recovered =
                 recovery::recover(&mut segments, &mut state, &mut epochs, &options, &mut |progress| {
                     checked = progress;
@@ -198,6 +200,7 @@ impl Log {
         if options.had_clean_shutdown && state.snapshots.latest().is_none() {
             producers::assume_none(&mut state, &segments, end)?;
         } else if is_recovered.is_none() || state.producers.end_offset() != end {
+            state.note_origin(&options.config, &epochs);
             load_producers(
                 &mut state,
                 &segments,

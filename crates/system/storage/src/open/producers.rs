@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use replication::ProducerState;
 use replication::producer_state::{AppendOrigin, AppendRules};
-use types::{Offset, SortedSet};
+use types::{LeaderEpoch, Offset, SortedSet};
 
 use crate::append::producer_batch;
 use crate::index::AbortedTransaction;
@@ -23,6 +23,7 @@ pub(crate) fn replay(
     marker: Option<EndTransactionMarker>,
 ) -> Option<AbortedTransaction> {
     let mut aborted = None;
+    producers.note_replayed_epoch(LeaderEpoch(header.leader_epoch));
     if let Some(batch) = producer_batch(header, || marker) {
         let rules = AppendRules {
             origin: AppendOrigin::Replication,
@@ -95,6 +96,9 @@ pub(super) fn load_snapshot(
             state.producers = ProducerState::starting_at(first);
             state.snapshots.set_last_offset(first);
         }
+    }
+    if let Some((epoch, _)) = state.own_start.filter(|(_, start)| state.producers.end_offset() <= *start) {
+        state.producers.expect_own_epoch(epoch);
     }
     Ok(())
 }

@@ -11,6 +11,7 @@ use handlers::{Authorizer, ControllerHandlers, Handlers};
 use io::disk::SimulatedDisk;
 use io::{Blocking, Clock, Disk, Entropy};
 use net::Service;
+use net::client::Connector;
 use net::server::{Server, ServerSettings};
 use node::assembly::Silent;
 use node::{BoundListener, Descriptors, Environment, LoneController, Node, NodeError, StartingNode};
@@ -18,10 +19,13 @@ use tokio::sync::{oneshot, watch};
 use tokio::task::{JoinHandle, spawn_local};
 use tokio::time::{sleep, timeout};
 
-use super::network::{IsOver, Place};
+use super::network::{CLIENTS, IsOver, Place};
 use super::{Cluster, disks, plan};
 use crate::invariants::Violation;
 use crate::simulation::BEGIN_MS;
+
+/// The port of the listener at which the other cluster reaches a broker. The hosts of both have the same names.
+pub(super) const OUTSIDE_PORT: u16 = 9094;
 
 /// How long a clean stop may take, in simulated time, before it is killed.
 const STOP_MAX: Duration = Duration::from_secs(20);
@@ -258,7 +262,7 @@ async fn serve(
         entropy: Entropy::from_seed(cluster.entropy.next_u64()),
         blocking: Blocking::Inline,
         descriptors: Descriptors::UNLIMITED,
-        connector: cluster.network.connector(id, is_over),
+        connector: connector(cluster, id, is_over),
         remote_store: Some(Arc::new(store)),
     };
     let servers = [(); 2]
@@ -279,10 +283,15 @@ async fn serve(
     let listener = BoundListener { name: "PLAINTEXT".to_owned(), host: format!("node-{id}"), port: 9092 };
     let starting = StartingNode::start(machine.config.clone(), environment).await?;
     let controllers = starting.controller().map(open_controller);
-    let mut node = starting.register(&[listener]).await?;
+    let outside = BoundListener { name: "OUTSIDE".to_owned(), port: OUTSIDE_PORT, ..listener.clone() };
+    let outside = Some(outside).filter(|_| cluster.plan.has_links);
+    let mut node = starting.register(&Vec::from_iter([listener].into_iter().chain(outside.clone()))).await?;
     node.open(Silent).await?;
     let handlers = node.handlers().clone();
     open(cluster, id, &plan::address(id), "PLAINTEXT", &servers[0], handlers.clone());
+    if let Some(outside) = outside {
+        open(cluster, id, &outside.address(), "OUTSIDE", &servers[0], handlers.clone());
+    }
     *machine.served.borrow_mut() = Some(Served { handlers: Some(handlers), controllers });
     cluster.trace.line(&machine.name(), "serves");
     Ok((Running::Node(Box::new(node)), servers))
@@ -312,4 +321,17 @@ pub(super) async fn fall_and_rise(cluster: &Rc<Cluster>, id: Place, end: End, do
     machine.end(cluster, end).await;
     sleep(down).await;
     machine.start(cluster);
+}
+
+/// Leads to the other cluster for its outside port, as one of its clients.
+fn connector(cluster: &Cluster, id: Place, is_over: IsOver) -> Connector {
+    let own = cluster.network.connector(id, is_over.clone());
+    let other = cluster.other_network.get().map(|network| network.connector(CLIENTS, is_over));
+    let (Connector::Simulated(inside), Some(Connector::Simulated(outside))) = (own.clone(), other) else {
+        return own;
+    };
+    let port = format!(":{OUTSIDE_PORT}");
+    Connector::Simulated(Arc::new(
+        move |address| if address.ends_with(&port) { outside(address) } else { inside(address) },
+    ))
 }

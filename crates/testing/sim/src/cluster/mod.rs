@@ -17,6 +17,7 @@
 //! | `tier` | the object store, its faults, and what must hold for it |
 //! | `diskless`, `bucket` | runs with diskless topics, with their own list of invariants; and their store |
 //! | `backup` | runs with backups, accidents and restores, with their own list of invariants |
+//! | `links` | runs with two clusters and a link, with their own list of invariants |
 //! | `queue`, `streams` | a share group and a streams group, and what must hold for them |
 //! | `client`, `calls` | the common part of all clients |
 //! | `producer`, `reader`, `committer`, `transactor`, `administrator`, `shedder` | the clients |
@@ -54,6 +55,7 @@ mod disks;
 mod faults;
 mod growth;
 mod ledger;
+mod links;
 mod machine;
 mod metadata;
 mod network;
@@ -99,6 +101,8 @@ use crate::trace::Trace;
 struct Cluster {
     plan: Plan,
     network: Network,
+    /// That of the cluster at the other end of a link.
+    other_network: OnceCell<Network>,
     machines: Vec<Machine>,
     clock: OnceCell<Clock>,
     store: OnceCell<SimulatedStore>,
@@ -128,6 +132,7 @@ impl Cluster {
             machines: (1..=plan.machines())
                 .map(|id| Machine::new(id, plan.config(id), plan.is_founder(id)))
                 .collect(),
+            other_network: OnceCell::new(),
             clock: OnceCell::new(),
             store: OnceCell::new(),
             bucket: Bucket::new(seed, plan.put_median),
@@ -261,6 +266,14 @@ pub fn run_diskless(seed: u64) -> Result<Report, Box<Failure>> {
 /// As [`run_cluster`].
 pub fn run_backup(seed: u64) -> Result<Report, Box<Failure>> {
     run_story(seed, backup::plan::draw, " --backup".to_owned(), backup::tell)
+}
+
+/// A link between two clusters, with faults on both sides.
+///
+/// # Errors
+/// As [`run_cluster`].
+pub fn run_links(seed: u64) -> Result<Report, Box<Failure>> {
+    run_story(seed, links::plan, " --links".to_owned(), links::tell)
 }
 
 /// Measures diskless topics in simulated time, and passes each figure to `show`.

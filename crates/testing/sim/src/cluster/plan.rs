@@ -59,6 +59,8 @@ pub(super) struct Plan {
     pub(super) hands_over: bool,
     /// A share group and a streams group are at work.
     pub(super) has_groups: bool,
+    /// Its brokers also listen for another cluster.
+    pub(super) has_links: bool,
     /// Several controllers, not only the first node.
     pub(super) quorum: Option<Quorum>,
     /// Mean pause of a client between two calls.
@@ -149,6 +151,7 @@ impl Plan {
             has_default_timeouts: false,
             hands_over: false,
             has_groups: false,
+            has_links: false,
             quorum: None,
             pause: Duration::from_millis(20 + entropy.below(60)),
             delay: Duration::from_micros([200, 1_000, 5_000][entropy.below(3) as usize]),
@@ -356,6 +359,12 @@ impl Plan {
         properties.set("listeners", listeners.clone());
         properties.set("advertised.listeners", listeners);
         properties.set(quorum.0, quorum.1);
+        if self.has_links {
+            properties.set(
+                "listener.security.protocol.map",
+                "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,OUTSIDE:PLAINTEXT",
+            );
+        }
         if self.is_diskless {
             properties.set("broker.rack", zone(id));
         }

@@ -2,7 +2,7 @@
 //! all else again.
 
 use backup::{Source, restored_records};
-use metadata::{MetadataImage, MetadataRecord, OWN_FEATURES, TIERING_FEATURE, acl_of_record};
+use metadata::{MetadataImage, MetadataRecord, STORAGE_FEATURES, TIERING_FEATURE, acl_of_record};
 use protocol::private_messages::catalog::Catalog;
 use protocol::private_messages::marker::Marker;
 use protocol::private_messages::restore_replicas_request::RestoreReplicasRequest;
@@ -183,7 +183,7 @@ impl Restore<'_> {
     /// A whole cluster gets the features of its source back. A single topic does not change a cluster that much.
     fn missing_features(&self, topics: &[PlannedTopic]) -> Result<Vec<MetadataRecord>, Failed> {
         let mut records = Vec::new();
-        for name in OWN_FEATURES.into_iter().filter(|name| self.image().features.level(name) == 0) {
+        for name in STORAGE_FEATURES.into_iter().filter(|name| self.image().features.level(name) == 0) {
             let Some(topic) = topics.iter().find(|topic| topic.settings.features.contains(&name)) else {
                 continue;
             };

@@ -104,7 +104,7 @@ pub(crate) fn list_offsets_error(error: &ListOffsetsError, version: i16) -> Erro
 pub(crate) fn delete_records_error(error: &DeleteRecordsError) -> ErrorCode {
     match error {
         DeleteRecordsError::Leadership(error) => leadership_error(error),
-        DeleteRecordsError::PolicyViolation => ErrorCode::PolicyViolation,
+        DeleteRecordsError::PolicyViolation | DeleteRecordsError::ReadOnly => ErrorCode::PolicyViolation,
         DeleteRecordsError::Read(error) => log_read_error(error),
     }
 }
@@ -303,6 +303,10 @@ pub(crate) fn append_error(error: &PartitionAppendError) -> AppendRefusal {
         | PartitionAppendError::OwnerUnknown => {
             refusal.message = Some(error.to_string());
             (ErrorCode::NotEnoughReplicas, true)
+        }
+        PartitionAppendError::ReadOnly => {
+            refusal.message = Some(error.to_string());
+            is_quiet(ErrorCode::PolicyViolation)
         }
         PartitionAppendError::Flush(_) => is_quiet(ErrorCode::KafkaStorageError),
         PartitionAppendError::Schema(error) => {

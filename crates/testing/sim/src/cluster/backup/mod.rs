@@ -21,7 +21,7 @@ mod accidents;
 mod calls;
 mod deleting;
 mod forgetting;
-mod nodes;
+pub(super) mod nodes;
 pub(super) mod plan;
 mod promises;
 mod restored;

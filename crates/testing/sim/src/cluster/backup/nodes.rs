@@ -18,7 +18,7 @@ use crate::cluster::{Cluster, whole};
 pub(super) const ENDS: [End; 3] = [End::CleanStop, End::Death, End::PowerCut];
 
 /// Another cluster of the same run, with empty disks. Only the bucket connects the two.
-pub(super) fn beside(first: &Cluster, plan: Plan) -> Cluster {
+pub(in crate::cluster) fn beside(first: &Cluster, plan: Plan) -> Cluster {
     Cluster {
         clock: first.clock().into(),
         bucket: first.bucket.with_own_journal(),
@@ -31,7 +31,7 @@ pub(super) fn beside(first: &Cluster, plan: Plan) -> Cluster {
 }
 
 /// Starts the nodes that are down. Returns a client that knows no earlier leaders.
-pub(super) async fn start(cluster: &Rc<Cluster>, who: &str) -> Client {
+pub(in crate::cluster) async fn start(cluster: &Rc<Cluster>, who: &str) -> Client {
     for machine in &cluster.machines {
         machine.share_clock(cluster.clock());
         machine.start(cluster);
@@ -46,7 +46,7 @@ pub(super) async fn start(cluster: &Rc<Cluster>, who: &str) -> Client {
 }
 
 /// The controller is the last one.
-pub(super) async fn end(cluster: &Cluster, end: End) {
+pub(in crate::cluster) async fn end(cluster: &Cluster, end: End) {
     for machine in cluster.machines.iter().rev() {
         machine.end(cluster, end).await;
     }
@@ -69,7 +69,7 @@ pub(super) fn lose(cluster: &Cluster, machine: &Machine, name: &str) {
 }
 
 /// Snapshots of all disks at one moment.
-pub(super) fn copy_disks(cluster: &Cluster) -> Vec<SimulatedDisk> {
+pub(in crate::cluster) fn copy_disks(cluster: &Cluster) -> Vec<SimulatedDisk> {
     cluster.machines.iter().map(|machine| copy(&machine.disk())).collect()
 }
 

@@ -1,4 +1,6 @@
-//! The security settings of clients: TLS and SASL.
+//! TLS and SASL from the settings of Kafka's clients: for our client, and for a broker's links to other clusters.
+
+mod msk;
 
 use std::sync::Arc;
 
@@ -16,21 +18,32 @@ const JAAS: &str = "sasl.jaas.config";
 
 /// TLS and SASL for the connections of a client. By default, neither is used.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ClientSecurity {
-    pub(crate) connector: Connector,
-    pub(crate) login: Option<SaslLogin>,
+pub struct ClientSecurity {
+    /// Opens the streams.
+    pub connector: Connector,
+    /// `None` without SASL.
+    pub login: Option<SaslLogin>,
 }
 
 /// An invalid security setting: its name and the reason.
-pub(crate) struct SecuritySettingError {
-    pub(crate) key: &'static str,
-    pub(crate) reason: String,
+#[derive(Debug)]
+pub struct SecuritySettingError {
+    /// Kafka's key.
+    pub key: &'static str,
+    /// What is wrong with it, without a secret.
+    pub reason: String,
 }
 
 impl ClientSecurity {
     /// Reads the settings and the files that they name. `get` returns the value of a setting or its default;
-    /// empty if there is neither.
-    pub(crate) fn new<'a>(get: impl Fn(&'static str) -> &'a str) -> Result<Self, SecuritySettingError> {
+    /// empty if there is neither. TLS is spoken over the streams of `connector`.
+    ///
+    /// # Errors
+    /// If a setting is invalid or missing, or a file cannot be read.
+    pub fn new<'a>(
+        connector: Connector,
+        get: impl Fn(&'static str) -> &'a str,
+    ) -> Result<Self, SecuritySettingError> {
         const PROTOCOL: &str = "security.protocol";
         // Kafka's clients accept upper and lower case.
         let (has_tls, has_sasl) = match get(PROTOCOL).trim().to_ascii_uppercase().as_str() {
@@ -44,7 +57,7 @@ impl ClientSecurity {
             }
         };
         let failed = |error: TlsError| SecuritySettingError { key: PROTOCOL, reason: error.to_string() };
-        let mut security = Self::default();
+        let mut security = Self { connector, login: None };
         if has_tls {
             let settings = TlsSettings::read(|key| tls_value(&get, key)).map_err(failed)?;
             let tls = ClientTls::new(settings, io::Clock::System).map_err(failed)?;
@@ -58,7 +71,7 @@ impl ClientSecurity {
 }
 
 /// A login with OAUTHBEARER that always sends this token.
-pub(crate) fn token_login(token: Secret) -> SaslLogin {
+pub fn token_login(token: Secret) -> SaslLogin {
     SaslLogin::OauthBearer { tokens: Arc::new(GivenToken(token)), extensions: Extensions::default() }
 }
 
@@ -98,6 +111,12 @@ fn tls_value<'a>(get: &impl Fn(&'static str) -> &'a str, key: &str) -> Option<St
 fn login<'a>(get: &impl Fn(&'static str) -> &'a str) -> Result<SaslLogin, SecuritySettingError> {
     let wrong = |key, reason| SecuritySettingError { key, reason };
     let entropy = || io::Entropy::from_system().map_err(|error| wrong(MECHANISM, error.to_string()));
+    if security::aws::msk::is_chosen(get) {
+        let jaas = get(JAAS).parse().map_err(|error: JaasError| wrong(JAAS, error.to_string()))?;
+        let tokens =
+            msk::MskTokens::new(&jaas, get("bootstrap.servers")).map_err(|reason| wrong(JAAS, reason))?;
+        return Ok(SaslLogin::OauthBearer { tokens: Arc::new(tokens), extensions: Extensions::default() });
+    }
     let mechanism: Mechanism =
         get(MECHANISM).parse().map_err(|error: UnsupportedMechanism| wrong(MECHANISM, error.to_string()))?;
     let jaas: JaasConfig = match get(JAAS) {
@@ -112,7 +131,7 @@ fn login<'a>(get: &impl Fn(&'static str) -> &'a str) -> Result<SaslLogin, Securi
             return Err(without_kerberos("its login module is not Krb5LoginModule"));
         }
         let settings = KerberosSettings {
-            get: &|key| Some(get(key).to_owned()),
+            get: &|key| Some(get(key).to_owned()).filter(|value| !value.is_empty()),
             jaas: &jaas,
             clock: io::Clock::System,
             blocking: io::Blocking::Threads,

@@ -1,0 +1,75 @@
+//! The topics or groups that a link copies.
+
+use java_pattern::LinearPattern;
+
+const PATTERNS_MAX: usize = 1_000;
+/// Kafka's and vendors' own topics and groups begin like this. Only their exact names choose them.
+const RESERVED: [&str; 2] = ["__", "_confluent"];
+
+/// Two lists of Java's patterns, each of which has to match a whole name.
+#[derive(Clone, Debug)]
+pub struct Selection {
+    included: Vec<Pattern>,
+    excluded: Vec<Pattern>,
+}
+
+/// Most patterns are names, which need no automaton.
+#[derive(Clone, Debug)]
+pub(crate) struct Pattern(String, Option<LinearPattern>);
+
+impl Pattern {
+    pub(crate) fn new(text: &str) -> Result<Self, String> {
+        let is_name = text.chars().all(|it| it.is_alphanumeric() || "-_:".contains(it));
+        let compiled = (!is_name).then(|| LinearPattern::new(text)).transpose();
+        let wrong = |error| format!("{text} is no regular expression, such as orders-.* ({error})");
+        Ok(Self(text.to_owned(), compiled.map_err(wrong)?))
+    }
+
+    pub(crate) fn matches(&self, name: &str) -> bool {
+        self.0 == name || self.1.as_ref().is_some_and(|pattern| pattern.matches(name))
+    }
+
+    pub(crate) fn list(text: &str) -> Result<Vec<Self>, String> {
+        let entries = || text.split(',').map(str::trim).filter(|it| !it.is_empty());
+        if entries().count() > PATTERNS_MAX {
+            return Err(format!("it has more than {PATTERNS_MAX} patterns"));
+        }
+        entries().map(Self::new).collect()
+    }
+}
+
+impl Selection {
+    pub(crate) fn new(included: Vec<Pattern>, excluded: Vec<Pattern>) -> Self {
+        Self { included, excluded }
+    }
+
+    /// Whether it has this name.
+    pub fn has(&self, name: &str) -> bool {
+        let is_reserved = RESERVED.iter().any(|prefix| name.starts_with(prefix));
+        self.included.iter().any(|it| if is_reserved { it.0 == name } else { it.matches(name) })
+            && !self.excluded.iter().any(|it| it.matches(name))
+    }
+
+    /// Whether it has no name at all.
+    pub fn is_empty(&self) -> bool {
+        self.included.is_empty()
+    }
+
+    /// The included patterns that match none of these names, which may be misspelled.
+    pub fn unmatched<'a>(&'a self, names: &'a [&str]) -> impl Iterator<Item = &'a str> {
+        self.included
+            .iter()
+            .filter(|it| it.0 != ".*" && !names.iter().any(|name| it.matches(name)))
+            .map(|it| it.0.as_str())
+    }
+}
+
+#[test]
+fn reserved_names_are_chosen_only_by_themselves() {
+    let selection =
+        Selection::new(Pattern::list(".*, __mine, ordres").unwrap(), Pattern::list("tmp-.*,a.b").unwrap());
+    let names = ["orders", "_schemas", "__mine", "__amazon_msk_canary", "_confluent-metrics", "tmp-1", "a.b"];
+    assert_eq!(names.map(|name| selection.has(name)), [true, true, true, false, false, false, false]);
+    assert_eq!(selection.unmatched(&names).collect::<Vec<_>>(), ["ordres"]);
+    assert!(Pattern::list("*").unwrap_err().contains("orders-.*"));
+}

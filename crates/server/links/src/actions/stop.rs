@@ -1,0 +1,222 @@
+//! `milena link promote` and `failover`. Both only begin the stop, which `settling` completes.
+
+use std::time::Duration;
+
+use metadata::MetadataImage;
+use protocol::link_codes::{LinkState, LinkStep};
+use protocol::private_messages::link_change::{ChangedPartition, ChangedTopic};
+use protocol::private_messages::link_record::LinkRecord;
+use protocol::private_messages::link_request::LinkRequest;
+use protocol::private_messages::link_response::{DescribedLink, LinkFinding, LinkResponse};
+use tokio::time::{Instant, sleep, timeout};
+use types::{ErrorCode, Offset, SortedMap, TopicPartition};
+
+use super::{describe, done, refused};
+use crate::Links;
+use crate::findings::{note, problem, some_of};
+use crate::mirror::{Mirror, mirrors};
+use crate::refusal::Refusal;
+use crate::source::{LATEST, Source};
+use crate::syncing::{Purpose, Round};
+
+/// For so long, the source has to take no record before a promotion.
+const QUIET: Duration = Duration::from_secs(2);
+/// For so long, a failover waits for the ends of the source.
+const LAST_QUESTION: Duration = Duration::from_millis(500);
+/// ListOffsets for the end of what consumers with `read_committed` see.
+const LAST_STABLE: (i64, i8) = (-1, 1);
+
+type Ends = SortedMap<TopicPartition, Offset>;
+
+impl Links {
+    pub(super) async fn fail_over(&self, request: &LinkRequest) -> Result<LinkResponse, Refusal> {
+        let record = self.record(&request.name)?;
+        if !request.is_dry_run {
+            self.stop(&record, request).await?;
+        }
+        let image = self.image();
+        let (chosen, link) = (chosen(&image, &record, request)?, self.link(&record));
+        if request.is_dry_run && !chosen.is_empty() {
+            // A source that still answers tells exactly what will be missing.
+            let asked = async { ends(&*link.source(self, &record).await?, &chosen).await };
+            if let Ok(Ok((ends, _))) = timeout(LAST_QUESTION, asked).await {
+                link.synced.lock().ends.extend(ends);
+            }
+        }
+        Ok(done(vec![of_request(self.describe(&record).await, request)]))
+    }
+
+    /// Answers without `IsDone` while the mirrors catch up: the caller asks again.
+    pub(super) async fn promote(&self, request: &LinkRequest) -> Result<LinkResponse, Refusal> {
+        let record = self.record(&request.name)?;
+        let image = self.image();
+        let chosen = chosen(&image, &record, request)?;
+        if chosen.is_empty() && (record.state == LinkState::Stopped.code() || !request.topics.is_empty()) {
+            return Ok(done(vec![of_request(self.describe(&record).await, request)]));
+        }
+        if record.state != LinkState::Mirroring.code() {
+            let (name, state) = (&record.name, LinkState::of(record.state));
+            let remedy = if state == LinkState::Paused { "resume" } else { "failover" };
+            return Err(Refusal::new(
+                ErrorCode::InvalidRequest,
+                format!("the link is {}; run milena link {remedy} {name}", state.name()),
+            ));
+        }
+        let link = self.link(&record);
+        let source = link.source(self, &record).await?;
+        let mut memory = link.memory.lock().await;
+        let (before, _) = ends(&source, &chosen).await?;
+        // Every record up to these ends has a schema that was registered by now.
+        let (has_schemas, ()) = tokio::join!(biased; link.has_schemas(&record, Instant::now()), sleep(QUIET));
+        // The offsets of groups are cut to the mirrors' ends, so these are read first.
+        let reports = self.reports(record.id, false).await;
+        let round =
+            Round::run(self, &record, &source, &mut memory, Purpose::Last { is_dry: request.is_dry_run })
+                .await?;
+        let (after, stable) = ends(&source, &chosen).await?;
+        link.publish(Ok(round.found.clone()), &record);
+
+        let mut described = of_request(self.describe(&record).await, request);
+        // Late writes to topics that were promoted earlier are no reason to keep the others.
+        let is_stopped = |name: &str| {
+            image.topics.id_of(name).is_some_and(|id| image.links.state_of(id) == Some(LinkState::Stopped))
+        };
+        described.findings.iter_mut().filter(|it| is_stopped(&it.topic)).for_each(|it| it.is_problem = false);
+        described.findings.extend(busy_source(&chosen, [&before, &after, &stable]));
+        described.findings.extend(busy_groups(&source, &round, &chosen).await?);
+        if let Some(refusal) = refused(&described) {
+            return Ok(refusal);
+        }
+        let is_copied = |mirror: &Mirror<'_>| {
+            let has_end = |index| {
+                let end = after.get(&TopicPartition { topic: mirror.topic.name.clone(), partition: index });
+                reports.of_leader(mirror.topic.id, index).is_some_and(|it| {
+                    end == Some(&Offset(it.end_offset))
+                        && it.source_end == it.end_offset
+                        && it.wait.is_empty()
+                })
+            };
+            round
+                .topic(&mirror.topic.name)
+                .is_some_and(|it| it.partitions.len() == mirror.topic.partitions.len())
+                && mirror.topic.partitions.keys().copied().all(has_end)
+        };
+        let has_all_topics = !request.topics.is_empty() || round.chosen_names.len() == chosen.len();
+        if !has_all_topics || !has_schemas || !chosen.iter().all(is_copied) {
+            return Ok(LinkResponse { links: vec![described], ..Default::default() });
+        }
+        if !request.is_dry_run {
+            self.stop(&record, request).await?;
+        }
+        Ok(done(vec![DescribedLink {
+            state: describe::of_metadata(&self.image(), &record).state,
+            ..described
+        }]))
+    }
+
+    async fn stop(&self, record: &LinkRecord, request: &LinkRequest) -> Result<(), Refusal> {
+        let is_whole = request.topics.is_empty();
+        // A round may add a mirror until the link has stopped, so the mirrors are chosen again after that.
+        for is_first in [true, false] {
+            let image = self.image();
+            let topics = chosen(&image, record, request)?.into_iter().map(|it| {
+                let partitions = vec![ChangedPartition::default(); it.topic.partitions.len()];
+                ChangedTopic { id: it.topic.id, partitions, ..Default::default() }
+            });
+            self.change_all(record.id, LinkStep::Stop, topics.collect(), is_whole && is_first).await?;
+        }
+        Ok(())
+    }
+}
+
+/// The mirrors that a request names, or all, without those whose stop has begun.
+fn chosen<'a>(
+    image: &'a MetadataImage,
+    record: &LinkRecord,
+    request: &LinkRequest,
+) -> Result<Vec<Mirror<'a>>, Refusal> {
+    let mut all: Vec<_> = mirrors(image, record.id).collect();
+    if let Some(name) = request.topics.iter().find(|name| all.iter().all(|it| *it.topic.name != ***name)) {
+        return Err(Refusal::new(
+            ErrorCode::ResourceNotFound,
+            format!("{name} is no topic of the link {}", record.name),
+        ));
+    }
+    all.retain(|it| {
+        is_named(request, &it.topic.name) && !matches!(it.state, LinkState::Stopping | LinkState::Stopped)
+    });
+    match all.iter().find(|it| it.state == LinkState::Cutting) {
+        Some(it) => Err(Refusal::new(
+            ErrorCode::InvalidRequest,
+            format!("{} is still being cut; milena link describe says why", it.topic.name),
+        )),
+        None => Ok(all),
+    }
+}
+
+fn is_named(request: &LinkRequest, topic: &str) -> bool {
+    request.topics.is_empty() || request.topics.iter().any(|it| it == topic)
+}
+
+/// Without the topics that the request does not name.
+fn of_request(mut link: DescribedLink, request: &LinkRequest) -> DescribedLink {
+    link.mirrors.retain(|it| is_named(request, &it.topic));
+    link.findings.retain(|it| it.topic.is_empty() || is_named(request, &it.topic));
+    link
+}
+
+/// The high watermarks and the last stable offsets of the source.
+async fn ends(source: &Source, chosen: &[Mirror<'_>]) -> Result<(Ends, Ends), Refusal> {
+    let described = source.topics(Some(chosen.iter().map(|it| it.topic.name.to_string()).collect())).await?;
+    let topics: Vec<_> =
+        described.iter().filter_map(|(name, topic)| Some((name.as_str(), topic.as_ref().ok()?))).collect();
+    Ok((source.offsets(&topics, LATEST).await, source.offsets(&topics, LAST_STABLE).await))
+}
+
+fn busy_source(chosen: &[Mirror<'_>], [before, after, stable]: [&Ends; 3]) -> Vec<LinkFinding> {
+    let finding = |mirror: &Mirror<'_>| {
+        mirror.topic.partitions.keys().find_map(|index| {
+            let name = TopicPartition { topic: mirror.topic.name.clone(), partition: *index };
+            let (text, remedy) = match [before, after, stable].map(|ends| ends.get(&name)) {
+                [Some(before), Some(after), _] if before != after => {
+                    ("the source still takes records", "stop its producers")
+                }
+                [Some(_), Some(after), Some(stable)] if stable < after => {
+                    ("a transaction is open in the source", "wait until it ends, or times out")
+                }
+                [Some(_), Some(_), Some(_)] => return None,
+                _ => (
+                    "the source does not tell its end",
+                    "repair the source; milena link failover does without it",
+                ),
+            };
+            Some(problem(&name.topic, format!("partition {index}: {text}"), remedy))
+        })
+    };
+    chosen.iter().filter(|it| it.state != LinkState::Failed).filter_map(finding).collect()
+}
+
+async fn busy_groups(
+    source: &Source,
+    round: &Round<'_>,
+    chosen: &[Mirror<'_>],
+) -> Result<Vec<LinkFinding>, Refusal> {
+    let mut busy = Vec::new();
+    for (group, topics) in &round.readers {
+        if chosen.iter().any(|it| topics.contains(&*it.topic.name)) && source.has_members(group).await? {
+            busy.push(&group.name);
+        }
+    }
+    Ok(match busy.is_empty() {
+        true => vec![note(
+            "",
+            "what is written to the source from now on is not copied; the link watches for that",
+            "",
+        )],
+        false => vec![problem(
+            "",
+            format!("groups still have members in the source: {}", some_of(&busy)),
+            "stop their consumers, or leave the groups out with groups.exclude",
+        )],
+    })
+}

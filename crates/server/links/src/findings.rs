@@ -1,0 +1,27 @@
+//! What a link tells its operator.
+
+use protocol::private_messages::link_response::LinkFinding;
+
+/// Something that keeps the link from copying everything. `topic` is empty if it is about the whole link.
+pub(crate) fn problem(topic: &str, text: impl ToString, remedy: impl ToString) -> LinkFinding {
+    LinkFinding { is_problem: true, ..note(topic, text, remedy) }
+}
+
+/// Something that an operator should know.
+pub(crate) fn note(topic: &str, text: impl ToString, remedy: impl ToString) -> LinkFinding {
+    LinkFinding {
+        topic: topic.to_owned(),
+        text: text.to_string(),
+        remedy: remedy.to_string(),
+        ..Default::default()
+    }
+}
+
+/// The first few of a list, and how many more there are.
+pub(crate) fn some_of(all: &[impl AsRef<str>]) -> String {
+    const NAMED_MAX: usize = 5;
+    let named = all.iter().take(NAMED_MAX).map(AsRef::as_ref).collect::<Vec<_>>().join(", ");
+    all.len()
+        .checked_sub(NAMED_MAX + 1)
+        .map_or(named.clone(), |more| format!("{named} and {} more", more + 1))
+}

@@ -1,0 +1,120 @@
+//! Completes stops and cuts. The metadata says which have begun, so any coordinator goes on with them, without a command and without the
+//! source.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use linking::PARTITIONS_MAX;
+use metadata::PartitionImage;
+use protocol::link_codes::{LinkState, LinkStep};
+use protocol::private_messages::link_change::{ChangedPartition, ChangedTopic, LinkChange};
+use tokio::time::sleep;
+use types::PartitionIndex;
+
+use crate::Links;
+use crate::link::Link;
+use crate::mirror::{Mirror, mirrors};
+use crate::refusal::Refusal;
+use crate::replicas::Reports;
+
+const FIRST_PAUSE: Duration = Duration::from_millis(20);
+const PAUSE_MAX: Duration = Duration::from_secs(1);
+
+/// Runs until the link is deleted.
+pub(crate) async fn run(links: Arc<Links>, link: Arc<Link>) {
+    let exists = || links.image().links.by_id(link.id).is_some();
+    let has_work = || {
+        links.is_coordinator()
+            && mirrors(&links.image(), link.id)
+                .any(|it| matches!(it.state, LinkState::Stopping | LinkState::Cutting))
+    };
+    while exists() {
+        links.broker.metadata().until(|| has_work() || !exists()).await;
+        let mut pause = FIRST_PAUSE;
+        while has_work() {
+            if let Err(error) = settle(&links, &link).await {
+                tracing::warn!(link = link.name, %error, "a stop or a cut is not complete yet");
+            }
+            sleep(pause).await;
+            pause = pause.saturating_mul(2).min(PAUSE_MAX);
+        }
+        link.unsettled.lock().take();
+    }
+}
+
+async fn settle(links: &Links, link: &Link) -> Result<(), Refusal> {
+    let image = links.image();
+    let reports = links.reports(link.id, true).await;
+    for (state, step) in [(LinkState::Stopping, LinkStep::Open), (LinkState::Cutting, LinkStep::Follow)] {
+        let ready = mirrors(&image, link.id).filter(|it| it.state == state).filter_map(|mirror| {
+            let partitions = mirror
+                .topic
+                .partitions
+                .iter()
+                .map(|(index, partition)| ready(mirror, *index, partition, &reports));
+            Some(ChangedTopic {
+                id: mirror.topic.id,
+                partitions: partitions.collect::<Option<_>>()?,
+                ..Default::default()
+            })
+        });
+        links.change_all(link.id, step, ready.collect(), false).await?;
+    }
+    *link.unsettled.lock() = Some(Arc::new(reports));
+    Ok(())
+}
+
+/// A stop needs the leader. A cut needs every replica: both clusters may have used the same later epochs, so a replica that comes back
+/// could not find the cut by itself.
+fn ready(
+    mirror: Mirror<'_>,
+    index: PartitionIndex,
+    partition: &PartitionImage,
+    reports: &Reports,
+) -> Option<ChangedPartition> {
+    let settled = |node| {
+        reports
+            .all(mirror.topic.id, index)
+            .iter()
+            .find(|(of, it)| *of == node && it.is_settled)
+            .map(|(_, it)| it)
+    };
+    if mirror.state == LinkState::Cutting {
+        let are_cut = partition.replicas.iter().all(|node| settled(*node).is_some());
+        return are_cut.then(|| ChangedPartition { epoch: partition.partition_epoch, ..Default::default() });
+    }
+    let report = settled(partition.leader?)?;
+    Some(ChangedPartition {
+        epoch: report.leader_epoch,
+        copied_end: report.copied_end,
+        aborted: report.transactions,
+        ..Default::default()
+    })
+}
+
+impl Links {
+    /// Takes a step for any number of topics, in parts that fit into a batch of the metadata log. With `is_whole`, it is taken even without
+    /// topics.
+    #[io::boxed]
+    pub(crate) async fn change_all(
+        &self,
+        link_id: types::Uuid,
+        step: LinkStep,
+        mut topics: Vec<ChangedTopic>,
+        mut is_whole: bool,
+    ) -> Result<(), Refusal> {
+        while !topics.is_empty() || is_whole {
+            let mut room = PARTITIONS_MAX;
+            let fits =
+                |it: &&ChangedTopic| room.checked_sub(it.partitions.len()).map(|left| room = left).is_some();
+            let count = topics.iter().take_while(fits).count().max(1).min(topics.len());
+            let change = LinkChange {
+                topics: topics.drain(..count).collect(),
+                is_whole: std::mem::take(&mut is_whole),
+                ..Default::default()
+            };
+            self.change(link_id, step, change).await?;
+        }
+        Ok(())
+    }
+}

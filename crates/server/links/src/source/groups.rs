@@ -1,0 +1,116 @@
+//! The groups of a cluster and their offsets, by requests that Kafka has had since 2.1. The functions also serve for this cluster.
+
+use net::client::ApiConnection;
+use protocol::messages::describe_groups_request::DescribeGroupsRequest;
+use protocol::messages::describe_share_group_offsets_request::{
+    DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequestGroup,
+};
+use protocol::messages::list_groups_request::ListGroupsRequest;
+use protocol::messages::list_groups_response::ListedGroup;
+use protocol::messages::offset_fetch_request::OffsetFetchRequest;
+use types::{NodeId, Offset, SortedMap, TopicPartition};
+
+use super::Source;
+use crate::refusal::Refusal;
+
+/// The last version of OffsetFetch that is about one group.
+const ONE_GROUP_VERSION: i16 = 7;
+
+/// Offsets with their metadata.
+pub(crate) type GroupOffsets = SortedMap<TopicPartition, (Offset, String)>;
+
+/// A group of the source.
+#[derive(Clone, Debug)]
+pub(crate) struct SourceGroup {
+    pub(crate) name: String,
+    pub(crate) coordinator: NodeId,
+    pub(crate) is_share: bool,
+    /// Empty before Kafka 2.6, which does not list states.
+    state: String,
+}
+
+impl Source {
+    /// The chosen groups of the brokers in the last metadata.
+    #[io::boxed]
+    pub(crate) async fn groups(&self) -> Result<Vec<SourceGroup>, Refusal> {
+        let mut groups = Vec::new();
+        for coordinator in self.brokers().into_iter().filter(|_| !self.settings.groups.is_empty()) {
+            let listed = listed_groups(&*self.broker(coordinator).await?).await?;
+            groups.extend(listed.into_iter().filter(|it| self.settings.groups.has(&it.group_id)).map(|it| {
+                SourceGroup {
+                    is_share: it.group_type.eq_ignore_ascii_case("share"),
+                    name: it.group_id,
+                    coordinator,
+                    state: it.group_state,
+                }
+            }));
+        }
+        Ok(groups)
+    }
+
+    #[io::boxed]
+    pub(crate) async fn has_members(&self, group: &SourceGroup) -> Result<bool, Refusal> {
+        if !group.state.is_empty() {
+            return Ok(!["Empty", "Dead"].iter().any(|state| state.eq_ignore_ascii_case(&group.state)));
+        }
+        let request = DescribeGroupsRequest { groups: vec![group.name.clone()], ..Default::default() };
+        let described = self.broker(group.coordinator).await?.call(&request).await?.groups;
+        described.iter().try_for_each(|it| Refusal::check(it.error_code))?;
+        Ok(described.iter().any(|it| !it.members.is_empty()))
+    }
+}
+
+#[io::boxed]
+pub(crate) async fn listed_groups(broker: &ApiConnection) -> Result<Vec<ListedGroup>, Refusal> {
+    let listed = broker.call(&ListGroupsRequest::default()).await?;
+    Refusal::check(listed.error_code).map(|()| listed.groups)
+}
+
+/// All committed offsets of a group.
+#[io::boxed]
+pub(crate) async fn committed_offsets(
+    coordinator: &ApiConnection,
+    group: &str,
+) -> Result<GroupOffsets, Refusal> {
+    let request = OffsetFetchRequest { group_id: group.to_owned(), topics: None, ..Default::default() };
+    let response =
+        coordinator.call_at(&request, coordinator.version::<OffsetFetchRequest>(ONE_GROUP_VERSION)?).await?;
+    Refusal::check(response.error_code)?;
+    let mut offsets = GroupOffsets::new();
+    for topic in response.topics {
+        for it in topic.partitions {
+            Refusal::check(it.error_code)?;
+            let name = TopicPartition::new(&*topic.name, it.partition_index);
+            offsets.insert(name, (Offset(it.committed_offset), it.metadata.unwrap_or_default()));
+        }
+    }
+    offsets.retain(|_, (offset, _)| offset.0 >= 0);
+    Ok(offsets)
+}
+
+/// All start offsets of a share group.
+#[io::boxed]
+pub(crate) async fn share_offsets(coordinator: &ApiConnection, group: &str) -> Result<GroupOffsets, Refusal> {
+    let groups = vec![DescribeShareGroupOffsetsRequestGroup {
+        group_id: group.to_owned(),
+        topics: None,
+        ..Default::default()
+    }];
+    let mut offsets = GroupOffsets::new();
+    for group in
+        coordinator.call(&DescribeShareGroupOffsetsRequest { groups, ..Default::default() }).await?.groups
+    {
+        Refusal::check(group.error_code)?;
+        for topic in group.topics {
+            for it in topic.partitions {
+                Refusal::check(it.error_code)?;
+                offsets.insert(
+                    TopicPartition::new(&*topic.topic_name, it.partition_index),
+                    (Offset(it.start_offset), String::new()),
+                );
+            }
+        }
+    }
+    offsets.retain(|_, (offset, _)| offset.0 >= 0);
+    Ok(offsets)
+}
