@@ -71,6 +71,7 @@ pub(super) async fn tell(source: &Rc<Cluster>) {
         return source.fail(Violation::new("mirrors_fail_for_a_reason", causes(target)));
     }
     if ending == Ending::OlderDisks {
+        source.is_rewound.set(true);
         nodes::end(source, End::Death).await;
         source.machines.iter().zip(older_disks).for_each(|(machine, disk)| machine.replace_disk(disk));
         return rewrite(source, target).await;
@@ -81,7 +82,11 @@ pub(super) async fn tell(source: &Rc<Cluster>) {
     await_state(target, LinkState::Stopped).await;
     source.check(stops_are_sound(source, target, ending));
     source.counts.borrow_mut().links_stopped += 1;
-    tokio::join!(biased; faults::happen(target), collide(target));
+    let copied = mirrors(target)
+        .into_iter()
+        .map(|it| (last_batches(&it), Mirrored { logs: Vec::new(), ..it }))
+        .collect();
+    tokio::join!(biased; faults::happen(target), collide(target, copied));
     story::recover(target, "the faults of the new producers").await;
     tokio::join!(biased; faults::happen(source), order(source, LinkAction::Reverse));
     await_state(source, LinkState::Mirroring).await;
@@ -215,17 +220,22 @@ fn stops_are_sound(source: &Cluster, target: &Cluster, ending: Ending) -> Result
     Ok(())
 }
 
-/// Sends batches that look like retries of the last ones of the source's producers.
-async fn collide(target: &Rc<Cluster>) {
+/// The last batches of some producers of the source.
+fn last_batches(mirror: &Mirrored) -> Vec<BatchHeader> {
+    let batches = Batches::new(content(&mirror.logs[0].1, mirror.copied_end.expect("it has stopped")).into());
+    let headers =
+        batches.filter_map(|it| if let Ok(AnyBatch::Batch(it)) = it { Some(*it.header()) } else { None });
+    let last: SortedMap<_, _> =
+        headers.filter(|it| it.base_sequence.0 >= 0).map(|it| (it.producer_id, it)).collect();
+    last.into_values().take(3).collect()
+}
+
+/// Sends batches that look like retries of these.
+async fn collide(target: &Rc<Cluster>, copied: Vec<(Vec<BatchHeader>, Mirrored)>) {
     let mut client = Client::new(target, "newcomer".to_owned());
-    for mirror in mirrors(target) {
+    for (headers, mirror) in copied {
         let copied_end = mirror.copied_end.expect("it has stopped");
-        let batches = Batches::new(content(&mirror.logs[0].1, copied_end).into()).map_while(Result::ok);
-        let headers =
-            batches.filter_map(|it| if let AnyBatch::Batch(it) = it { Some(*it.header()) } else { None });
-        let last: SortedMap<_, BatchHeader> =
-            headers.filter(|it| it.base_sequence.0 >= 0).map(|it| (it.producer_id, it)).collect();
-        for header in last.into_values().take(3) {
+        for header in headers {
             let sender = Sender { producer_id: header.producer_id.0, base_sequence: header.base_sequence.0 };
             let batch = build(
                 &vec!["new".to_owned(); header.count as usize],

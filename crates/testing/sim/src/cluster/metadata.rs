@@ -21,7 +21,7 @@ const IN_SYNC_MIN: usize = 2;
 /// invariant of its decisions holds.
 pub(super) async fn watch(cluster: Rc<Cluster>) {
     let mut newest: Arc<MetadataImage> = Arc::default();
-    loop {
+    while !cluster.is_rewound.get() {
         sleep(LOOK).await;
         for machine in &cluster.machines {
             let Some(controllers) = machine.served().and_then(|served| served.controllers) else { continue };

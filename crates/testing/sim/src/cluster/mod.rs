@@ -120,6 +120,8 @@ struct Cluster {
     confirmer: watch::Sender<Place>,
     /// Clients start no new operations.
     is_ending: Cell<bool>,
+    /// All nodes have got older disks, which ends the checks of their history.
+    is_rewound: Cell<bool>,
 }
 
 impl Cluster {
@@ -145,6 +147,7 @@ impl Cluster {
             broken: Rc::default(),
             confirmer: watch::Sender::default(),
             is_ending: Cell::new(false),
+            is_rewound: Cell::new(false),
             plan,
         }
     }

@@ -23,7 +23,7 @@ pub(super) const COMPACTED: &str = "queue-compacted";
 /// The compacted topic with tombstones and transactions.
 pub(super) const TABLE: &str = "table";
 /// The cluster's id.
-pub(super) const CLUSTER_ID: &str = "c2ltdWxhdGVkLWNsdXN0ZQ";
+const CLUSTER_ID: &str = "c2ltdWxhdGVkLWNsdXN0ZQ";
 /// The port of every controller.
 pub(super) const CONTROLLER_PORT: u16 = 9093;
 /// The longest jump of a clock: those of a run hardly add up to a day, after which producers are forgotten.

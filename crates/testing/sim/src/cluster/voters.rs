@@ -17,7 +17,7 @@ use types::{ErrorCode, LeaderEpoch, NodeId, Offset, SortedMap, Uuid};
 use super::Cluster;
 use super::client::{Client, error_code};
 use super::network::Place;
-use super::plan::{CLUSTER_ID, CONTROLLER_PORT, host};
+use super::plan::{CONTROLLER_PORT, host};
 use super::waiting::RECOVERY_MAX;
 use crate::invariants::Violation;
 use crate::simulation::BEGIN_MS;
@@ -48,7 +48,7 @@ pub(super) fn format(cluster: &Cluster) {
         let new = cluster.machine(id).disk();
         let disk = Disk::Simulated(new.clone());
         let options = FormatOptions {
-            cluster_id: CLUSTER_ID.to_owned(),
+            cluster_id: cluster.plan.cluster_id.clone(),
             node_id: NodeId(id),
             quorum: NewQuorum::Voters(voters.clone()),
             bootstrap: Bootstrap::InSnapshot(controller_node::default_records()),
@@ -68,7 +68,7 @@ pub(super) async fn leave_and_return(cluster: &Rc<Cluster>, id: Place, away: Dur
     }
     let mut admin = Client::new(cluster, format!("voters-{id}"));
     let (voter_id, voter_directory_id) = (id, directory_id(id));
-    let cluster_id = Some(CLUSTER_ID.to_owned());
+    let cluster_id = Some(cluster.plan.cluster_id.clone());
     let removal = RemoveRaftVoterRequest { cluster_id, voter_id, voter_directory_id, ..Default::default() };
     // The last voter cannot be removed: it is called unknown, too.
     change(&mut admin, &removal, |answer| answer.error_code, ErrorCode::VoterNotFound).await;
@@ -76,7 +76,7 @@ pub(super) async fn leave_and_return(cluster: &Rc<Cluster>, id: Place, away: Dur
     let endpoint =
         Listener { name: LISTENER.to_owned(), host: host(id), port: CONTROLLER_PORT, ..Default::default() };
     let addition = AddRaftVoterRequest {
-        cluster_id: Some(CLUSTER_ID.to_owned()),
+        cluster_id: Some(cluster.plan.cluster_id.clone()),
         timeout_ms: 1_000,
         voter_id,
         voter_directory_id,
@@ -117,7 +117,7 @@ async fn change<R: Request>(
 pub(super) async fn watch(cluster: Rc<Cluster>) {
     let mut leaders: SortedMap<LeaderEpoch, NodeId> = SortedMap::new();
     let mut committed = (LeaderEpoch(0), Offset(0));
-    loop {
+    while !cluster.is_rewound.get() {
         sleep(LOOK).await;
         for machine in &cluster.machines {
             let Some(controllers) = machine.served().and_then(|served| served.controllers) else { continue };
