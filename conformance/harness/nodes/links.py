@@ -8,7 +8,7 @@ from typing import Any, Self
 
 from harness import processes
 from harness.checks import Mismatch, equal, guaranteed, true
-from harness.clients import kcat
+from harness.clients import kcat, wire
 from harness.faults.replicas import Batch, batches_in
 from harness.nodes import brokers, kafka
 
@@ -130,3 +130,13 @@ class Transactions:
     def do(self, *steps: str) -> None:
         for step in steps:
             equal(self.attempt(step), "ok", step)
+
+
+def linked(source: Any, link: Link, *topics: str, **settings: object) -> None:
+    """Topics with ten records in one batch, and their mirrors."""
+    for topic in topics:
+        wire.create_topic(source.port, topic, 1, {key.replace("_", "."): value for key, value in settings.items()})
+        kcat.produce(source, topic, [b"%d:old" % key for key in range(10)], "-K", ":", "-X", "linger.ms=200")
+    link.create(source)
+    for topic in topics:
+        link.await_ends(topic, [10])

@@ -28,15 +28,16 @@ def run(world: Any) -> None:
             fill(old)
             milena(source, "topic", "create", "orders")
             link = Link(target)
-            with case("a check counts the schemas, and names a registry that does not answer"):
-                check = ("link", "check", "--from", source.bootstrap, "--from-registry")
-                true("1 topic, 254 schemas" in milena(target, *check, old.url), "the topic _schemas is left out")
-                refused(target, "the schemas cannot be read", *check, new.url)
-                refused(target, "never shown", *check, f"http://ann:secret@{old.listener}")
-            with case("without a registry in this cluster, nothing is promoted"):
-                link.create(source, "--from-registry", old.url)
+            check = ("link", "check", "--from", source.bootstrap, "--from-registry")
+            with case("without a registry in this cluster, no link is created, and none is promoted"):
+                link.refuses("no registry of this cluster answers", "create", *check[2:], old.url, "--registry", new.url)
+                link.create(source, "-c", "schema.registry.url=").do("alter", "--from-registry", old.url)
                 link.refuses("no registry of this cluster copies the schemas", "promote")
             with new.alone({}, "-b", target.bootstrap):
+                with case("a check names a registry that does not answer, or is this cluster's"):
+                    refused(target, "the schemas cannot be read", *check, Registry().url)
+                    refused(target, "is that of this cluster", *check, new.url)
+                    refused(target, "never shown", *check, f"http://ann:secret@{old.listener}")
                 copying(link, old, new)
             collision(source, old)
 
@@ -87,6 +88,8 @@ def collision(source: Any, old: Registry) -> None:
         with case("an id with another text is a problem, and stays as it is"):
             new.call("PUT", "/mode", {"mode": "IMPORT"})
             new.call("POST", "/subjects/own/versions", record("Own") | {"id": 7})
-            link = Link(target).create(source, "--from-registry", old.url)
+            link = Link(target)
+            link.refuses("the id 7 belongs to another schema", "create", "--from", source.bootstrap, "--from-registry", old.url)
+            link.create(source, "-c", "schema.registry.url=").do("alter", "--from-registry", old.url)
             link.refuses("the id 7 belongs to another schema", "promote")
             true("Own" in new.call("GET", "/schemas/ids/7")["schema"], "the schema with that id")

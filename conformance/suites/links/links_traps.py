@@ -7,7 +7,20 @@ from harness import processes, scenes
 from harness.checks import equal, guaranteed, true
 from harness.clients import by_hand, hanging, kcat, wire
 from harness.nodes import brokers
-from harness.nodes.links import SECONDS, Link, Transactions, attempt, committed, lines, milena, refused, same_bytes, stored
+from harness.nodes.links import (
+    SECONDS,
+    Link,
+    Transactions,
+    attempt,
+    committed,
+    lines,
+    linked,
+    milena,
+    refused,
+    same_bytes,
+    stored,
+)
+from suites.links.parts import endings
 
 MILENA_ONLY = "Kafka has no links"
 POLICY_VIOLATION = 44
@@ -15,21 +28,11 @@ POLICY_VIOLATION = 44
 
 def run(world: Any) -> None:
     for scene in scenes.chosen(
-        read_only, producer_ids, transactions, epochs, log_start, lost, deleted, compacted, mistakes, back
+        read_only, producer_ids, transactions, epochs, log_start, lost, deleted, compacted, mistakes, *endings.SCENES
     ):
         settings = {"log.cleaner.backoff.ms": 100, "log.retention.check.interval.ms": 100, "log.initial.task.delay.ms": 0}
         with brokers.Milena(overrides=settings) as source, brokers.Milena(overrides=settings) as target:
             scenes.play([scene], source, Link(target))
-
-
-def linked(source: Any, link: Link, *topics: str, **settings: object) -> None:
-    """Topics with ten records in one batch, and their mirrors."""
-    for topic in topics:
-        wire.create_topic(source.port, topic, 1, {key.replace("_", "."): value for key, value in settings.items()})
-        kcat.produce(source, topic, [b"%d:old" % key for key in range(10)], "-K", ":", "-X", "linger.ms=200")
-    link.create(source)
-    for topic in topics:
-        link.await_ends(topic, [10])
 
 
 def by_hand_at(node: Any, topic: str) -> by_hand.Partition:
@@ -216,7 +219,7 @@ def mistakes(source: Any, link: Link) -> None:
     link.refuses("milena.links.allowed.directories", "create", *old, "-c", f"ssl.truststore.location={target.log}")
     link.refuses("no link old", "promote")
     true("milena.linking" not in milena(target, "feature", "list"), "the feature is still off")
-    options = ("-c", "topics.exclude=t", "-c", "ssl.key.password=tiger")
+    options = ("-c", "topics.exclude=t", "-c", "topics.exclude=u", "-c", "ssl.key.password=tiger")
     link.create(source, *options).create(source, *options)
     link.refuses("exists with other settings", "create", *old)
     link.refuses("no topic of the link", "promote", "t")
@@ -224,29 +227,3 @@ def mistakes(source: Any, link: Link) -> None:
     true("LINK_RECORD" in dump and "tiger" not in dump + link.do("describe", "--all"), "the password is hidden")
     link.do("alter", "--unset", "topics.exclude")
     link.refuses("has a topic with that name already", "promote")
-
-
-def back(source: Any, link: Link) -> None:
-    """After a failover, the former source keeps its own records aside, mirrors the rest, and takes over again"""
-    linked(source, link, "t")
-    target = link.target
-    kcat.run(source, "-G", "g", "-X", "auto.offset.reset=earliest", "-c", "4", "-q", "t")
-    link.until("the group", lambda it: it["group_count"])
-    link.do("pause")
-    kcat.produce(source, "t", [b"only there"] * 3)
-    link.do("failover", "--yes")
-    kcat.produce(target, "t", lines(7))
-    equal(len(kcat.run(target, "-G", "g", "-c", "8", "-q", "t").splitlines()), 8, "what the group reads after the failover")
-    reversed_link, words = Link(source, "back"), ("--from", target.bootstrap, "-c", "sync.interval.ms=200")
-    reversed_link.refuses("loses 3 offsets", "reverse", *words)
-    for _ in range(2):
-        reversed_link.do("reverse", *words, "--yes")
-    same_bytes(target.data, [source.data], "t")
-    (kept,) = source.data.glob("t-0.*-stray/*.log")
-    equal(kept.read_bytes().count(b"only there"), 3, "the records that are kept")
-    link.do("delete")
-    reversed_link.do("promote")
-    kcat.produce(source, "t", [b"back again"])
-    with source.away(source.kill):
-        pass
-    guaranteed(kcat.run(source, "-G", "g", "-e", "-q", "t").splitlines(), [*lines(5, 2), b"back again"], "the rest for the group")

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use bus::{Buses, Sighting};
 use client::admin::Admin;
 use client::producer::{Producer, ProducerConfig};
-use client::{Clock, NetworkClient};
+use client::{Clock, ErrorCode, NetworkClient};
 use connect_model::assignment::Job;
 use connect_model::settings::{Config, Problems, Remark};
 use connect_model::topics::{StatusRecord, TopicUse};
@@ -62,6 +62,7 @@ impl Worker {
     ) -> Result<(Self, Readers), Fault> {
         let (client, mut readers) = (settings.clients.own_config.clone(), Readers::new());
         let admin = Admin::new(NetworkClient::new(client.clone()));
+        await_promotion(&admin, &settings).await?;
         let worker = Self {
             cluster_id: cluster_id(&admin).await?,
             // A killed task can leave a transaction open here. Its successor ends that transaction, so the worker must start first.
@@ -153,5 +154,22 @@ impl Worker {
         let used = job.task.map(|task| TopicUse { task, discovered_ms: Clock::System.now_ms() });
         self.publish(&[StatusRecord::Topic { topic: topic.into(), connector: job.connector.clone(), used }])
             .await
+    }
+}
+
+/// The connectors in a mirror run in another cluster.
+async fn await_promotion(admin: &Admin, settings: &WorkerSettings) -> Result<(), Fault> {
+    let topics =
+        [&settings.config_topic, &settings.offset_topic, &settings.status_topic].map(|it| it.name.as_str());
+    match admin.link_of_mirror(&topics).await {
+        Ok(None) => Ok(()),
+        Ok(Some(link)) => Err(Fault::temporary(format!(
+            "its topics are mirrors, so it runs no connector until the link {link} is promoted"
+        ))),
+        Err(error) if error.code() == Some(ErrorCode::ClusterAuthorizationFailed) => {
+            tracing::warn!(%error, "the worker cannot tell whether its topics are mirrors, whose connectors run in another cluster");
+            Ok(())
+        }
+        Err(error) => Err(error.into()),
     }
 }

@@ -20,6 +20,11 @@ pub fn read(path: &Path) -> Result<Vec<(String, String)>, Failure> {
         client_settings::servers(path)?.map(|servers| ("bootstrap.servers".to_owned(), servers.join(","))),
     );
     settings.extend(of_registry(path)?);
+    if settings.is_empty() {
+        let reason =
+            "it has neither bootstrap.servers nor a key for security; remove prefixes such as consumer.";
+        return Err(client_settings::unreadable(path, &reason));
+    }
     Ok(settings)
 }
 

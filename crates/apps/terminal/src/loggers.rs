@@ -23,6 +23,7 @@ const LOGGERS: LoggerTable = &[
             "broker",
             "cloud_storage",
             "handlers",
+            "links",
             "web",
             "web_api",
             "node",

@@ -77,7 +77,7 @@ pub fn meaning(code: ErrorCode) -> &'static str {
         ErrorCode::InvalidRequest => "the request contradicts itself; the broker's log may say how",
         ErrorCode::UnsupportedForMessageFormat => "the topic's old record format cannot hold this",
         ErrorCode::PolicyViolation => {
-            "a policy of the cluster forbids this, or it is too much for one request"
+            "a policy of the cluster forbids this, the topic is the mirror of a link, or it is too much for one request"
         }
         ErrorCode::OutOfOrderSequenceNumber => "records of this producer are missing before these",
         ErrorCode::DuplicateSequenceNumber => "the records are there already",

@@ -3,7 +3,7 @@
 use java_pattern::LinearPattern;
 
 const PATTERNS_MAX: usize = 1_000;
-/// Kafka's and vendors' own topics and groups begin like this. Only their exact names choose them.
+/// Kafka's and vendors' own topics begin like this. Only a pattern with the same beginning chooses them.
 const RESERVED: [&str; 2] = ["__", "_confluent"];
 
 /// Two lists of Java's patterns, each of which has to match a whole name.
@@ -26,7 +26,8 @@ impl Pattern {
     }
 
     pub(crate) fn matches(&self, name: &str) -> bool {
-        self.0 == name || self.1.as_ref().is_some_and(|pattern| pattern.matches(name))
+        // The name of a group may have a line break, which a dot does not match.
+        self.0 == name || self.0 == ".*" || self.1.as_ref().is_some_and(|pattern| pattern.matches(name))
     }
 
     pub(crate) fn list(text: &str) -> Result<Vec<Self>, String> {
@@ -43,11 +44,17 @@ impl Selection {
         Self { included, excluded }
     }
 
-    /// Whether it has this name.
+    /// Whether the patterns match this name.
     pub fn has(&self, name: &str) -> bool {
-        let is_reserved = RESERVED.iter().any(|prefix| name.starts_with(prefix));
-        self.included.iter().any(|it| if is_reserved { it.0 == name } else { it.matches(name) })
-            && !self.excluded.iter().any(|it| it.matches(name))
+        self.included.iter().any(|it| it.matches(name)) && !self.excluded.iter().any(|it| it.matches(name))
+    }
+
+    /// Whether it has a topic, whose name may be reserved.
+    pub fn has_topic(&self, name: &str) -> bool {
+        let reserved = RESERVED.iter().find(|prefix| name.starts_with(**prefix));
+        let is_asked_for =
+            |prefix: &&str| self.included.iter().any(|it| it.0.starts_with(prefix) && it.matches(name));
+        self.has(name) && reserved.is_none_or(is_asked_for)
     }
 
     /// Whether it has no name at all.
@@ -65,11 +72,12 @@ impl Selection {
 }
 
 #[test]
-fn reserved_names_are_chosen_only_by_themselves() {
+fn reserved_topics_are_chosen_only_by_their_own_patterns() {
     let selection =
-        Selection::new(Pattern::list(".*, __mine, ordres").unwrap(), Pattern::list("tmp-.*,a.b").unwrap());
+        Selection::new(Pattern::list(".*, __mi.*, ordres").unwrap(), Pattern::list("tmp-.*,a.b").unwrap());
     let names = ["orders", "_schemas", "__mine", "__amazon_msk_canary", "_confluent-metrics", "tmp-1", "a.b"];
-    assert_eq!(names.map(|name| selection.has(name)), [true, true, true, false, false, false, false]);
+    assert_eq!(names.map(|name| selection.has_topic(name)), [true, true, true, false, false, false, false]);
     assert_eq!(selection.unmatched(&names).collect::<Vec<_>>(), ["ordres"]);
+    assert!(selection.has("_confluent-ksql") && selection.has("line\nbreak"));
     assert!(Pattern::list("*").unwrap_err().contains("orders-.*"));
 }

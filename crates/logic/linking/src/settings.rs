@@ -118,7 +118,7 @@ impl LinkSettings {
                 REGISTRY,
                 "a login belongs in schema.registry.basic.auth.user.info, which is never shown",
             ));
-        } else if !get(REGISTRY).trim().is_empty() {
+        } else if values.contains_key(REGISTRY) {
             // The registry here has a topic of its own.
             excluded.extend(Pattern::new("_schemas"));
         }

@@ -1,21 +1,25 @@
 //! `milena link check` and `create`.
 
 use clap::Args;
-use client::admin::links::{DescribedLink, LINKING_FEATURE, LinkAction, LinkFinding, LinkRequest};
+use client::admin::links::{DescribedLink, LINKING_FEATURE, LinkAction, LinkRequest};
 use client::admin::{Admin, Effect, FeatureDirection, FeatureUpdate};
-use registry_client::{RegistryClient, Settings};
 use terminal::failure::Failure;
 
+use super::schemas::Registries;
 use super::source::SourceArguments;
 use super::{ask, named, shown, without_problems};
 use crate::arguments::{AskArguments, ChangeArguments};
 use crate::caller::Caller;
 use crate::missing;
+use crate::registry::RegistryArguments;
 
 #[derive(Args, Clone, Debug)]
 pub struct CheckArguments {
     #[command(flatten)]
     pub source: SourceArguments,
+
+    #[command(flatten)]
+    pub registry: RegistryArguments,
 
     #[command(flatten)]
     pub ask: AskArguments,
@@ -30,21 +34,28 @@ pub struct CreateArguments {
     pub source: SourceArguments,
 
     #[command(flatten)]
+    pub registry: RegistryArguments,
+
+    #[command(flatten)]
     pub change: ChangeArguments,
 }
 
 pub(super) fn check(arguments: &CheckArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let request = LinkRequest { settings: arguments.source.complete_settings()?, ..Default::default() };
-    let link = caller.ask(&arguments.ask, async |admin| plan(admin, request).await)?;
+    let registries = Registries::find(&request.settings, &arguments.registry, &arguments.ask.cluster)?;
+    let link = caller.ask(&arguments.ask, async |admin| {
+        plan(admin, LinkAction::Create, &request, registries.as_ref()).await
+    })?;
     caller.show(&arguments.ask, shown::plan(&link, "would be copied"))?;
     without_problems(&link, "a link would not copy everything")
 }
 
 pub(super) fn create(arguments: &CreateArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let CreateArguments { name, source, change } = arguments;
+    let CreateArguments { name, source, registry, change } = arguments;
     let request = LinkRequest { settings: source.complete_settings()?, ..named(name) };
+    let registries = Registries::find(&request.settings, registry, &change.ask.cluster)?;
     caller.ask(&change.ask, async |admin| {
-        let plan = plan(admin, request.clone()).await?;
+        let plan = plan(admin, LinkAction::Create, &request, registries.as_ref()).await?;
         let is_possible = without_problems(&plan, "the link is not created");
         if is_possible.is_err() || change.dry_run {
             return caller.show(&change.ask, shown::plan(&plan, "would be copied")).and(is_possible);
@@ -60,23 +71,16 @@ pub(super) fn create(arguments: &CreateArguments, caller: &Caller<'_>) -> Result
     })
 }
 
-/// The brokers try the source, and this command its registry.
-async fn plan(admin: &Admin, request: LinkRequest) -> Result<DescribedLink, Failure> {
-    let mut link =
-        ask(admin, LinkAction::Create, LinkRequest { is_dry_run: true, ..request.clone() }).await?;
-    let pairs = Vec::from_iter(
-        request.settings.iter().filter_map(|it| Some((it.name.as_str(), it.value.as_deref()?))),
-    );
-    if pairs.iter().rfind(|(key, _)| *key == Settings::URL).is_some_and(|(_, url)| !url.trim().is_empty()) {
-        match async { RegistryClient::with_settings(Settings::read(&pairs)?)?.all_versions().await }.await {
-            Ok(versions) => link.schemas = versions.len() as i32,
-            Err(error) => link.findings.push(LinkFinding {
-                is_problem: true,
-                text: format!("the schemas cannot be read: {error}"),
-                remedy: "correct --from-registry, or its login in --from-config".to_owned(),
-                ..Default::default()
-            }),
-        }
+/// The dry run of `action`.
+pub(super) async fn plan(
+    admin: &Admin,
+    action: LinkAction,
+    request: &LinkRequest,
+    registries: Option<&Registries>,
+) -> Result<DescribedLink, Failure> {
+    let mut link = ask(admin, action, LinkRequest { is_dry_run: true, ..request.clone() }).await?;
+    if let Some(registries) = registries {
+        registries.check(admin, &mut link).await?;
     }
     Ok(link)
 }

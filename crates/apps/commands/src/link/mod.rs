@@ -4,6 +4,7 @@ mod change;
 mod create;
 mod describe;
 mod reverse;
+mod schemas;
 pub(crate) mod shown;
 mod source;
 mod stop;

@@ -9,11 +9,13 @@ use terminal::failure::Failure;
 use terminal::output::words;
 use tokio::time::{Instant, sleep};
 
-use super::create::enable_feature;
+use super::create::{enable_feature, plan};
+use super::schemas::Registries;
 use super::source::SourceArguments;
 use super::{ask, named, shown, without_problems};
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
+use crate::registry::RegistryArguments;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -34,19 +36,24 @@ pub struct ReverseArguments {
     pub source: SourceArguments,
 
     #[command(flatten)]
+    pub registry: RegistryArguments,
+
+    #[command(flatten)]
     pub change: ChangeArguments,
 }
 
 pub(super) fn reverse(arguments: &ReverseArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     let ReverseArguments { name, change, .. } = arguments;
     let request = LinkRequest { settings: arguments.source.complete_settings()?, ..named(name) };
+    let registries = Registries::find(&request.settings, &arguments.registry, &change.ask.cluster)?;
     caller.ask(&change.ask, async |admin| {
-        let plan = ask(admin, LinkAction::Reverse, LinkRequest { is_dry_run: true, ..request.clone() }).await?;
+        let plan = plan(admin, LinkAction::Reverse, &request, registries.as_ref()).await?;
         let (is_possible, cuts) = (without_problems(&plan, "nothing is cut"), cuts(&plan));
         if is_possible.is_err() || change.dry_run {
             return caller.show(&change.ask, shown::with_findings(&plan, shown::item(&plan, None), &cuts.join("\n"))).and(is_possible);
         }
         cuts.iter().for_each(|cut| caller.warn(cut.clone()));
+        plan.findings.iter().filter(|_| !cuts.is_empty()).for_each(|it| caller.note(shown::finding_text(it)));
         if !cuts.is_empty() && !arguments.yes {
             return Err(Failure::usage("yes", "add --yes to make these topics read-only mirrors; the removed records are kept in stray directories"));
         }
@@ -60,7 +67,7 @@ pub(super) fn reverse(arguments: &ReverseArguments, caller: &Caller<'_>) -> Resu
             sleep(POLL_INTERVAL).await;
             link = ask(admin, LinkAction::Describe, named(name)).await?;
         }
-        let line = format!("link {name}: {} mirrored from {}", words::counted(link.mirrors.len(), "topic"), link.source_cluster_id);
+        let line = format!("link {name}: {} mirrored from {}", words::counted(link.mirrors.len(), "topic"), shown::source(&link));
         caller.show(&change.ask, shown::with_findings(&link, shown::item(&link, None), &line))?;
         caller.advise("delete the old link in the other cluster, which would take the new records here for late writes");
         without_problems(&link, "the link does not copy everything")

@@ -150,7 +150,7 @@ pub(crate) fn item(link: &DescribedLink, time_left_ms: Option<i64>) -> Value {
     ])
 }
 
-fn source(link: &DescribedLink) -> &str {
+pub(super) fn source(link: &DescribedLink) -> &str {
     link.settings.iter().find(|it| it.name == "bootstrap.servers").map_or("", |it| &it.value)
 }
 

@@ -37,7 +37,7 @@ pub struct SourceArguments {
 }
 
 impl SourceArguments {
-    /// Later ones replace earlier ones.
+    /// Later ones replace earlier ones, but repeated lists of `-c` are joined.
     pub(super) fn settings(&self) -> Result<Vec<GivenSetting>, Failure> {
         let mut settings = self
             .from_config
@@ -54,7 +54,15 @@ impl SourceArguments {
         ];
         settings
             .extend(options.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value.clone()?))));
-        settings.extend(self.set.iter().cloned());
+        let typed_from = settings.len();
+        for (key, value) in &self.set {
+            // Each problem names its own topic to exclude.
+            match settings[typed_from..].iter_mut().find(|(known, _)| known == key && key.ends_with("clude"))
+            {
+                Some((_, list)) => *list = format!("{list},{value}"),
+                None => settings.push((key.clone(), value.clone())),
+            }
+        }
         Ok(settings
             .into_iter()
             .map(|(name, value)| GivenSetting { name, value: Some(value), ..Default::default() })

@@ -132,6 +132,7 @@ fn losses(link: &DescribedLink) -> Vec<String> {
     if link.settings.iter().any(|it| it.name == "schema.registry.url" && !it.value.is_empty()) {
         losses.push("schemas that were registered since the last sync will be missing, and their ids will be given to others".to_owned());
     }
+    losses.extend(link.findings.iter().filter(|it| it.is_problem).map(shown::finding_text));
     losses.push("groups read again what they have committed since the last sync".to_owned());
     losses
 }

@@ -18,6 +18,22 @@ use crate::error::ClientError;
 const SYNC_TIMEOUT: Duration = Duration::from_secs(600);
 
 impl Admin {
+    /// The link of which one of these topics is a read-only mirror.
+    ///
+    /// # Errors
+    /// As [`Self::link`]. A cluster with links needs DESCRIBE on the cluster.
+    #[io::boxed]
+    pub async fn link_of_mirror(&self, topics: &[&str]) -> Result<Option<String>, ClientError> {
+        if !self.describe_features().await?.contains_key(LINKING_FEATURE) {
+            return Ok(None);
+        }
+        let is_named = |it: &DescribedMirror| {
+            it.state != LinkState::Stopped.code() && topics.contains(&it.topic.as_str())
+        };
+        let links = self.link(LinkAction::List, LinkRequest::default()).await?.links;
+        Ok(links.into_iter().find(|link| link.mirrors.iter().any(is_named)).map(|link| link.name))
+    }
+
     /// Sends a request to the coordinator of links. An answer with POLICY_VIOLATION is returned: its findings have the reasons.
     ///
     /// # Errors

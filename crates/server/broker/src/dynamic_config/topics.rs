@@ -29,7 +29,7 @@ struct Cached {
 
 impl DynamicConfig {
     /// The settings of one topic. Topics without settings of their own share one value.
-    pub(crate) fn topic(&self, image: &MetadataImage, topic: &str) -> Arc<TopicConfig> {
+    pub fn topic(&self, image: &MetadataImage, topic: &str) -> Arc<TopicConfig> {
         let overrides = image.configs.of(&ConfigResource::topic(topic));
         let config = match overrides.is_empty() && !INTERNAL_TOPICS.contains(&topic) {
             true => self.topic_default(image),

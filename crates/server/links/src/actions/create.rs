@@ -1,7 +1,7 @@
 //! `milena link check` and `create`.
 
 use linking::settings::Values;
-use protocol::link_codes::LinkStep;
+use protocol::link_codes::{LinkState, LinkStep};
 use protocol::private_messages::link_change::LinkChange;
 use protocol::private_messages::link_record::{LinkRecord, LinkSetting};
 use protocol::private_messages::link_request::LinkRequest;
@@ -49,6 +49,11 @@ impl Links {
         let values: Values =
             request.settings.iter().filter_map(|it| Some((it.name.clone(), it.value.clone()?))).collect();
         let known = self.image().links.by_name(name).cloned();
+        if known.as_ref().is_some_and(|it| it.state == LinkState::Stopped.code()) {
+            return Err(invalid(format!(
+                "the link {name} exists, and has stopped; run milena link delete {name}, or choose another name"
+            )));
+        }
         if known.as_ref().is_some_and(|it| values_of(it) != values || it.is_reverse != is_reverse) {
             return Err(invalid(format!(
                 "the link {name} exists with other settings; milena link alter changes them"

@@ -1,7 +1,10 @@
 //! `milena link reverse`: this cluster was the source of another Milena, which has made its mirrors writable. Now this cluster cuts its
 //! topics back to the stop points, and mirrors what the other has taken since.
 
-use protocol::link_codes::{LinkAction, LinkState, LinkStep};
+use std::sync::Arc;
+
+use net::client::ApiConnection;
+use protocol::link_codes::{LinkState, LinkStep};
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 use protocol::private_messages::link_change::{ChangedPartition, ChangedTopic};
 use protocol::private_messages::link_record::LinkRecord;
@@ -9,13 +12,14 @@ use protocol::private_messages::link_request::LinkRequest;
 use protocol::private_messages::link_response::{
     DescribedLink, DescribedMirror, LinkResponse, MirrorPartition,
 };
-use types::{ErrorCode, NodeId, SortedMap, Uuid};
+use types::{ErrorCode, LeaderEpoch, NodeId, Offset, SortedMap, TopicPartition};
 
 use super::{done, refused};
 use crate::Links;
-use crate::findings::problem;
+use crate::findings::{note, problem, some_of};
 use crate::refusal::Refusal;
-use crate::source::Source;
+use crate::source::{EARLIEST, GroupOffsets, LATEST, Source, SourceGroup, listed_groups, offsets_at};
+use crate::syncing::groups::commit;
 
 impl Links {
     pub(super) async fn reverse(&self, request: &LinkRequest) -> Result<LinkResponse, Refusal> {
@@ -23,8 +27,14 @@ impl Links {
         let stopped = self.stop_points(&source).await?;
         let mut plan = self.check(&record, &source).await?;
         let cuts = self.plan_cuts(&record, &source, stopped, &mut plan).await?;
+        let ahead = self.groups_ahead(&mut plan).await?;
         if request.is_dry_run || refused(&plan).is_some() {
             return Ok(refused(&plan).unwrap_or_else(|| done(vec![plan])));
+        }
+        // First, because a repeated command no longer knows the stop points of topics that are cut.
+        let image = self.image();
+        for (coordinator, group, offsets) in &ahead {
+            commit(coordinator, &|topic| image.topics.id_of(topic), group, offsets).await?;
         }
         self.put(&record).await?;
         self.change_all(record.id, LinkStep::Cut, cuts, false).await?;
@@ -34,23 +44,16 @@ impl Links {
     /// The chosen topics that the source has copied from this cluster, and then made writable.
     async fn stop_points(&self, source: &Source) -> Result<Vec<DescribedMirror>, Refusal> {
         let invalid = |reason: String| Refusal::new(ErrorCode::InvalidRequest, reason);
-        let other = source.any_broker().await?;
-        if other.feature(metadata::LINKING_FEATURE) == 0 {
-            return Err(invalid(format!("{} has no links, so nothing is there to reverse", other.address())));
-        }
-        let listed =
-            other.call(&LinkRequest { action: LinkAction::List.code(), ..Default::default() }).await?;
-        Refusal::check(listed.error_code).map_err(|refusal| {
-            invalid(format!("the source answers {refusal}: the link's user needs DESCRIBE on its cluster"))
-        })?;
-        let from_here =
-            listed.links.into_iter().filter(|it| it.source_cluster_id == self.broker.metadata().cluster_id());
+        let own_id = self.broker.metadata().cluster_id();
+        let from_here = source.links().await?.into_iter().filter(|it| it.source_cluster_id == own_id);
         let mut stopped: Vec<_> = from_here.flat_map(|it| it.mirrors).collect();
-        stopped.retain(|it| it.state == LinkState::Stopped.code() && source.settings.topics.has(&it.topic));
+        stopped.retain(|it| {
+            it.state == LinkState::Stopped.code() && source.settings.topics.has_topic(&it.topic)
+        });
         match stopped.is_empty() {
             true => Err(invalid(format!(
                 "{} has no link from this cluster with a promoted topic; -b names the former source",
-                other.address()
+                source.settings.servers.join(",")
             ))),
             false => Ok(stopped),
         }
@@ -64,80 +67,149 @@ impl Links {
         stopped: Vec<DescribedMirror>,
         plan: &mut DescribedLink,
     ) -> Result<Vec<ChangedTopic>, Refusal> {
-        let (image, mut cuts) = (self.image(), Vec::new());
-        let described = source.topics(Some(stopped.iter().map(|it| it.topic.clone()).collect())).await?;
-        let ends = self.own_ends(&stopped).await;
-        for mirror in stopped {
+        let (image, mut cuts, described) = (self.image(), Vec::new(), source.topics(None).await?);
+        let of_source = |name: &str| described.get(name)?.as_ref().ok();
+        let asked =
+            Vec::from_iter(stopped.iter().filter_map(|it| Some((it.topic.as_str(), of_source(&it.topic)?))));
+        let source_starts = source.offsets(&asked, EARLIEST).await;
+        let (starts, ends) =
+            (self.own_offsets(&stopped, EARLIEST.0).await, self.own_offsets(&stopped, LATEST.0).await);
+        let (mut anew, mut shortened) = (Vec::new(), Vec::new());
+        for mirror in &stopped {
             let name = &mirror.topic;
-            let (Some(own), Some(Ok(of_source))) = (image.topics.by_name(name), described.get(name)) else {
+            let (Some(own), Some(of_source)) = (image.topics.by_name(name), of_source(name)) else {
                 continue;
             };
-            if image.links.mirror(own.id).is_some_and(|it| it.link_id == record.id) {
-                continue;
-            }
             // Another topic with that name keeps its finding.
-            if mirror.source_topic_id != own.id {
+            if image.links.mirror(own.id).is_some_and(|it| it.link_id == record.id)
+                || mirror.source_topic_id != own.id
+            {
                 continue;
             }
             plan.findings.retain(|it| it.topic != *name);
-            let stops: Vec<_> =
-                mirror.partitions.iter().take(own.partitions.len()).map(|it| it.copied_end).collect();
-            let own_ends: Option<Vec<_>> =
-                own.partitions.keys().map(|index| ends.get(&(own.id, index.0)).copied()).collect();
-            let is_tiered = config::StorageMode::of(image.configs.of(&metadata::ConfigResource::topic(name)))
-                != config::StorageMode::Local;
-            let obstacle =
-                match own_ends {
-                    _ if is_tiered => "it is in remote storage here",
-                    _ if image.links.is_read_only(own.id) => "it is a mirror of another link",
-                    _ if stops.len() < own.partitions.len() || stops.iter().any(|end| *end < 0) => {
-                        "it has got partitions here since the stop"
-                    }
-                    None => "a partition has no leader here that answers",
-                    Some(own_ends) => {
-                        let cut = |(copied_end, (_, epoch)): (&i64, &(_, types::LeaderEpoch))| {
-                            ChangedPartition { epoch: epoch.0, copied_end: *copied_end, ..Default::default() }
-                        };
-                        let partitions = stops.iter().zip(&of_source.partitions).map(cut).collect();
-                        cuts.push(ChangedTopic {
-                            id: own.id,
-                            source_id: of_source.id,
-                            partitions,
-                            ..Default::default()
-                        });
-                        let shown = |(copied_end, end_offset)| MirrorPartition {
-                            copied_end,
-                            end_offset,
-                            ..Default::default()
-                        };
-                        let partitions = stops.into_iter().zip(own_ends).map(shown).collect();
-                        plan.mirrors.push(DescribedMirror {
-                            topic: name.clone(),
-                            state: LinkState::Cutting.code(),
-                            partitions,
-                            ..Default::default()
-                        });
-                        continue;
-                    }
-                };
-            plan.findings.push(problem(
-                name,
-                format!("it cannot be cut back: {obstacle}"),
-                format!("leave it out with -c topics.exclude={name}"),
-            ));
+            let names =
+                Vec::from_iter(own.partitions.keys().map(|index| TopicPartition::new(name.as_str(), *index)));
+            let config = self.broker.config().topic(&image, name);
+            let obstacle = match () {
+                _ if config.remote_storage_enable => "it is in remote storage here",
+                _ if image.links.is_read_only(own.id) => "it is a mirror of another link",
+                _ if mirror.partitions.iter().take_while(|it| it.copied_end >= 0).count() < names.len() => {
+                    "it has got partitions here since the stop"
+                }
+                _ if !names.iter().all(|it| ends.contains_key(it)) => {
+                    "a partition has no leader here that answers"
+                }
+                _ => "",
+            };
+            if !obstacle.is_empty() {
+                let remedy = format!("leave it out with -c topics.exclude={name}");
+                plan.findings.push(problem(name, format!("it cannot be cut back: {obstacle}"), remedy));
+                continue;
+            }
+            // Here, later records may have displaced those before the stop point. There, tombstones may have come and gone.
+            if config.cleanup_policy.compact {
+                anew.push(name);
+            } else if names.iter().any(|it| starts.get(it) > source_starts.get(it)) {
+                shortened.push(name);
+            }
+            let cut = |(stop, (_, epoch)): (&MirrorPartition, &(_, LeaderEpoch))| {
+                let copied_end = if config.cleanup_policy.compact { 0 } else { stop.copied_end };
+                ChangedPartition { epoch: epoch.0, copied_end, ..Default::default() }
+            };
+            let partitions =
+                mirror.partitions.iter().zip(&of_source.partitions).take(names.len()).map(cut).collect();
+            cuts.push(ChangedTopic { id: own.id, source_id: of_source.id, partitions, ..Default::default() });
+            let shown = |(stop, name): (&MirrorPartition, _)| MirrorPartition {
+                end_offset: ends[name].0,
+                ..stop.clone()
+            };
+            let partitions = mirror.partitions.iter().zip(&names).map(shown).collect();
+            plan.mirrors.push(DescribedMirror {
+                topic: name.clone(),
+                state: LinkState::Cutting.code(),
+                partitions,
+                ..Default::default()
+            });
+        }
+        let is_only_here =
+            |name: &&str| source.settings.topics.has_topic(name) && !described.contains_key(*name);
+        let only_here = Vec::from_iter(image.topics.iter().map(|it| &*it.name).filter(is_only_here));
+        let copies_anew = "once the link runs, milena topic delete has a topic copied anew";
+        for (topics, text, remedy) in [
+            (
+                some_of(&anew),
+                "compacted topics move to stray directories as a whole, and are copied anew",
+                "",
+            ),
+            (
+                some_of(&shortened),
+                "this cluster has deleted old records that the source still has, and does not get them back",
+                copies_anew,
+            ),
+            (
+                some_of(&only_here),
+                "the source lacks topics, which stay writable here",
+                "delete them here if the source has deleted them",
+            ),
+        ] {
+            plan.findings.extend((!topics.is_empty()).then(|| note("", format!("{text}: {topics}"), remedy)));
         }
         Ok(cuts)
     }
 
-    /// The high watermarks of these topics in this cluster, by topic id and partition.
-    async fn own_ends(&self, topics: &[DescribedMirror]) -> SortedMap<(Uuid, i32), i64> {
+    /// The groups here with offsets beyond the stop points of `plan`, each with its coordinator and those stop points. They would skip the
+    /// records that the source has there.
+    async fn groups_ahead(
+        &self,
+        plan: &mut DescribedLink,
+    ) -> Result<Vec<(Arc<ApiConnection>, SourceGroup, GroupOffsets)>, Refusal> {
+        let cut = plan.mirrors.iter().filter(|it| it.state == LinkState::Cutting.code());
+        let stops = SortedMap::from_iter(cut.map(|it| (it.topic.as_str(), &it.partitions)));
+        let stop_of = |name: &TopicPartition| {
+            Some(Offset(stops.get(&*name.topic)?.get(name.partition.0 as usize)?.copied_end))
+        };
+        let (image, mut ahead, mut active) = (self.image(), Vec::new(), Vec::new());
+        for node in
+            Vec::from_iter(image.cluster.unfenced_brokers().map(|it| it.id).filter(|_| !stops.is_empty()))
+        {
+            let coordinator = self.peers.connection_to(&image, node).await?;
+            for group in listed_groups(&coordinator).await?.into_iter().map(|it| SourceGroup::new(it, node)) {
+                let mut offsets = offsets_at(&coordinator, &group).await?;
+                if group.is_active() && offsets.keys().any(|name| stop_of(name).is_some()) {
+                    active.push(group.name.clone());
+                }
+                offsets.retain(|name, (offset, _)| {
+                    stop_of(name).is_some_and(|stop| std::mem::replace(offset, stop) > stop)
+                });
+                ahead.extend((!offsets.is_empty()).then(|| (coordinator.clone(), group, offsets)));
+            }
+        }
+        let lowered = some_of(&Vec::from_iter(ahead.iter().map(|(_, group, _)| &group.name)));
+        plan.findings.extend(
+            (!ahead.is_empty())
+                .then(|| note("", format!("groups here go back to the stop points: {lowered}"), "")),
+        );
+        let text = format!("groups have members here that read these topics: {}", some_of(&active));
+        plan.findings.extend(
+            (!active.is_empty())
+                .then(|| problem("", text, "stop their consumers, and the workers of Connect")),
+        );
+        Ok(ahead)
+    }
+
+    /// The answers of this cluster to ListOffsets.
+    async fn own_offsets(
+        &self,
+        topics: &[DescribedMirror],
+        timestamp: i64,
+    ) -> SortedMap<TopicPartition, Offset> {
         let (image, mut ends) = (self.image(), SortedMap::new());
         for node in Vec::<NodeId>::from_iter(image.cluster.unfenced_brokers().map(|it| it.id)) {
             let topics = topics.iter().filter_map(|it| image.topics.by_name(&it.topic)).map(|topic| {
                 let led = topic.partitions.iter().filter(|(_, it)| it.leader == Some(node));
                 let partitions = led.map(|(index, _)| ListOffsetsPartition {
                     partition_index: index.0,
-                    timestamp: -1,
+                    timestamp,
                     ..Default::default()
                 });
                 ListOffsetsTopic {
@@ -150,14 +222,9 @@ impl Links {
                 ListOffsetsRequest { replica_id: -1, topics: topics.collect(), ..Default::default() };
             for topic in self.peers.call(&image, node, &request).await.map(|it| it.topics).unwrap_or_default()
             {
-                let id = image.topics.id_of(&topic.name).unwrap_or_default();
-                ends.extend(
-                    topic
-                        .partitions
-                        .iter()
-                        .filter(|it| it.error_code == 0)
-                        .map(|it| ((id, it.partition_index), it.offset)),
-                );
+                ends.extend(topic.partitions.iter().filter(|it| it.error_code == 0).map(|it| {
+                    (TopicPartition::new(topic.name.as_str(), it.partition_index), Offset(it.offset))
+                }));
             }
         }
         ends

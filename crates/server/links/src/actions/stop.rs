@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use metadata::MetadataImage;
 use protocol::link_codes::{LinkState, LinkStep};
 use protocol::private_messages::link_change::{ChangedPartition, ChangedTopic};
@@ -9,14 +10,15 @@ use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_request::LinkRequest;
 use protocol::private_messages::link_response::{DescribedLink, LinkFinding, LinkResponse};
 use tokio::time::{Instant, sleep, timeout};
-use types::{ErrorCode, Offset, SortedMap, TopicPartition};
+use types::{ErrorCode, Offset, SortedMap, SortedSet, TopicPartition};
 
 use super::{describe, done, refused};
 use crate::Links;
 use crate::findings::{note, problem, some_of};
 use crate::mirror::{Mirror, mirrors};
 use crate::refusal::Refusal;
-use crate::source::{LATEST, Source};
+use crate::source::{GroupOffsets, LATEST, Source};
+use crate::syncing::groups::GROUPS_AT_ONCE;
 use crate::syncing::{Purpose, Round};
 
 /// For so long, the source has to take no record before a promotion.
@@ -26,6 +28,7 @@ const LAST_QUESTION: Duration = Duration::from_millis(500);
 /// ListOffsets for the end of what consumers with `read_committed` see.
 const LAST_STABLE: (i64, i8) = (-1, 1);
 
+type Committed = SortedMap<String, GroupOffsets>;
 type Ends = SortedMap<TopicPartition, Offset>;
 
 impl Links {
@@ -36,14 +39,26 @@ impl Links {
         }
         let image = self.image();
         let (chosen, link) = (chosen(&image, &record, request)?, self.link(&record));
+        let mut uncopied = Vec::new();
         if request.is_dry_run && !chosen.is_empty() {
             // A source that still answers tells exactly what will be missing.
-            let asked = async { ends(&*link.source(self, &record).await?, &chosen).await };
-            if let Ok(Ok((ends, _))) = timeout(LAST_QUESTION, asked).await {
+            let asked = async {
+                let source = link.source(self, &record).await?;
+                let (ends, _) = ends(&source, &chosen).await?;
                 link.synced.lock().ends.extend(ends);
-            }
+                let names = source.topics(None).await?.into_keys();
+                uncopied.extend(
+                    names.filter(|it| request.topics.is_empty() && source.is_uncopied(it, &image, &record)),
+                );
+                Ok::<_, Refusal>(())
+            };
+            _ = timeout(LAST_QUESTION, asked).await;
         }
-        Ok(done(vec![of_request(self.describe(&record).await, request)]))
+        let mut described = of_request(self.describe(&record).await, request);
+        let text =
+            format!("topics of the source have no mirror, and will be missing: {}", some_of(&uncopied));
+        described.findings.extend((!uncopied.is_empty()).then(|| problem("", text, "")));
+        Ok(done(vec![described]))
     }
 
     /// Answers without `IsDone` while the mirrors catch up: the caller asks again.
@@ -66,6 +81,7 @@ impl Links {
         let source = link.source(self, &record).await?;
         let mut memory = link.memory.lock().await;
         let (before, _) = ends(&source, &chosen).await?;
+        let committed = committed(&source).await?;
         // Every record up to these ends has a schema that was registered by now.
         let (has_schemas, ()) = tokio::join!(biased; link.has_schemas(&record, Instant::now()), sleep(QUIET));
         // The offsets of groups are cut to the mirrors' ends, so these are read first.
@@ -83,7 +99,8 @@ impl Links {
         };
         described.findings.iter_mut().filter(|it| is_stopped(&it.topic)).for_each(|it| it.is_problem = false);
         described.findings.extend(busy_source(&chosen, [&before, &after, &stable]));
-        described.findings.extend(busy_groups(&source, &round, &chosen).await?);
+        described.findings.extend(busy_groups(&source, &round, &chosen, &committed).await?);
+        described.findings.extend(chained(&source, &chosen).await);
         if let Some(refusal) = refused(&described) {
             return Ok(refusal);
         }
@@ -196,14 +213,45 @@ fn busy_source(chosen: &[Mirror<'_>], [before, after, stable]: [&Ends; 3]) -> Ve
     chosen.iter().filter(|it| it.state != LinkState::Failed).filter_map(finding).collect()
 }
 
+/// The offsets of the source's groups, by their names.
+async fn committed(source: &Source) -> Result<Committed, Refusal> {
+    let mut committed = Committed::new();
+    for groups in source.groups().await?.chunks(GROUPS_AT_ONCE) {
+        let read = join_all(groups.iter().map(|it| source.offsets_of(it))).await;
+        committed.extend(
+            groups.iter().zip(read).filter_map(|(group, read)| Some((group.name.clone(), read.ok()?))),
+        );
+    }
+    Ok(committed)
+}
+
+/// The ends of a source that is a mirror itself say nothing about the producers.
+async fn chained(source: &Source, chosen: &[Mirror<'_>]) -> Vec<LinkFinding> {
+    let of_link = |link: DescribedLink| {
+        let copied =
+            link.mirrors.iter().filter(|it| it.state != LinkState::Stopped.code()).map(|it| &it.topic);
+        let topics = Vec::from_iter(copied.filter(|name| chosen.iter().any(|it| *it.topic.name == ***name)));
+        let text = format!("the source is a mirror itself, and may lack records: {}", some_of(&topics));
+        (!topics.is_empty())
+            .then(|| problem("", text, format!("promote the link {} in the source first", link.name)))
+    };
+    source.links().await.unwrap_or_default().into_iter().filter_map(of_link).collect()
+}
+
+/// Consumers that assign their partitions themselves commit without being members.
 async fn busy_groups(
     source: &Source,
     round: &Round<'_>,
     chosen: &[Mirror<'_>],
+    before: &Committed,
 ) -> Result<Vec<LinkFinding>, Refusal> {
-    let mut busy = Vec::new();
-    for (group, topics) in &round.readers {
-        if chosen.iter().any(|it| topics.contains(&*it.topic.name)) && source.has_members(group).await? {
+    let (mut busy, topics) = (Vec::new(), SortedSet::from_iter(chosen.iter().map(|it| &*it.topic.name)));
+    for (group, offsets) in &round.readers {
+        let read = || offsets.iter().filter(|(name, _)| topics.contains(&*name.topic));
+        let has_moved = read().any(|(name, now)| {
+            before.get(&group.name).and_then(|it| it.get(name)).is_none_or(|it| it.0 != now.0)
+        });
+        if has_moved || read().next().is_some() && source.has_members(group).await? {
             busy.push(&group.name);
         }
     }
@@ -215,7 +263,7 @@ async fn busy_groups(
         )],
         false => vec![problem(
             "",
-            format!("groups still have members in the source: {}", some_of(&busy)),
+            format!("groups still commit, or have members in the source: {}", some_of(&busy)),
             "stop their consumers, or leave the groups out with groups.exclude",
         )],
     })

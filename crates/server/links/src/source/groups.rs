@@ -8,7 +8,7 @@ use protocol::messages::describe_share_group_offsets_request::{
 use protocol::messages::list_groups_request::ListGroupsRequest;
 use protocol::messages::list_groups_response::ListedGroup;
 use protocol::messages::offset_fetch_request::OffsetFetchRequest;
-use types::{NodeId, Offset, SortedMap, TopicPartition};
+use types::{ErrorCode, NodeId, Offset, SortedMap, TopicPartition};
 
 use super::Source;
 use crate::refusal::Refusal;
@@ -19,7 +19,7 @@ const ONE_GROUP_VERSION: i16 = 7;
 /// Offsets with their metadata.
 pub(crate) type GroupOffsets = SortedMap<TopicPartition, (Offset, String)>;
 
-/// A group of the source.
+/// A group of the source, or of this cluster before it is cut back.
 #[derive(Clone, Debug)]
 pub(crate) struct SourceGroup {
     pub(crate) name: String,
@@ -29,21 +29,36 @@ pub(crate) struct SourceGroup {
     state: String,
 }
 
+impl SourceGroup {
+    pub(crate) fn new(listed: ListedGroup, coordinator: NodeId) -> Self {
+        Self {
+            is_share: listed.group_type.eq_ignore_ascii_case("share"),
+            name: listed.group_id,
+            coordinator,
+            state: listed.group_state,
+        }
+    }
+
+    /// Whether its listed state is one with members.
+    pub(crate) fn is_active(&self) -> bool {
+        !["", "Empty", "Dead"].iter().any(|state| state.eq_ignore_ascii_case(&self.state))
+    }
+}
+
 impl Source {
+    #[io::boxed]
+    pub(crate) async fn offsets_of(&self, group: &SourceGroup) -> Result<GroupOffsets, Refusal> {
+        offsets_at(&*self.broker(group.coordinator).await?, group).await
+    }
+
     /// The chosen groups of the brokers in the last metadata.
     #[io::boxed]
     pub(crate) async fn groups(&self) -> Result<Vec<SourceGroup>, Refusal> {
         let mut groups = Vec::new();
         for coordinator in self.brokers().into_iter().filter(|_| !self.settings.groups.is_empty()) {
             let listed = listed_groups(&*self.broker(coordinator).await?).await?;
-            groups.extend(listed.into_iter().filter(|it| self.settings.groups.has(&it.group_id)).map(|it| {
-                SourceGroup {
-                    is_share: it.group_type.eq_ignore_ascii_case("share"),
-                    name: it.group_id,
-                    coordinator,
-                    state: it.group_state,
-                }
-            }));
+            let chosen = listed.into_iter().filter(|it| self.settings.groups.has(&it.group_id));
+            groups.extend(chosen.map(|it| SourceGroup::new(it, coordinator)));
         }
         Ok(groups)
     }
@@ -51,7 +66,7 @@ impl Source {
     #[io::boxed]
     pub(crate) async fn has_members(&self, group: &SourceGroup) -> Result<bool, Refusal> {
         if !group.state.is_empty() {
-            return Ok(!["Empty", "Dead"].iter().any(|state| state.eq_ignore_ascii_case(&group.state)));
+            return Ok(group.is_active());
         }
         let request = DescribeGroupsRequest { groups: vec![group.name.clone()], ..Default::default() };
         let described = self.broker(group.coordinator).await?.call(&request).await?.groups;
@@ -66,12 +81,22 @@ pub(crate) async fn listed_groups(broker: &ApiConnection) -> Result<Vec<ListedGr
     Refusal::check(listed.error_code).map(|()| listed.groups)
 }
 
+/// The offsets of a group of any type.
+pub(crate) async fn offsets_at(
+    coordinator: &ApiConnection,
+    group: &SourceGroup,
+) -> Result<GroupOffsets, Refusal> {
+    match group.is_share {
+        true => share_offsets(coordinator, &group.name).await.or_else(|it| {
+            if it.code == ErrorCode::GroupIdNotFound { Ok(GroupOffsets::new()) } else { Err(it) }
+        }),
+        false => committed_offsets(coordinator, &group.name).await,
+    }
+}
+
 /// All committed offsets of a group.
 #[io::boxed]
-pub(crate) async fn committed_offsets(
-    coordinator: &ApiConnection,
-    group: &str,
-) -> Result<GroupOffsets, Refusal> {
+async fn committed_offsets(coordinator: &ApiConnection, group: &str) -> Result<GroupOffsets, Refusal> {
     let request = OffsetFetchRequest { group_id: group.to_owned(), topics: None, ..Default::default() };
     let response =
         coordinator.call_at(&request, coordinator.version::<OffsetFetchRequest>(ONE_GROUP_VERSION)?).await?;
@@ -90,7 +115,7 @@ pub(crate) async fn committed_offsets(
 
 /// All start offsets of a share group.
 #[io::boxed]
-pub(crate) async fn share_offsets(coordinator: &ApiConnection, group: &str) -> Result<GroupOffsets, Refusal> {
+async fn share_offsets(coordinator: &ApiConnection, group: &str) -> Result<GroupOffsets, Refusal> {
     let groups = vec![DescribeShareGroupOffsetsRequestGroup {
         group_id: group.to_owned(),
         topics: None,

@@ -10,15 +10,20 @@ use std::time::Duration;
 use client_security::ClientSecurity;
 use futures_util::future::select_ok;
 use linking::settings::{LinkSettings, Named, Values};
+use metadata::MetadataImage;
 use net::client::{ApiConnection, ApiConnectionSettings, ConnectionSettings};
+use protocol::link_codes::{LINKING_FEATURE, LinkAction};
 use protocol::messages::fetch_request::FetchRequest;
 use protocol::messages::metadata_request::MetadataRequest;
+use protocol::private_messages::link_record::LinkRecord;
+use protocol::private_messages::link_request::LinkRequest;
+use protocol::private_messages::link_response::DescribedLink;
 use types::{ErrorCode, Mutex, NodeId, SortedMap};
 
 use crate::refusal::Refusal;
 use crate::{Links, Surroundings};
 
-pub(crate) use groups::{GroupOffsets, SourceGroup, committed_offsets, listed_groups, share_offsets};
+pub(crate) use groups::{GroupOffsets, SourceGroup, listed_groups, offsets_at};
 pub(crate) use topics::{EARLIEST, LATEST, SourceTopic, SourceTopics, list_offsets};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -70,6 +75,30 @@ impl Source {
     /// Its id, once a broker has answered.
     pub(crate) fn cluster_id(&self) -> String {
         self.cluster_id.lock().clone().unwrap_or_default()
+    }
+
+    /// Whether the link chooses a topic of the source, and has never copied it.
+    pub(crate) fn is_uncopied(&self, topic: &str, image: &MetadataImage, record: &LinkRecord) -> bool {
+        let mirror = image.topics.id_of(topic).and_then(|id| image.links.mirror(id));
+        self.settings.topics.has_topic(topic)
+            && mirror.is_none()
+            && record.released.iter().all(|it| it != topic)
+    }
+
+    /// Its own links, if it is a cluster of Milena with any.
+    #[io::boxed]
+    pub(crate) async fn links(&self) -> Result<Vec<DescribedLink>, Refusal> {
+        let broker = self.any_broker().await?;
+        if broker.feature(LINKING_FEATURE) == 0 {
+            return Ok(Vec::new());
+        }
+        let listed =
+            broker.call(&LinkRequest { action: LinkAction::List.code(), ..Default::default() }).await?;
+        let denied =
+            |refusal| format!("the source answers {refusal}: the link's user needs DESCRIBE on its cluster");
+        Refusal::check(listed.error_code)
+            .map_err(|it| Refusal::new(ErrorCode::InvalidRequest, denied(it)))?;
+        Ok(listed.links)
     }
 
     /// The brokers in its last metadata.

@@ -118,7 +118,7 @@ impl Round<'_> {
             self.found.findings.push(note(
                 "",
                 text,
-                "milena acl add creates those that the applications need",
+                "milena acl allow creates those that the applications need",
             ));
         }
         // Those that deny something come first, and removals last, so that nobody has more rights in between.

@@ -15,16 +15,16 @@ use protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
 use protocol::private_messages::link_response::LinkedGroup;
-use types::{ErrorCode, NodeId, Offset, SortedMap, SortedSet, TopicPartition};
+use types::{ErrorCode, NodeId, Offset, SortedMap, SortedSet, Uuid};
 
 use super::{Purpose, Round};
 use crate::findings::{note, problem, some_of};
 use crate::refusal::Refusal;
 use crate::replicas::Reports;
-use crate::source::{GroupOffsets, SourceGroup, committed_offsets, listed_groups, share_offsets};
+use crate::source::{GroupOffsets, SourceGroup, listed_groups, offsets_at};
 
 /// Requests to one broker are pipelined.
-const GROUPS_AT_ONCE: usize = 64;
+pub(crate) const GROUPS_AT_ONCE: usize = 64;
 
 /// A group of this cluster that gets offsets.
 struct Target<'a> {
@@ -53,17 +53,26 @@ impl Round<'_> {
         } else {
             self.links.reports(self.record.id, false).await
         };
-        let mut failures: SortedMap<String, Vec<&str>> = SortedMap::new();
+        let mut failures: SortedMap<(String, &str), Vec<&str>> = SortedMap::new();
+        let told = |who: &str, refusal: Refusal, right| {
+            let is_denied = [ErrorCode::GroupAuthorizationFailed, ErrorCode::TopicAuthorizationFailed]
+                .contains(&refusal.code);
+            (format!("{who} answers {refusal}"), if is_denied { right } else { "" })
+        };
         for groups in groups.chunks(GROUPS_AT_ONCE) {
             let mut targets = Vec::new();
             for (group, read) in
-                groups.iter().zip(join_all(groups.iter().map(|it| self.source_offsets(it))).await)
+                groups.iter().zip(join_all(groups.iter().map(|it| self.source.offsets_of(it))).await)
             {
                 let mut offsets = match read {
                     Ok(offsets) => offsets,
                     Err(refusal) => {
                         failures
-                            .entry(format!("the source answers {refusal}"))
+                            .entry(told(
+                                "the source",
+                                refusal,
+                                "the link's user needs DESCRIBE on the groups",
+                            ))
                             .or_default()
                             .push(&group.name);
                         continue;
@@ -71,8 +80,7 @@ impl Round<'_> {
                 };
                 offsets.retain(|name, _| chosen.contains(&*name.topic));
                 if !offsets.is_empty() {
-                    self.readers
-                        .push((group.clone(), offsets.keys().map(|it| it.topic.to_string()).collect()));
+                    self.readers.push((group.clone(), offsets.clone()));
                     let lowered_by = fit_to_mirrors(&mut offsets, &self.links.image(), &reports);
                     self.found.groups.push(LinkedGroup {
                         name: group.name.clone(),
@@ -90,7 +98,14 @@ impl Round<'_> {
             }))
             .await;
             for (group, refusal) in self.commit_all(targets).await {
-                failures.entry(format!("this cluster answers {refusal}")).or_default().push(&group.name);
+                failures
+                    .entry(told(
+                        "this cluster",
+                        refusal,
+                        "the brokers' user needs READ on the groups and topics",
+                    ))
+                    .or_default()
+                    .push(&group.name);
             }
         }
         let failed: SortedSet<&str> = failures.values().flatten().copied().collect();
@@ -107,17 +122,13 @@ impl Round<'_> {
                 "after milena group delete, a group gets the offsets of the source again",
             ));
         }
-        for (reason, groups) in failures {
+        for ((reason, remedy), groups) in failures {
             self.found.findings.push(problem(
                 "",
                 format!("the offsets of {} are not copied: {reason}", some_of(&groups)),
-                "",
+                remedy,
             ));
         }
-    }
-
-    async fn source_offsets(&self, group: &SourceGroup) -> Result<GroupOffsets, Refusal> {
-        offsets_at(&*self.source.broker(group.coordinator).await?, group).await
     }
 
     /// The answer about offsets also shows that the coordinator has loaded the group, so that its list of groups is complete.
@@ -170,9 +181,13 @@ impl Round<'_> {
             });
             commits.extend((!wanted.is_empty() && !self.is_dry()).then_some((group, coordinator, wanted)));
         }
+        // A failover does not wait for a round.
         let image = self.links.image();
+        let id_of = |topic: &str| {
+            image.topics.id_of(topic).filter(|id| image.links.state_of(*id) == Some(LinkState::Mirroring))
+        };
         let outcomes = join_all(
-            commits.iter().map(|(group, coordinator, offsets)| commit(coordinator, &image, group, offsets)),
+            commits.iter().map(|(group, coordinator, offsets)| commit(coordinator, &id_of, group, offsets)),
         )
         .await;
         failures.extend(
@@ -199,15 +214,6 @@ impl Round<'_> {
     }
 }
 
-async fn offsets_at(coordinator: &ApiConnection, group: &SourceGroup) -> Result<GroupOffsets, Refusal> {
-    match group.is_share {
-        true => share_offsets(coordinator, &group.name).await.or_else(|it| {
-            if it.code == ErrorCode::GroupIdNotFound { Ok(GroupOffsets::new()) } else { Err(it) }
-        }),
-        false => committed_offsets(coordinator, &group.name).await,
-    }
-}
-
 /// Moves offsets between the log start and the high watermark of their mirrors, and returns by how much they were lowered. Outside,
 /// `auto.offset.reset` would decide. Partitions whose leaders have not reported are left out.
 fn fit_to_mirrors(offsets: &mut GroupOffsets, image: &MetadataImage, reports: &Reports) -> i64 {
@@ -225,19 +231,16 @@ fn fit_to_mirrors(offsets: &mut GroupOffsets, image: &MetadataImage, reports: &R
     lowered_by
 }
 
-/// Without a leader epoch, which consumers would compare with that of their metadata.
-async fn commit(
+/// Without a leader epoch, which consumers would compare with that of their metadata. Topics without an id are left out.
+#[io::boxed]
+pub(crate) async fn commit(
     coordinator: &ApiConnection,
-    image: &MetadataImage,
+    id_of: &(dyn Fn(&str) -> Option<Uuid> + Sync),
     group: &SourceGroup,
     offsets: &GroupOffsets,
 ) -> Result<(), Refusal> {
-    // A failover does not wait for a round.
-    let id_of = |name: &TopicPartition| {
-        image.topics.id_of(&name.topic).filter(|id| image.links.state_of(*id) == Some(LinkState::Mirroring))
-    };
     let offsets: Vec<_> =
-        offsets.iter().filter_map(|(name, offset)| Some((id_of(name)?, name, offset))).collect();
+        offsets.iter().filter_map(|(name, offset)| Some((id_of(&name.topic)?, name, offset))).collect();
     let (topics, group_id) = (offsets.chunk_by(|a, b| a.0 == b.0), group.name.clone());
     let codes: Vec<i16> = if group.is_share {
         let topics = topics.map(|of_topic| {

@@ -4,7 +4,8 @@
 //! and then the offsets of `groups`. What goes wrong for one topic or group becomes a finding, and holds up no other.
 
 mod acls;
-mod groups;
+pub(crate) mod groups;
+mod late;
 mod readable;
 mod topics;
 
@@ -16,14 +17,13 @@ use protocol::link_codes::LinkState;
 use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_response::LinkFinding;
 use tokio::time::{Instant, timeout};
-use types::SortedSet;
 
 use crate::Links;
 use crate::findings::{note, problem};
 use crate::link::{Link, Memory, Synced};
 use crate::mirror::mirrors;
 use crate::refusal::Refusal;
-use crate::source::{LATEST, Source, SourceGroup, SourceTopic, SourceTopics};
+use crate::source::{GroupOffsets, LATEST, Source, SourceGroup, SourceTopic, SourceTopics};
 
 /// For a link whose settings cannot be read.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
@@ -48,8 +48,8 @@ pub(crate) struct Round<'a> {
     pub(crate) topics: SourceTopics,
     /// Those that are copied or are to be.
     pub(crate) chosen_names: Vec<String>,
-    /// The groups with offsets for mirrors, and the names of these.
-    pub(crate) readers: Vec<(SourceGroup, SortedSet<String>)>,
+    /// The groups with offsets for mirrors, and those offsets in the source.
+    pub(crate) readers: Vec<(SourceGroup, GroupOffsets)>,
     pub(crate) found: Synced,
 }
 
@@ -152,6 +152,7 @@ impl<'a> Round<'a> {
             round.chosen_names = chosen;
         }
         round.measure(&links.image()).await;
+        round.find_late_topics(&links.image()).await;
         round.found.at = Some(Instant::now());
         Ok(round)
     }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use config::INTERNAL_TOPICS;
 use linking::Fault;
 use metadata::MetadataImage;
 use protocol::link_codes::{LinkState, LinkStep};
@@ -63,7 +64,7 @@ impl Round<'_> {
 
     /// The topics that are copied or are to be. A mirror stays one even if the patterns no longer choose it.
     pub(super) fn chosen(&mut self, image: &MetadataImage) -> Vec<String> {
-        let (mut chosen, selection, link) = (Vec::new(), &self.source.settings.topics, &self.record.name);
+        let (mut chosen, mut reserved, selection) = (Vec::new(), Vec::new(), &self.source.settings.topics);
         for (name, topic) in &self.topics {
             let own = image.topics.id_of(name);
             let mirror = own.and_then(|id| image.links.mirror(id)).filter(|it| it.link_id == self.record.id);
@@ -76,14 +77,14 @@ impl Round<'_> {
                 }
                 (Some(_), _) => {}
                 _ if !selection.has(name) || self.record.released.contains(name) => {}
+                _ if !selection.has_topic(name) => {
+                    reserved.extend((!INTERNAL_TOPICS.contains(&&**name)).then_some(name))
+                }
                 _ if own.is_some() => {
-                    let remedy = format!(
-                        "delete the topic here, or leave it out with -c topics.exclude={name} for the link {link}"
-                    );
                     self.found.findings.push(problem(
                         name,
                         "this cluster has a topic with that name already",
-                        remedy,
+                        remedy_for_namesake(name),
                     ));
                 }
                 (None, Ok(_)) => chosen.push(name.clone()),
@@ -91,6 +92,15 @@ impl Round<'_> {
                     self.found.findings.push(problem(name, format!("the source answers {refusal}"), ""))
                 }
             }
+        }
+        if !reserved.is_empty() {
+            let text =
+                format!("topics with the reserved names of vendors are not copied: {}", some_of(&reserved));
+            self.found.findings.push(note(
+                "",
+                text,
+                "a pattern with the same beginning chooses them, as in --topics '.*,_confluent-ksql-.*'",
+            ));
         }
         let names: Vec<_> = self.topics.keys().map(String::as_str).collect();
         for pattern in selection.unmatched(&names) {
@@ -202,5 +212,15 @@ impl Round<'_> {
                 }
             }
         }
+    }
+}
+
+fn remedy_for_namesake(topic: &str) -> String {
+    match topic {
+        "_schemas" => "--from-registry URL copies the schemas into the registry here; -c topics.exclude=_schemas leaves them out".to_owned(),
+        _ => format!(
+            "-c topics.exclude={topic} leaves it out. Check that -b names the cluster that gets the copies; a former source needs \
+             milena link reverse"
+        ),
     }
 }

@@ -21,8 +21,11 @@ const IN_SYNC_MIN: usize = 2;
 /// invariant of its decisions holds.
 pub(super) async fn watch(cluster: Rc<Cluster>) {
     let mut newest: Arc<MetadataImage> = Arc::default();
-    while !cluster.is_rewound.get() {
+    loop {
         sleep(LOOK).await;
+        if cluster.is_rewound.get() {
+            return;
+        }
         for machine in &cluster.machines {
             let Some(controllers) = machine.served().and_then(|served| served.controllers) else { continue };
             let image = controllers.controller.image();

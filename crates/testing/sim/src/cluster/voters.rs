@@ -117,8 +117,11 @@ async fn change<R: Request>(
 pub(super) async fn watch(cluster: Rc<Cluster>) {
     let mut leaders: SortedMap<LeaderEpoch, NodeId> = SortedMap::new();
     let mut committed = (LeaderEpoch(0), Offset(0));
-    while !cluster.is_rewound.get() {
+    loop {
         sleep(LOOK).await;
+        if cluster.is_rewound.get() {
+            return;
+        }
         for machine in &cluster.machines {
             let Some(controllers) = machine.served().and_then(|served| served.controllers) else { continue };
             let info = controllers.controller.quorum();

@@ -1,0 +1,47 @@
+//! What the source has got beside the partitions of its promoted topics. `describe` compares the ends of those.
+
+use metadata::MetadataImage;
+use protocol::link_codes::LinkState;
+
+use super::Round;
+use crate::findings::{problem, some_of};
+use crate::mirror::mirrors;
+use crate::source::LATEST;
+
+impl Round<'_> {
+    pub(super) async fn find_late_topics(&mut self, image: &MetadataImage) {
+        // Each with the number of its partitions that were copied.
+        let mut watched = Vec::new();
+        for mirror in mirrors(image, self.record.id).filter(|it| it.state == LinkState::Stopped) {
+            let Some(topic) = self.topic(&mirror.topic.name) else { continue };
+            let copied = if topic.is_other_than(mirror.record.source_topic_id, 0) {
+                0
+            } else {
+                mirror.record.stops.len()
+            };
+            watched
+                .extend((copied < topic.partitions.len()).then_some(((&*mirror.topic.name, topic), copied)));
+        }
+        if self.record.state == LinkState::Stopped.code() {
+            let names = self.topics.keys().filter(|name| self.source.is_uncopied(name, image, self.record));
+            watched.extend(names.filter_map(|name| Some(((name.as_str(), self.topic(name)?), 0))));
+        }
+        let ends = self.source.offsets(&Vec::from_iter(watched.iter().map(|it| it.0)), LATEST).await;
+        let late = watched.iter().filter(|((name, _), copied)| {
+            ends.iter()
+                .any(|(it, end)| *it.topic == **name && it.partition.0 as usize >= *copied && end.0 > 0)
+        });
+        let late = Vec::from_iter(late.map(|((name, _), _)| *name));
+        if !late.is_empty() {
+            let text = format!(
+                "the source has records in new topics or partitions, which are not copied: {}",
+                some_of(&late)
+            );
+            let remedy = format!(
+                "move its last producers, and copy the records by hand; milena link delete {} ends the watch",
+                self.record.name
+            );
+            self.found.findings.push(problem("", text, remedy));
+        }
+    }
+}
