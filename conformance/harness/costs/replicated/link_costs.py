@@ -1,5 +1,8 @@
 """What a link costs, beside a follower and beside MirrorMaker. The source is always a node of Milena."""
 
+import itertools
+import statistics
+import sys
 import time
 from collections.abc import Iterator
 
@@ -14,7 +17,7 @@ from harness.nodes.clusters import Cluster
 from harness.nodes.links import Link, lines, milena
 
 PARTITIONS, MANY = 2, 1000
-SECONDS = 600
+ROUNDS, SECONDS = 7, 600
 PROMPTLY_DELETED = {"log.segment.delete.delay.ms": 0, "log.retention.check.interval.ms": 1000}
 
 
@@ -33,33 +36,36 @@ def await_copy(target: brokers.Node, topic: str, records: int) -> None:
     )
 
 
-def of_link(records: int) -> float:
+def of_link(source: brokers.Node, link: Link, topic: str, records: int) -> float:
     """CPU-seconds of a node that copies records which the source has already."""
-    with brokers.Milena(overrides=PROMPTLY_DELETED) as source, brokers.Milena(overrides=PROMPTLY_DELETED) as target:
-        link = Link(target)
+    link.do("pause")
+    wire.create_topic(source.port, topic, PARTITIONS, {})
+    produce(source, topic, records)
+    before = processes.cpu_seconds(link.target.pid)
+    link.do("resume")
+    await_copy(link.target, topic, records)
+    seconds = processes.cpu_seconds(link.target.pid) - before
+    for node in (source, link.target):
+        milena(node, "topic", "delete", topic)
+    return float(seconds)
+
+
+def of_link_and_follower(records: int) -> tuple[float, float]:
+    """The medians of alternating rounds: new pages of the page cache cost a virtual machine more than used ones."""
+    with (
+        brokers.Milena(overrides=PROMPTLY_DELETED) as source,
+        brokers.Milena(overrides=PROMPTLY_DELETED) as target,
+        cluster_costs.made("milena", PROMPTLY_DELETED) as cluster,
+    ):
+        link, topics = Link(target), (f"round-{number}" for number in itertools.count())
         link.do("create", "--from", source.bootstrap)
-
-        def cost(number: int) -> float:
-            topic = f"round-{number}"
-            link.do("pause")
-            wire.create_topic(source.port, topic, PARTITIONS, {})
-            produce(source, topic, records)
-            before = processes.cpu_seconds(target.pid)
-            link.do("resume")
-            await_copy(target, topic, records)
-            seconds = processes.cpu_seconds(target.pid) - before
-            for node in (source, target):
-                milena(node, "topic", "delete", topic)
-            return float(seconds)
-
-        return rounds.cheapest("a link", cost)
-
-
-def of_follower(records: int) -> float:
-    with cluster_costs.made("milena", PROMPTLY_DELETED) as cluster:
-        return rounds.cheapest(
-            "a follower", lambda number: cluster_costs.caught_up(cluster, f"missed-{number}", records, produce)
-        )
+        costs = {
+            "link": lambda: of_link(source, link, next(topics), records),
+            "follower": lambda: cluster_costs.caught_up(cluster, next(topics), records, produce),
+        }
+        seconds = rounds.in_turns(costs, ROUNDS)
+    print(seconds, file=sys.stderr, flush=True)
+    return statistics.median(seconds["link"]), statistics.median(seconds["follower"])
 
 
 def of_mirror_maker(records: int) -> float:
@@ -102,10 +108,9 @@ def many() -> Iterator[Figure]:
 def measured(megabytes: int) -> Iterator[Figure]:
     """All figures, in rounds of so many megabytes."""
     records = megabytes * 1_000_000 // throughput.RECORD_BYTES
-    link = of_link(records) * 1000 / megabytes
-    yield "CPU time of a link for 1 GB", link, "s"
-    for name, cost in (("a follower", of_follower), ("MirrorMaker", of_mirror_maker)):
-        seconds = cost(records) * 1000 / megabytes
-        yield f"CPU time of {name} for 1 GB", seconds, "s"
+    link, follower = of_link_and_follower(records)
+    yield "CPU time of a link for 1 GB", link * 1000 / megabytes, "s"
+    for name, seconds in (("a follower", follower), ("MirrorMaker", of_mirror_maker(records))):
+        yield f"CPU time of {name} for 1 GB", seconds * 1000 / megabytes, "s"
         yield f"a link ÷ {name}", link / seconds, "times"
     yield from many()

@@ -97,7 +97,7 @@ def mistakes(worker: workers.Worker) -> None:
             true(answer.status == 400 and f"\n{key}: " in answer.json()["message"], str(answer))
     for key in ("fiel", "value.converter.schemas.enable", "producer.override.lingr.ms"):
         with case(f"{key}, which Java's worker ignores, gets a warning"):
-            config = plain.connector("odd", "FileStreamSink", {"file": "a", "topics": "a", key: "1"})["config"]
+            config = plain.connector("odd", "FileStreamSink", {"name": "odd", "file": "a", "topics": "a", key: "1"})["config"]
             answer = worker.rest.call("PUT", "/connector-plugins/FileStreamSink/config/validate?remarks=true", config)
             equal(
                 (answer["error_count"], [(each["level"], each["key"]) for each in answer["remarks"]]),

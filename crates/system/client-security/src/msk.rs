@@ -78,3 +78,44 @@ impl TokenSource for MskTokens {
 fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().map(|value| value.trim().to_owned()).filter(|value| !value.is_empty())
 }
+
+#[cfg(test)]
+mod tests {
+    use net::client::{Connector, SaslLogin};
+    use security::base64;
+
+    use crate::ClientSecurity;
+
+    #[tokio::test]
+    async fn each_login_is_signed_with_the_keys_that_the_file_has_then() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let write = |id| {
+            std::fs::write(&file, format!("[a]\naws_access_key_id={id}\naws_secret_access_key=s")).unwrap()
+        };
+        let options = format!("awsCredentialsFile={:?} awsProfileName=a", file.path());
+        let jaas = format!("software.amazon.msk.auth.iam.IAMLoginModule required {options};");
+        let read = || {
+            ClientSecurity::new(Connector::Tcp, |key| match key {
+                "bootstrap.servers" => "b-1.a.c2.kafka.eu-west-1.amazonaws.com:9098",
+                "security.protocol" => "SASL_PLAINTEXT",
+                "sasl.mechanism" => "AWS_MSK_IAM",
+                "sasl.jaas.config" => &jaas,
+                _ => "",
+            })
+        };
+        assert!(read().unwrap_err().reason.contains("no keys below [a]"));
+        write("first");
+        let Some(SaslLogin::OauthBearer { tokens, .. }) = read().unwrap().login else {
+            panic!("another login")
+        };
+        for id in ["first", "second"] {
+            write(id);
+            let url = String::from_utf8(base64::decode_url(tokens.token().await.unwrap().reveal()).unwrap())
+                .unwrap();
+            assert!(
+                url.starts_with("https://kafka.eu-west-1.") && url.contains(&format!("Credential={id}%2F")),
+                "{url}"
+            );
+        }
+    }
+}
