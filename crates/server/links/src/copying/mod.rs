@@ -121,7 +121,10 @@ impl Driver {
                 (Some((source.clone(), Arc::new(Mutex::new(Instant::now())))), None);
             self.fetchers.clear();
         }
-        let is_known = |copy: &Arc<Copy>| self.topics.contains_key(&*copy.partition.name().topic);
+        // A topic that was created anew looks like a fault of its log, so a fault counts only if the source still has the same topic.
+        let is_known = |copy: &Arc<Copy>| {
+            copy.state.lock().fault.is_none() && self.topics.contains_key(&*copy.partition.name().topic)
+        };
         if self.topics_at.is_none_or(|at| at.elapsed() > METADATA_AGE_MAX) || !led.iter().all(is_known) {
             let mut names: Vec<_> = led.iter().map(|copy| copy.partition.name().topic.to_string()).collect();
             names.dedup();
@@ -132,7 +135,10 @@ impl Driver {
         for copy in led {
             match self.place(image, copy) {
                 Ok((leader, assigned)) => wanted.entry(leader).or_default().push(assigned),
-                Err(wait) => (copy.state.lock().wait, self.topics_at) = (wait, None),
+                Err(wait) => {
+                    let mut state = copy.state.lock();
+                    (state.wait, state.fault, self.topics_at) = (wait, None, None);
+                }
             }
         }
         self.fetchers.retain(|leader, _| wanted.contains_key(leader));
