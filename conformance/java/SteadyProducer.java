@@ -1,4 +1,5 @@
 import java.io.BufferedOutputStream;
+import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -12,11 +13,16 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * Sends a record every five milliseconds until its standard input ends, with acks=all and Kafka's defaults for everything else,
  * and writes down when each was acknowledged: a line is the time of the system's monotonic clock in nanoseconds, or "failed".
  *
- * <p>Arguments: bootstrap, topic, file.
+ * <p>Arguments: bootstrap, topic, file, and a properties file if the connection needs settings.
  */
 public final class SteadyProducer {
     public static void main(String[] arguments) throws Exception {
         Properties settings = new Properties();
+        if (arguments.length > 3) {
+            try (FileInputStream connection = new FileInputStream(arguments[3])) {
+                settings.load(connection);
+            }
+        }
         settings.put("bootstrap.servers", arguments[0]);
         settings.put("acks", "all");
         StringSerializer text = new StringSerializer();

@@ -260,6 +260,7 @@ const ROOMS: &[(&str, u8, &[&str])] = &[
             "balance",
             "event-rules",
             "schemas",
+            "net",
             "web",
             "registry-client",
             "connection",

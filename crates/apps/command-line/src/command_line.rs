@@ -13,6 +13,7 @@ use commands::consume::ConsumeArguments;
 use commands::ctx::CtxVerb;
 use commands::feature::FeatureVerb;
 use commands::group::GroupVerb;
+use commands::kubernetes::KubernetesVerb;
 use commands::link::LinkVerb;
 use commands::node::NodeVerb;
 use commands::partition::PartitionVerb;
@@ -147,6 +148,12 @@ pub enum Command {
         /// The verb.
         #[command(subcommand)]
         verb: LinkVerb,
+    },
+    /// What the Jobs and pods of the Helm chart run
+    Kubernetes {
+        /// The verb.
+        #[command(subcommand)]
+        verb: KubernetesVerb,
     },
     /// Features of a cluster, such as metadata.version
     Feature {

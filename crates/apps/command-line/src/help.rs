@@ -24,6 +24,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
             "backup",
             "restore",
             "link",
+            "kubernetes",
         ],
     ),
     ("Secure a cluster", &["security", "user", "acl", "token", "audit"]),

@@ -35,6 +35,7 @@ pub mod flow;
 pub mod group;
 mod holders;
 pub mod key_value;
+pub mod kubernetes;
 mod last_moves;
 pub mod link;
 mod log_reader;

@@ -49,7 +49,7 @@ pub(crate) fn group_of(acl: &Acl) -> Option<Principal> {
 }
 
 /// An operation of ACLs, in any case, and with hyphens or underscores.
-pub(super) fn operation(text: &str) -> Result<AclOperation, String> {
+pub(crate) fn operation(text: &str) -> Result<AclOperation, String> {
     let known = AclOperation::from_name(text).filter(|operation| *operation != AclOperation::Any);
     known.ok_or_else(|| format!("there are {}", OPERATIONS.join(", ")))
 }

@@ -13,19 +13,19 @@ use crate::replicas::{self, TopicReplicas};
 
 /// A cluster at one moment.
 #[derive(Debug)]
-pub(super) struct ClusterState {
+pub(crate) struct ClusterState {
     pub(super) cluster: ClusterDescription,
     /// What answers at the addresses of the brokers.
     pub(super) reached: BTreeMap<NodeId, Reached>,
     pub(super) topics: Vec<TopicReplicas>,
     /// Why there is none, if no controller answers.
-    pub(super) quorum: Result<QuorumDescription, ClientError>,
+    pub(crate) quorum: Result<QuorumDescription, ClientError>,
 }
 
 /// A node, and where it is reached.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct NodeAddress {
-    pub(super) host: String,
+pub(crate) struct NodeAddress {
+    pub(crate) host: String,
     pub(super) port: u16,
 }
 
@@ -34,7 +34,7 @@ impl ClusterState {
     ///
     /// # Errors
     /// If no broker answers, or the principal may not see the cluster.
-    pub(super) async fn ask(admin: &Admin) -> Result<Self, ClientError> {
+    pub(crate) async fn ask(admin: &Admin) -> Result<Self, ClientError> {
         let cluster = admin.describe_cluster(FencedBrokers::Included).await?;
         let reached = reached::brokers(admin, &cluster).await;
         let topics = replicas::of_cluster(admin).await?;
@@ -58,7 +58,7 @@ impl ClusterState {
     }
 
     /// What the stop of a node would do now.
-    pub(super) fn effects_of_stop(&self, node: NodeId) -> Vec<StopEffect> {
+    pub(crate) fn effects_of_stop(&self, node: NodeId) -> Vec<StopEffect> {
         let in_service = self.in_service();
         let mut effects = stop_effects::on_partitions(node, &in_service, &self.topics);
         match &self.quorum {
@@ -109,7 +109,7 @@ impl ClusterState {
 
     /// Every broker, and every controller that is none, with its address. The active controller comes last, so that a rolling
     /// restart needs only one election.
-    pub(super) async fn in_restart_order(
+    pub(crate) async fn in_restart_order(
         &self,
         admin: &Admin,
     ) -> Result<Vec<(NodeId, NodeAddress)>, ClientError> {

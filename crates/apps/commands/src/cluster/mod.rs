@@ -1,12 +1,13 @@
 //! `milena cluster`: the cluster as a whole.
 
 mod can_restart;
-mod cluster_state;
+pub(crate) mod cluster_state;
 mod describe;
 mod quorum;
 mod restart;
 mod status;
 mod stop_effects;
+pub(crate) mod turn;
 
 use clap::Subcommand;
 use terminal::failure::Failure;

@@ -12,18 +12,16 @@ use terminal::failure::Failure;
 use terminal::log_output;
 use terminal::output::{Report, Value, View};
 use tokio::io::AsyncReadExt;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::timeout;
 use types::NodeId;
 
-use super::can_restart::{refusal, summary};
 use super::cluster_state::{ClusterState, NodeAddress};
+use super::turn::Turn;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::connect::with_short_timeouts;
 use crate::{completion, missing};
 
-/// How often the cluster is asked while the command waits.
-const INTERVAL: Duration = Duration::from_millis(500);
 /// How long a connection to a node may take.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -122,69 +120,18 @@ async fn restart_one(
     address: &NodeAddress,
     command: String,
 ) -> Result<(), Failure> {
-    await_moment(admin, arguments, node).await?;
+    let turn = Turn { admin, patience: arguments.patience, accept_outage: arguments.accept_outage };
+    turn.await_moment(node).await?;
     // The end of this connection shows that the old process has ended, whatever the command waits for.
     let connection = connect_tcp(&format!("{}:{}", address.host, address.port), CONNECT_TIMEOUT).await.ok();
     log_output::print(format_args!("node {node}: {command}"));
     run(command).await?;
-    let deadline = Instant::now() + arguments.patience;
-    let late = |what: &str| {
-        let after = arguments.patience.as_secs();
-        let message = format!(
-            "node {node} {what} within {after} s after its command; milena cluster status shows its state"
-        );
-        Failure::runtime("not-restarted", message)
-    };
     if let Some(mut connection) = connection
-        && timeout_at(deadline, connection.read(&mut [0])).await.is_err()
+        && timeout(arguments.patience, connection.read(&mut [0])).await.is_err()
     {
-        return Err(late("did not stop"));
+        return Err(turn.late(node, "did not stop"));
     }
-    // What the quorum has heard of the old process says nothing about the new one.
-    let mut ended_ms = None;
-    loop {
-        if let Ok(state) = ClusterState::ask(admin).await {
-            if ended_ms.is_some_and(|ended_ms| state.is_back(node) && state.has_copied_since(node, ended_ms))
-            {
-                log_output::print(format_args!("node {node}: in service, all replicas in sync"));
-                return Ok(());
-            }
-            ended_ms = ended_ms.or_else(|| state.newest_fetch_ms());
-        }
-        timeout_at(deadline, sleep(INTERVAL)).await.map_err(|_| late("was not back"))?;
-    }
-}
-
-/// Waits until the node can stop without an effect on clients.
-async fn await_moment(admin: &Admin, arguments: &RestartArguments, node: NodeId) -> Result<(), Failure> {
-    let deadline = Instant::now() + arguments.patience;
-    let mut told = String::new();
-    loop {
-        let refused = match ClusterState::ask(admin).await {
-            Ok(state) => {
-                let mut effects = state.effects_of_stop(node);
-                effects.retain(|effect| effect.may_pass || !arguments.accept_outage);
-                if effects.is_empty() {
-                    return Ok(());
-                }
-                if effects.iter().any(|effect| !effect.may_pass) {
-                    return Err(refusal(node, &effects));
-                }
-                let summary = summary(&effects);
-                if summary != told {
-                    log_output::print(format_args!("node {node}: waiting, because {summary}"));
-                    told = summary;
-                }
-                refusal(node, &effects)
-            }
-            // While a node restarts, requests to it fail.
-            Err(error) if error.is_retriable() => error.into(),
-            Err(error) => return Err(error.into()),
-        };
-        if timeout_at(deadline, sleep(INTERVAL)).await.is_err() {
-            return Err(refused);
-        }
-    }
+    turn.await_return(node).await
 }
 
 /// Its output goes to standard error, because standard output has the result.

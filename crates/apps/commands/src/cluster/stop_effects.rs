@@ -13,13 +13,13 @@ const SILENT_MS: i64 = 3_000;
 
 /// One effect of the stop.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct StopEffect {
+pub(crate) struct StopEffect {
     /// A partition, or the cluster's metadata.
-    pub(super) subject: String,
+    pub(crate) subject: String,
     pub(super) kind: EffectKind,
-    pub(super) reason: String,
+    pub(crate) reason: String,
     /// Whether it can pass while nobody changes the cluster.
-    pub(super) may_pass: bool,
+    pub(crate) may_pass: bool,
 }
 
 /// What clients would notice.

@@ -15,19 +15,19 @@ const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// A private key with its certificate, both as PEM.
 #[derive(Clone)]
-pub(super) struct Identity {
-    pub(super) key: String,
-    pub(super) certificate: String,
+pub(crate) struct Identity {
+    pub(crate) key: String,
+    pub(crate) certificate: String,
 }
 
 /// The key that signs certificates.
-pub(super) struct Authority {
+pub(crate) struct Authority {
     issuer: Issuer<'static, KeyPair>,
 }
 
 impl Authority {
     /// A new authority, and its own certificate, which clients trust.
-    pub(super) fn new(now_ms: i64) -> Result<(Self, Identity), Error> {
+    pub(crate) fn new(now_ms: i64) -> Result<(Self, Identity), Error> {
         let key = KeyPair::generate()?;
         let params = params(now_ms, DAYS);
         let certificate = params.self_signed(&key)?.pem();
@@ -36,12 +36,12 @@ impl Authority {
     }
 
     /// The authority with this private key.
-    pub(super) fn from_key(pem: &str) -> Result<Self, Error> {
+    pub(crate) fn from_key(pem: &str) -> Result<Self, Error> {
         Ok(Self { issuer: Issuer::new(params(0, DAYS), KeyPair::from_pem(pem)?) })
     }
 
     /// A key and a certificate for a node that has these names and addresses.
-    pub(super) fn node(&self, names: &[String], now_ms: i64, days: u32) -> Result<Identity, Error> {
+    pub(crate) fn node(&self, names: &[String], now_ms: i64, days: u32) -> Result<Identity, Error> {
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::new(names)?;
         params.distinguished_name = named(&names[0]);

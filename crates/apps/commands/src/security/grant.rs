@@ -8,7 +8,7 @@ use client::admin::acls::AclOperation::{self, All, Create, Delete, Describe, Des
 use client::admin::acls::PatternType::{self, Literal, Prefixed};
 use client::admin::acls::ResourceType::{self, Cluster, Group, Topic, TransactionalId};
 use client::admin::acls::{Acl, CLUSTER_NAME, PermissionType, WILDCARD};
-use client::admin::{ScramAlteration, ScramMechanism, ScramPassword};
+use client::admin::{Admin, ScramAlteration, ScramMechanism, ScramPassword};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 
@@ -53,7 +53,7 @@ pub struct GrantArguments {
 }
 
 pub(super) fn grant(GrantArguments { directory, change }: &GrantArguments) -> Result<(), Failure> {
-    let (path, mut users) = (directory.join(PASSWORDS), BTreeMap::new());
+    let (path, mut users) = (directory.join(PASSWORDS), Vec::new());
     let passwords = read(&path)?.unwrap_or_default();
     for user in [REGISTRY, CONNECT] {
         let missing = || {
@@ -62,24 +62,10 @@ pub(super) fn grant(GrantArguments { directory, change }: &GrantArguments) -> Re
                 format!("{} has no password of {user}; milena security create writes it", path.display()),
             )
         };
-        let password =
-            ScramPassword { text: passwords.get(user).ok_or_else(missing)?.into(), iterations: 4096 };
-        users.insert(
-            user.to_owned(),
-            vec![ScramAlteration { mechanism: ScramMechanism::Sha512, password: Some(password) }],
-        );
+        users.push((user, passwords.get(user).ok_or_else(missing)?));
     }
-    let (mut acls, mut items) = (Vec::new(), Vec::new());
+    let mut items = Vec::new();
     for (user, operations, (resource_type, pattern_type, name), purpose) in RIGHTS {
-        acls.extend(operations.iter().map(|&operation| Acl {
-            resource_type,
-            pattern_type,
-            resource_name: name.to_owned(),
-            principal: format!("User:{user}"),
-            host: WILDCARD.to_owned(),
-            operation,
-            permission_type: PermissionType::Allow,
-        }));
         let operations = Vec::from_iter(operations.iter().map(|it| format!("{it:?}"))).join(", ");
         let right = format!(
             "{operations} on {resource_type:?} {name}{}",
@@ -94,14 +80,38 @@ pub(super) fn grant(GrantArguments { directory, change }: &GrantArguments) -> Re
         if connect::settings_file(&ask.cluster)?.is_none() {
             ask.cluster.command_config = Some(directory.join("admin.properties"));
         }
-        ask.ask(async |admin| {
-            // A service that can log in finds its rights in place.
-            Failure::of_all(
-                admin.create_acls(&acls).await?.into_values().filter_map(Result::err).map(Failure::from),
-            )?;
-            Failure::of_all(missing::settle(admin, admin.alter_scram_credentials(&users).await?).await.1)
-        })?;
+        ask.ask(async |admin| admit(admin, &users).await)?;
     }
     Report::many(items, View::Sentences("{name} {outcome} to {purpose}: {right}"))
         .print(&change.ask.output.output)
+}
+
+/// Creates these users of services, each with its password and its rights.
+pub(crate) async fn admit(admin: &Admin, users: &[(&str, &str)]) -> Result<(), Failure> {
+    let (mut acls, mut logins) = (Vec::new(), BTreeMap::new());
+    for (user, password) in users {
+        let password = Some(ScramPassword { text: (*password).into(), iterations: 4096 });
+        logins.insert(
+            (*user).to_owned(),
+            vec![ScramAlteration { mechanism: ScramMechanism::Sha512, password }],
+        );
+        for (_, operations, (resource_type, pattern_type, name), _) in
+            RIGHTS.into_iter().filter(|it| it.0 == *user)
+        {
+            acls.extend(operations.iter().map(|&operation| Acl {
+                resource_type,
+                pattern_type,
+                resource_name: name.to_owned(),
+                principal: format!("User:{user}"),
+                host: WILDCARD.to_owned(),
+                operation,
+                permission_type: PermissionType::Allow,
+            }));
+        }
+    }
+    // A service that can log in finds its rights in place.
+    Failure::of_all(
+        admin.create_acls(&acls).await?.into_values().filter_map(Result::err).map(Failure::from),
+    )?;
+    Failure::of_all(missing::settle(admin, admin.alter_scram_credentials(&logins).await?).await.1)
 }

@@ -1,9 +1,9 @@
 //! `milena security`: certificates, passwords and settings of a secured cluster.
 
-mod authority;
+pub(crate) mod authority;
 mod cluster;
 mod create;
-mod grant;
+pub(crate) mod grant;
 mod services;
 pub(crate) mod settings;
 

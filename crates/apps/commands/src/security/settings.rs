@@ -10,12 +10,12 @@ use super::authority::Identity;
 /// The user as whom nodes reach each other.
 const NODE: &str = "node";
 /// The user who may do everything.
-const ADMINISTRATOR: &str = "admin";
+pub(crate) const ADMINISTRATOR: &str = "admin";
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 /// The listener for clients and brokers.
 pub(super) const LISTENER: &str = "SASL_SSL";
-pub(super) const CLIENT_PORT: u16 = 9092;
+pub(crate) const CLIENT_PORT: u16 = 9092;
 
 /// The passwords of the two users that a cluster has from the beginning.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -122,7 +122,7 @@ fn login_with(mechanism: &str, user: &str, password: &str, options: &str) -> Pro
     ])
 }
 
-pub(super) fn trust(authority_certificate: &str) -> Properties {
+pub(crate) fn trust(authority_certificate: &str) -> Properties {
     collect([
         ("ssl.truststore.type", "PEM".to_owned()),
         ("ssl.truststore.certificates", authority_certificate.to_owned()),

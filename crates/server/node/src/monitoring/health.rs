@@ -1,9 +1,11 @@
 //! Whether a node lives, and whether clients can use it.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use metadata::PartitionImage;
 use tokio::runtime::Handle;
-use types::Mutex;
+use types::{Mutex, NodeId};
 
 use crate::assembly::Progress;
 
@@ -32,11 +34,12 @@ pub(crate) enum Stage {
 #[derive(Debug)]
 pub(crate) struct Health {
     stage: Mutex<Stage>,
+    has_caught_up: AtomicBool,
 }
 
 impl Default for Health {
     fn default() -> Self {
-        Self { stage: Mutex::new(Stage::Starting) }
+        Self { stage: Mutex::new(Stage::Starting), has_caught_up: AtomicBool::new(false) }
     }
 }
 
@@ -63,6 +66,29 @@ impl Health {
         };
         Err(format!("not ready: {reason}"))
     }
+
+    /// As [`Self::readiness`], and not before the replicas have caught up once since the start. A replica that falls behind later does
+    /// not count: its leader may be the cause. A controller serves only once it has caught up with the metadata log.
+    pub(super) fn readiness_with_replicas(
+        &self,
+        is_fenced: bool,
+        replicas_behind: &dyn Fn() -> usize,
+    ) -> Result<(), String> {
+        self.readiness(is_fenced)?;
+        if !self.has_caught_up.load(Ordering::Relaxed) {
+            match replicas_behind() {
+                0 => self.has_caught_up.store(true, Ordering::Relaxed),
+                count => return Err(format!("not ready: replicas that are not in sync yet: {count}")),
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether a node has a replica that is missed, and that can catch up. Nobody misses one that a move adds.
+pub(super) fn is_behind(node: NodeId, partition: &PartitionImage) -> bool {
+    let is_missed = partition.replicas.contains(&node) && !partition.adding_replicas.contains(&node);
+    is_missed && partition.leader.is_some() && !partition.isr.contains(&node)
 }
 
 /// Asks the threads that serve clients for a sign of life. A node that checks its logs lives.
@@ -101,5 +127,16 @@ mod tests {
         assert_eq!(reason, "not ready: opening logs: 3 of 10 are open");
         assert!(told(Stage::Serving, true).unwrap_err().contains("fenced"));
         assert!(told(Stage::Stopping, false).is_err());
+    }
+
+    #[test]
+    fn replicas_have_to_catch_up_once() {
+        let health = Health::default();
+        assert!(health.readiness_with_replicas(false, &|| 0).is_err());
+        health.enter(Stage::Serving);
+        assert!(health.readiness_with_replicas(false, &|| 2).unwrap_err().ends_with("not in sync yet: 2"));
+        assert_eq!(health.readiness_with_replicas(false, &|| 0), Ok(()));
+        assert_eq!(health.readiness_with_replicas(false, &|| 2), Ok(()));
+        assert!(health.readiness_with_replicas(true, &|| 0).is_err());
     }
 }

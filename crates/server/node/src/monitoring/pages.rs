@@ -20,8 +20,11 @@ use super::sources::Sources;
 const LIST: &str = "\
 /livez       whether the node has to be restarted
 /metrics     numbers for Prometheus
-/readyz      whether clients can use the node
+/readyz      whether clients can use the node; /readyz?replicas also waits for its replicas
 ";
+
+/// The page for rolling restarts. As a query, it gets the answer of `/readyz` from a release that lacks it.
+const REPLICAS: &str = "/readyz?replicas";
 
 const TEXT: &str = "text/plain; charset=utf-8";
 
@@ -71,6 +74,11 @@ impl Pages {
             "/" => Ok(text(StatusCode::OK, LIST)),
             "/livez" => health::liveness(&self.threads).await.map(|()| text(StatusCode::OK, "alive\n")),
             "/metrics" => self.metrics(encoding).await,
+            REPLICAS => {
+                let behind = || self.sources.replicas_behind();
+                let ready = self.health.readiness_with_replicas(self.sources.is_fenced(), &behind);
+                ready.map(|()| text(StatusCode::OK, "ready\n"))
+            }
             "/readyz" => {
                 self.health.readiness(self.sources.is_fenced()).map(|()| text(StatusCode::OK, "ready\n"))
             }
@@ -98,8 +106,10 @@ impl Service for Pages {
     fn answer(self: Arc<Self>, request: Request) -> BoxFuture<'static, Response> {
         Box::pin(async move {
             let encoding = if request.prefers_gzip() { Encoding::Gzip } else { Encoding::Plain };
+            let with_replicas = request.query().is_ok_and(|query| query.get("replicas").is_some());
+            let path = if with_replicas && request.path() == "/readyz" { REPLICAS } else { request.path() };
             let response = match request.method {
-                Method::GET | Method::HEAD => self.page(request.path(), encoding).await,
+                Method::GET | Method::HEAD => self.page(path, encoding).await,
                 _ => Refusal::MethodNotAllowed("GET, HEAD".to_owned())
                     .response(TEXT, "Pages can only be read: use GET.\n"),
             };

@@ -19,8 +19,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 use types::SortedMap;
 
-use super::cluster;
 use super::process::{self, ServingThreads};
+use super::{cluster, health};
 
 /// Pages in memory at one time, until their readers have taken them: with many partitions, one has several megabytes.
 pub(super) const PAGES_MAX: usize = 4;
@@ -163,6 +163,14 @@ impl Sources {
         let Some((broker, _)) = self.broker.get() else { return false };
         let image = broker.metadata().image();
         image.cluster.broker(broker.identity().node_id).is_none_or(|registration| registration.fenced)
+    }
+
+    /// The number of this broker's replicas that have yet to catch up.
+    pub(super) fn replicas_behind(&self) -> usize {
+        let Some((broker, _)) = self.broker.get() else { return 0 };
+        let (image, node) = (broker.metadata().image(), broker.identity().node_id);
+        let partitions = image.topics.iter().flat_map(|topic| topic.partitions.values());
+        partitions.filter(|partition| health::is_behind(node, partition)).count()
     }
 }
 

@@ -117,7 +117,7 @@ impl FileStamp {
     /// Of the files that the settings name.
     fn all(settings: &TlsSettings) -> Vec<Self> {
         let stores = settings.key_store.iter().chain(&settings.trust_store);
-        stores.filter_map(StoreSettings::path).map(Self::of).collect()
+        stores.flat_map(StoreSettings::files).map(|path| Self::of(&path)).collect()
     }
 }
 

@@ -144,8 +144,12 @@ impl StoreSettings {
         };
         let store = match &self.source {
             StoreSource::Text(text) => read(text.reveal().as_bytes()),
-            StoreSource::File(path) => {
-                let bytes = read_file(path).map_err(|(problem, repair)| self.error(problem, repair))?;
+            StoreSource::File(_) => {
+                let mut bytes = Vec::new();
+                for (at, path) in self.files().iter().enumerate() {
+                    bytes.extend((at > 0).then_some(b'\n'));
+                    bytes.extend(read_file(path).map_err(|(problem, repair)| self.error(problem, repair))?);
+                }
                 if Store::is_pem(&bytes) != self.is_pem && !bytes.is_empty() {
                     let (found, kind) =
                         if self.is_pem { ("not PEM", "PKCS12") } else { ("not JKS or PKCS12", "PEM") };
@@ -158,12 +162,12 @@ impl StoreSettings {
         store.map_err(|error| self.store_error(&error))
     }
 
-    /// The file of the store; `None` if it is in the settings.
-    pub(super) fn path(&self) -> Option<&Path> {
-        match &self.source {
-            StoreSource::File(path) => Some(path),
-            StoreSource::Text(_) => None,
-        }
+    /// The files of the store. A PEM key store can be a directory with the files of a Secret of Kubernetes.
+    pub(super) fn files(&self) -> Vec<PathBuf> {
+        let StoreSource::File(path) = &self.source else { return Vec::new() };
+        let of_secret = ["tls.key", "tls.crt"].map(|name| path.join(name));
+        let is_secret = self.is_pem && self.purpose == StorePurpose::KeyStore && of_secret[0].is_file();
+        if is_secret { of_secret.into() } else { vec![path.clone()] }
     }
 
     /// What is wrong with the store itself.

@@ -71,3 +71,27 @@ fn a_file_that_changes_is_read_again() {
     let error = tls.certificates().renew_changed_files().unwrap_err().to_string();
     assert!(error.contains("node.pem: the PEM is damaged"), "{error}");
 }
+
+#[test]
+fn a_secret_of_kubernetes_is_a_key_store_that_a_swap_of_links_renews() {
+    let authority = Authority::new("ca");
+    let directory = tempfile::tempdir().unwrap();
+    let at = |name: &str| directory.path().join(name);
+    let swap = |version: &str, hosts: &[&str]| {
+        let node = authority.issue("kafka1", hosts);
+        std::fs::create_dir(at(version)).unwrap();
+        std::fs::write(at(version).join("tls.key"), node.key.trim_end()).unwrap();
+        std::fs::write(at(version).join("tls.crt"), node.certificates).unwrap();
+        std::os::unix::fs::symlink(version, at("..new")).unwrap();
+        std::fs::rename(at("..new"), at("..data")).unwrap();
+    };
+    swap("..1", &["a.example.com"]);
+    for name in ["tls.key", "tls.crt"] {
+        std::os::unix::fs::symlink(format!("..data/{name}"), at(name)).unwrap();
+    }
+    let store = [("ssl.keystore.type", "PEM"), ("ssl.keystore.location", directory.path().to_str().unwrap())];
+    let tls = server_tls(settings(None, None, &store));
+    assert_eq!(tls.certificates().renew_changed_files(), Ok(false));
+    swap("..2", &["a.example.com", "another-host.example.com"]);
+    assert_eq!(tls.certificates().renew_changed_files(), Ok(true));
+}

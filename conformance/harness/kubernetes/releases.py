@@ -1,0 +1,109 @@
+"""A release of the chart in a namespace of its own, and the commands of its operator."""
+
+import base64
+import contextlib
+import json
+import shlex
+import subprocess
+import tomllib
+from collections.abc import Iterator
+from typing import Any
+
+from harness import processes
+from harness.checks import true
+from harness.kubernetes import images
+from harness.kubernetes.control_plane import CHART, ControlPlane
+from harness.nodes import brokers
+
+IMAGE = f"milena:{tomllib.loads((brokers.ROOT / 'Cargo.toml').read_text())['workspace']['package']['version']}"
+NAME = "events-milena"
+NODES = "--selector app.kubernetes.io/component=node"
+WITHOUT_SERVICES = {name: {"enabled": False} for name in ("registry", "rest", "connect", "console")}
+
+
+@contextlib.contextmanager
+def kubernetes() -> Iterator[ControlPlane]:
+    """With the chart's image, the same as `milena:next`, and `milena:bad`, whose nodes do not start."""
+    with ControlPlane() as plane:
+        images.unpack(plane.scratch, IMAGE)
+        images.tag(plane.scratch, IMAGE, "milena:next")
+        images.tag(plane.scratch, IMAGE, "milena:bad", ["KAFKA_NUM_PARTITIONS=many"])
+        (plane.scratch / "bin").mkdir()
+        (plane.scratch / "bin/milena").symlink_to(brokers.Milena.binary())
+        (plane.scratch / "packaging").symlink_to(brokers.ROOT / "packaging")
+        yield plane
+
+
+@contextlib.contextmanager
+def namespace(plane: ControlPlane, name: str) -> Iterator[None]:
+    """Its pods end with the block. After a failure, their last words are printed."""
+    plane.enter(name)
+    try:
+        yield
+    except Exception:
+        last_words = "for pod in $(kubectl get pods -o name); do echo $pod; kubectl logs --all-containers $pod | tail -6; done"
+        print(plane.finish(f"kubectl get pods; {last_words}").stdout.decode(), flush=True)
+        raise
+    finally:
+        plane.run("kubectl delete statefulsets,deployments,jobs,services --all --wait=false; kubectl delete pods --all --force")
+
+
+class Release:
+    """`values` are those of the next command."""
+
+    def __init__(self, plane: ControlPlane, values: dict[str, Any]):
+        self.plane, self.values = plane, values
+        current = plane.run("kubectl config view --minify --output 'jsonpath={..namespace}'")
+        self.bootstrap = f"{NAME}.{current}.svc.cluster.local:9092"
+
+    def script(self, options: str = "", **values: Any) -> str:
+        """Installs or upgrades, with these values over the earlier ones."""
+        self.values |= values
+        (self.plane.scratch / "values.json").write_text(json.dumps(self.values))
+        return f"helm upgrade --install events {CHART} --values values.json {options}"
+
+    def upgrade(self, options: str = "", **values: Any) -> str:
+        """Returns the log of the Job after the upgrade."""
+        self.plane.run(self.script(options, **values))
+        return self.log("apply")
+
+    def begin(self, options: str = "", **values: Any) -> subprocess.Popen:
+        command = self.plane.command(self.script(options, **values))
+        started: subprocess.Popen = processes.start(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        return started
+
+    def refused(self, reason: str, options: str = "", **values: Any) -> None:
+        """An upgrade that has to fail, and to print this reason. The next command does not have its values."""
+        earlier = dict(self.values)
+        done = self.plane.finish(self.script(options, **values))
+        printed, self.values = (done.stdout + done.stderr).decode(), earlier
+        true(done.returncode != 0 and reason in printed, f"Helm fails, and prints {reason!r}: {printed[-2000:]}")
+
+    def log(self, job: str) -> str:
+        return self.plane.finish(f"kubectl logs job/{NAME}-{job}").stdout.decode()
+
+    def pods(self) -> dict[str, Any]:
+        return {it["metadata"]["name"]: it for it in self.plane.get(f"pods {NODES}")["items"]}
+
+    def uids(self, kinds: str = "pods,pvc") -> dict[str, str]:
+        return {it["metadata"]["name"]: it["metadata"]["uid"] for it in self.plane.get(f"{kinds} {NODES}")["items"]}
+
+    def secret(self, name: str) -> dict[str, str]:
+        return {key: base64.b64decode(value).decode() for key, value in self.plane.get(f"secret {NAME}-{name}")["data"].items()}
+
+    def login(self, user: str) -> str:
+        """The file with the settings of a user's clients."""
+        file = self.plane.scratch / f"{user}.properties"
+        file.write_text(self.secret(f"user-{user}")["client.properties"])
+        return str(file)
+
+    def milena(self, words: str, user: str = "admin", stdin: bytes | None = None) -> str:
+        return self.plane.run(f"milena {words} --command-config {shlex.quote(self.login(user))}", stdin)
+
+    def json(self, words: str) -> Any:
+        return json.loads(self.milena(f"{words} -o json"))
+
+
+def is_ready(pod: Any) -> bool:
+    ready = any((it["type"], it["status"]) == ("Ready", "True") for it in pod["status"].get("conditions", []))
+    return ready and "deletionTimestamp" not in pod["metadata"]

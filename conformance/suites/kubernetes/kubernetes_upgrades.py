@@ -1,0 +1,103 @@
+"""Upgrades and rollbacks of the chart, under Java's producer and librdkafka's. It needs root, runc, and `cargo xtask dist`."""
+
+import contextlib
+import json
+import re
+
+from harness import processes, scenes
+from harness.checks import equal, guaranteed, true
+from harness.kubernetes import load
+from harness.kubernetes.releases import NAME, WITHOUT_SERVICES, Release, is_ready, kubernetes, namespace
+
+MILENA_ONLY = "tests Milena's chart"
+
+
+def run(world):
+    with kubernetes() as plane:
+        scenes.play([upgraded, bad_image, disturbed, refused], plane)
+
+
+@contextlib.contextmanager
+def loaded(plane, name, **values):
+    with namespace(plane, name):
+        release = Release(plane, load.VALUES | WITHOUT_SERVICES | values)
+        release.upgrade()
+        with load.load(plane, release.bootstrap, release.secret("user-shop")):
+            yield release
+        guaranteed(load.fewest_in_sync(load.volume(plane, f"{NAME}-0")) >= 2, True, "never below min.insync.replicas")
+
+
+def images(release):
+    return sorted(pod["spec"]["containers"][0]["image"] for pod in release.pods().values())
+
+
+def upgraded(plane):
+    """an upgrade and a rollback replace the pods of two pools in turn, the active controller last; other values restart nothing"""
+    with loaded(plane, "upgraded", pools={"brokers": {"replicaCount": 1}}) as release:
+        first, leader = images(release), re.search(r"(?m)^leader +(\d+)", release.milena("cluster quorum"))[1]
+        order = re.findall(r"node (\d+): replacing", release.upgrade("--wait", image={"tag": "next"}))
+        equal((sorted(order), order[-1]), (["0", "1", "100", "2"], leader), "the restarts")
+        equal(images(release), ["milena:next"] * 4, "the images")
+        plane.run("helm rollback events")
+        equal(images(release), first, "the images after the rollback")
+        before = release.uids()
+        release.upgrade(image={}, topics=[*load.VALUES["topics"], {"name": "more"}])
+        equal(release.uids(), before, "pods and claims")
+        release.upgrade(config={"log.retention.bytes": 1_000_000_000})
+        true("1000000000" in release.milena("config describe broker 1 -o json"), "a large number arrives as it was written")
+
+
+def bad_image(plane):
+    """an image whose node does not start reaches one pod, also in a second run; the Job says why, and a rollback repairs it"""
+    with loaded(plane, "bad-image", upgrade={"patience": "15s"}) as release:
+        first, claims = images(release), release.uids("pvc")
+        for _ in range(2):
+            release.refused("KAFKA_NUM_PARTITIONS", image={"tag": "bad"})
+            equal(images(release).count("milena:bad"), 1, "the pods with the bad image")
+        plane.run("helm rollback events 1")
+        equal((images(release), release.uids("pvc")), (first, claims), "images and claims")
+        true(all(map(is_ready, release.pods().values())), "all pods are ready")
+
+
+def disturbed(plane):
+    """the Job is killed, Helm gives up, and somebody evicts pods all the time: the upgrade ends, with one pod away at a time"""
+    with loaded(plane, "disturbed") as release:
+        helm = release.begin("--timeout 20s", image={"tag": "next"})
+        processes.wait_until(lambda: "milena:next" in images(release), 120, "the first pod is replaced", helm, 0.1)
+        plane.run(f"kubectl delete pod --selector job-name={NAME}-apply --wait=false")
+        answers = set()
+
+        def evicts():
+            for pod in release.pods():
+                eviction = json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}}).encode()
+                done = plane.finish(f"kubectl create --raw /api/v1/namespaces/disturbed/pods/{pod}/eviction -f -", eviction)
+                answers.add("evicted" if done.returncode == 0 else "budget" if b"budget" in done.stderr else "other")
+            return helm.poll() is not None
+
+        processes.wait_until(evicts, 120, "Helm ends", pause=1)
+        true({"evicted", "budget"} <= answers, f"some evictions are refused: {answers}")
+        release.upgrade(config={"log.retention.hours": 100})
+        equal(images(release), ["milena:next"] * 3, "the images")
+
+
+def refused(plane):
+    """what cannot succeed is refused with its reason, and removes no pod and no volume"""
+    with namespace(plane, "refused"):
+        release = Release(plane, WITHOUT_SERVICES | {"topics": [{"name": "lonely", "replicationFactor": 1}]})
+        release.upgrade()
+        before = release.uids()
+        release.refused("Keep nodes.replicaCount=3", nodes={"replicaCount": 5})
+        release.refused("Keep nodes.replicaCount=3", development=True)
+        release.refused("security.enabled has to stay true", security={"enabled": False})
+        release.refused("did you mean log.retention.hours", config={"log.retention.hour": 1})
+        release.refused("num.partitions", config={"num.partitions": "many"})
+        release.refused("there is no Secret nowhere", security={"existingSecret": "nowhere"})
+        release.refused("clusterId cannot change", clusterId="4L6g3nShT-eMCtK--X86sw")
+        release.refused("would interrupt lonely-0", image={"tag": "next"})
+        kept = plane.get(f"secret {NAME}-passwords")
+        plane.run(f"kubectl delete secret {NAME}-passwords")
+        release.refused(f"{NAME}-passwords is missing")
+        plane.create({**kept, "metadata": {"name": f"{NAME}-passwords"}})
+        equal(release.uids(), before, "pods and claims")
+        release.upgrade(image={"tag": "next"}, upgrade={"acceptOutage": True})
+        equal(images(release), ["milena:next"] * 3, "the images, once the outage is accepted")

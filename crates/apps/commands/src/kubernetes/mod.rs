@@ -1,0 +1,82 @@
+//! `milena kubernetes`: what the pods of the Helm chart run (`packaging/helm/milena`). The image has no shell, so the chart's logic is here.
+//!
+//! | file | content |
+//! |---|---|
+//! | `prepare`, `apply` | the Jobs before and after Helm changes its objects |
+//! | `plan` | what the values ask for |
+//! | `memory` | what a release remembers between its Jobs |
+//! | `secrets`, `volumes` | certificates and passwords; larger claims |
+//! | `restart`, `scaling`, `resources` | outdated pods; brokers that come and go; topics, users and ACLs |
+//! | `containers` | what runs before a node or a service starts, and `helm test` |
+//! | `api`, `lease`, `pods` | Kubernetes |
+//! | `cluster` | Milena's cluster |
+//!
+//! *Invariant:* a Job that is killed at any step can run again.
+//! *Invariant:* no step deletes a volume, a Secret or a topic.
+
+mod api;
+mod apply;
+mod cluster;
+mod containers;
+mod lease;
+mod memory;
+mod plan;
+mod pods;
+mod prepare;
+mod resources;
+mod restart;
+mod scaling;
+mod secrets;
+mod volumes;
+
+use std::fmt::Display;
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use terminal::failure::Failure;
+
+/// The verbs.
+#[derive(Clone, Debug, Subcommand)]
+pub enum KubernetesVerb {
+    /// Before Helm changes its objects: check the values, make secrets, drain leaving brokers, enlarge volumes
+    Prepare(PlanArguments),
+    /// After Helm has changed its objects: restart outdated pods, fill new brokers, create topics, users and ACLs
+    Apply(PlanArguments),
+    /// Replace the outdated pods of StatefulSets in turn, each when clients do not notice it
+    Restart(restart::RestartArguments),
+    /// Before a node starts: write the settings that depend on its machine or its id
+    Place(containers::PlaceArguments),
+    /// Before a service starts: wait for the cluster, and give the service its user
+    Grant(containers::GrantArguments),
+    /// Check that the cluster is healthy and that its services answer
+    Test(containers::LoginArguments),
+}
+
+#[derive(Args, Clone, Debug)]
+pub struct PlanArguments {
+    /// The JSON that the chart makes of its values.
+    #[arg(value_name = "FILE")]
+    pub plan: PathBuf,
+}
+
+/// Runs the command.
+pub fn perform(verb: &KubernetesVerb) -> Result<(), Failure> {
+    match verb {
+        KubernetesVerb::Prepare(arguments) => prepare::prepare(&plan::Plan::read(&arguments.plan)?),
+        KubernetesVerb::Apply(arguments) => apply::apply(&plan::Plan::read(&arguments.plan)?),
+        KubernetesVerb::Restart(arguments) => restart::restart(arguments),
+        KubernetesVerb::Place(arguments) => containers::place(arguments),
+        KubernetesVerb::Grant(arguments) => containers::grant(arguments),
+        KubernetesVerb::Test(arguments) => containers::test(arguments),
+    }
+}
+
+/// Why a Job ends before its work is done.
+fn stopped(reason: impl Display) -> Failure {
+    Failure::runtime("kubernetes", reason)
+}
+
+/// Writes a line into the log of the pod.
+fn tell(line: impl Display) {
+    terminal::log_output::print(line);
+}

@@ -1,0 +1,252 @@
+//! What the values of a release ask for, as `templates/_plan.tpl` of the chart writes it.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::Path;
+
+use config::{ConfigWarning, NodeConfig, Properties};
+use serde::{Deserialize, Serialize};
+use terminal::failure::Failure;
+
+use super::stopped;
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Plan {
+    /// The beginning of the names of all objects.
+    pub(super) name: String,
+    /// The labels of the nodes' StatefulSets, pods and claims.
+    pub(super) selector: String,
+    /// The address for clients.
+    pub(super) bootstrap: String,
+    pub(super) fixed: Fixed,
+    /// Empty unless the user has chosen one.
+    pub(super) cluster_id: String,
+    pub(super) pools: Vec<Pool>,
+    /// The Secret with the passwords of nodes, administrator and services.
+    pub(super) passwords: SecretName,
+    /// That of the nodes comes first.
+    pub(super) certificates: Vec<Certificate>,
+    pub(super) upgrade: Upgrade,
+    pub(super) features: BTreeMap<String, i16>,
+    pub(super) topics: Vec<Topic>,
+    pub(super) users: Vec<User>,
+    pub(super) acls: Vec<AclRule>,
+}
+
+/// What all nodes have to agree on, so that it cannot change one node at a time.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+pub(super) struct Fixed {
+    pub(super) controllers: i32,
+    pub(super) secured: bool,
+    /// Follows the name of a node's pod in its host name.
+    pub(super) domain: String,
+}
+
+/// A StatefulSet of nodes. The index of a pod is the id of its node.
+#[derive(Debug, Default, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Pool {
+    pub(super) name: String,
+    pub(super) first_id: i32,
+    pub(super) replicas: i32,
+    /// The `spec` of its claim template.
+    pub(super) claim: serde_json::Value,
+    /// Its `server.properties`.
+    pub(super) settings: String,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct SecretName {
+    pub(super) name: String,
+    /// Whether the user provides the Secret.
+    pub(super) is_given: bool,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Certificate {
+    pub(super) secret: SecretName,
+    pub(super) names: Vec<String>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Upgrade {
+    pub(super) patience: String,
+    pub(super) accept_outage: bool,
+    pub(super) balance: bool,
+    pub(super) throttle: String,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Topic {
+    pub(super) name: String,
+    pub(super) partitions: Option<usize>,
+    pub(super) replication_factor: Option<usize>,
+    pub(super) storage: Option<String>,
+    #[serde(default)]
+    pub(super) config: BTreeMap<String, serde_json::Value>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct User {
+    pub(super) name: String,
+    pub(super) existing_secret: Option<String>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub(super) struct AclRule {
+    pub(super) user: String,
+    pub(super) operations: Vec<String>,
+    pub(super) topic: Option<String>,
+    pub(super) group: Option<String>,
+    pub(super) transactional_id: Option<String>,
+    pub(super) cluster: bool,
+    pub(super) prefix: bool,
+    pub(super) deny: bool,
+}
+
+impl Pool {
+    pub(super) fn ids(&self) -> Range<i32> {
+        self.first_id..self.first_id.saturating_add(self.replicas)
+    }
+
+    /// The settings of its first node, with what the pod adds to the file.
+    fn check_settings(&self, is_controller: bool) -> Result<(), String> {
+        let mut properties = Properties::parse(self.settings.as_bytes()).map_err(|it| it.to_string())?;
+        // Only a node can resolve references to its files and variables.
+        let referring = properties.iter().filter(|(_, value)| value.contains("${"));
+        Vec::from_iter(referring.map(|(key, _)| key.to_owned()))
+            .iter()
+            .for_each(|key| properties.remove(key));
+        properties.set("node.id", self.first_id.to_string());
+        let (config, warnings) =
+            NodeConfig::from_properties(properties, "pod").map_err(|it| it.to_string())?;
+        if config.roles.controller != is_controller {
+            return Err("the chart sets process.roles".to_owned());
+        }
+        // A misspelt key of a node would go unnoticed in its log.
+        warnings.iter().try_for_each(|warning| match warning {
+            ConfigWarning::Unknown { key, nearest: Some(nearest) } => {
+                Err(format!("there is no key {key}; did you mean {nearest}?"))
+            }
+            _ => Ok(()),
+        })
+    }
+}
+
+impl Plan {
+    pub(super) fn read(path: &Path) -> Result<Self, Failure> {
+        let text = std::fs::read(path).map_err(|error| stopped(format!("{}: {error}", path.display())))?;
+        serde_json::from_slice(&text).map_err(|error| {
+            stopped(format!("the chart and the image do not fit each other: {}: {error}", path.display()))
+        })
+    }
+
+    /// The name of each node's pod, with its id.
+    pub(super) fn nodes(&self) -> Vec<(i32, String)> {
+        let of_pool = |pool: &Pool| Vec::from_iter(pool.ids().map(|id| (id, format!("{}-{id}", pool.name))));
+        self.pools.iter().flat_map(of_pool).collect()
+    }
+
+    pub(super) fn has_node(&self, id: i32) -> bool {
+        self.pools.iter().any(|pool| pool.ids().contains(&id))
+    }
+
+    /// The Secret that applications of a user mount.
+    pub(super) fn secret_of(&self, user: &str) -> String {
+        format!("{}-user-{user}", self.name)
+    }
+
+    /// Refuses what the schema of the values cannot see.
+    pub(super) fn check(&self) -> Result<(), String> {
+        let nodes = self.nodes();
+        for (at, (id, pod)) in nodes.iter().enumerate() {
+            if let Some((_, other)) = nodes[..at].iter().find(|(known, _)| known == id) {
+                return Err(format!(
+                    "{other} and {pod} would have the same id: give the pool another firstId"
+                ));
+            }
+        }
+        if !self.cluster_id.is_empty() {
+            config::check_cluster_id("clusterId", &self.cluster_id).map_err(|it| it.to_string())?;
+        }
+        for (at, pool) in self.pools.iter().enumerate().filter(|(_, pool)| pool.replicas > 0) {
+            pool.check_settings(at == 0).map_err(|reason| format!("config of {}: {reason}", pool.name))?;
+        }
+        match self.topics.iter().find(|topic| topic.replication_factor > Some(nodes.len())) {
+            Some(topic) => Err(format!("topic {} would have more replicas than there are nodes", topic.name)),
+            None => Ok(()),
+        }
+    }
+}
+
+impl Fixed {
+    /// Why a cluster that has these facts cannot get the others.
+    pub(super) fn obstacle(&self, wanted: &Self) -> Option<String> {
+        let reason = if self.controllers != wanted.controllers {
+            format!(
+                "the cluster has {0} controllers, and their number cannot change: nodes with different lists of voters could elect two \
+                 leaders. Keep nodes.replicaCount={0}; pools.brokers.replicaCount adds brokers",
+                self.controllers
+            )
+        } else if self.secured != wanted.secured {
+            format!(
+                "security.enabled has to stay {}: a restarted node could not reach the others",
+                self.secured
+            )
+        } else if self.domain != wanted.domain {
+            format!("the nodes know each other in {}: keep clusterDomain", self.domain)
+        } else {
+            return None;
+        };
+        Some(format!("{reason}. To get another cluster, install a second release, and move with milena link"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn plan(first_broker: i32, more: &str) -> Plan {
+        let common =
+            "controller.listener.names=CONTROLLER\ncontroller.quorum.voters=0@a:9093\nlog.dirs=/data\n";
+        let pool = |name: &str, first_id, own: &str| Pool {
+            name: name.to_owned(),
+            first_id,
+            replicas: 1,
+            settings: format!("{common}{own}\n{more}"),
+            ..Pool::default()
+        };
+        let both = "process.roles=broker,controller\nlisteners=PLAINTEXT://:9092,CONTROLLER://:9093";
+        let pools = vec![pool("a", 0, both), pool("a-brokers", first_broker, "process.roles=broker")];
+        Plan { pools, ..Plan::default() }
+    }
+
+    #[test]
+    fn values_that_would_stop_a_node_are_refused() {
+        assert_eq!(plan(100, "log.retention.bytes=1000000000\nnum.partitions=${env:N}").check(), Ok(()));
+        for (plan, said) in [
+            (plan(0, ""), "a-0 and a-brokers-0 would have the same id"),
+            (plan(100, "log.retention.bytes=1e+09"), "log.retention.bytes"),
+            (plan(100, "log.retention.byte=1"), "log.retention.bytes"),
+            (Plan { cluster_id: "a b".to_owned(), ..plan(100, "") }, "clusterId"),
+        ] {
+            let refused = plan.check().expect_err(said);
+            assert!(refused.contains(said), "{refused}");
+        }
+    }
+
+    #[test]
+    fn what_the_nodes_agree_on_stays() {
+        let three = Fixed { controllers: 3, secured: true, domain: "a".to_owned() };
+        assert_eq!(three.obstacle(&three), None);
+        let said = |wanted: Fixed| three.obstacle(&wanted).expect("refused");
+        assert!(said(Fixed { controllers: 5, ..three.clone() }).contains("Keep nodes.replicaCount=3"));
+        assert!(said(Fixed { secured: false, ..three.clone() }).contains("has to stay true"));
+    }
+}

@@ -1,0 +1,155 @@
+//! The pods of the nodes, as Kubernetes shows them.
+
+use std::time::Duration;
+
+use serde_json::Value;
+use terminal::failure::Failure;
+
+use super::api::{self, Api, PODS, STATEFUL_SETS, items, text};
+use super::stopped;
+
+/// How often Kubernetes is asked while a Job waits.
+pub(super) const INTERVAL: Duration = Duration::from_millis(250);
+/// Reasons for which a container waits until somebody changes the image, the settings or a Secret.
+const FAILING: [&str; 6] = [
+    "CrashLoopBackOff",
+    "CreateContainerConfigError",
+    "ErrImageNeverPull",
+    "ErrImagePull",
+    "ImagePullBackOff",
+    "InvalidImageName",
+];
+
+/// A pod that a StatefulSet has, or is about to create.
+#[derive(Debug)]
+pub(super) struct Pod {
+    pub(super) name: String,
+    /// `Null` while there is none.
+    object: Value,
+    /// The revision of the StatefulSet's template.
+    wanted_revision: String,
+}
+
+/// The pods of the StatefulSets with these labels, once their controller has seen the last change.
+pub(super) fn of_sets(api: &Api, selector: &str) -> Result<Vec<Pod>, Failure> {
+    let is_seen = |set: &Value| set["status"]["observedGeneration"] == set["metadata"]["generation"];
+    for _ in 0..240 {
+        let sets = api.list(STATEFUL_SETS, selector)?;
+        if sets.iter().all(is_seen) {
+            let objects = api.list(PODS, selector)?;
+            return Ok(sets.iter().flat_map(|set| of_set(set, &objects)).collect());
+        }
+        std::thread::sleep(INTERVAL);
+    }
+    Err(stopped("the controller of StatefulSets has not seen their change within a minute"))
+}
+
+/// The pods that a StatefulSet wants.
+pub(super) fn of_set(set: &Value, objects: &[Value]) -> Vec<Pod> {
+    let number = |pointer| set.pointer(pointer).and_then(Value::as_i64).unwrap_or(0);
+    let first = number("/spec/ordinals/start");
+    let pod = |index| {
+        let name = format!("{}-{index}", api::name(set));
+        let object = objects.iter().find(|it| api::name(it) == name).cloned().unwrap_or_default();
+        Pod { name, object, wanted_revision: text(set, "/status/updateRevision").to_owned() }
+    };
+    (first..first + number("/spec/replicas")).map(pod).collect()
+}
+
+/// The index at the end of a pod's name.
+pub(super) fn index(pod: &str) -> Option<i32> {
+    pod.rsplit_once('-')?.1.parse().ok()
+}
+
+pub(super) fn is_ready(pod: &Value) -> bool {
+    items(pod, "/status/conditions").iter().any(|it| it["type"] == "Ready" && it["status"] == "True")
+}
+
+impl Pod {
+    pub(super) fn uid(&self) -> &str {
+        text(&self.object, "/metadata/uid")
+    }
+
+    /// Whether the pod exists, and is not being deleted.
+    fn stays(&self) -> bool {
+        !self.object.is_null() && self.object["metadata"]["deletionTimestamp"].is_null()
+    }
+
+    pub(super) fn is_outdated(&self) -> bool {
+        self.stays()
+            && text(&self.object, "/metadata/labels/controller-revision-hash") != self.wanted_revision
+    }
+
+    pub(super) fn is_ready(&self) -> bool {
+        self.stays() && is_ready(&self.object)
+    }
+
+    /// Whether the process of its node exists.
+    pub(super) fn is_running(&self) -> bool {
+        items(&self.object, "/status/containerStatuses").iter().any(|it| it["state"]["running"].is_object())
+    }
+
+    fn containers(&self) -> impl Iterator<Item = &Value> {
+        let of = |pointer| items(&self.object, pointer);
+        of("/status/initContainerStatuses").iter().chain(of("/status/containerStatuses"))
+    }
+
+    /// Why a container cannot run, with its last words.
+    pub(super) fn fault(&self) -> Option<String> {
+        let reason = |container| text(container, "/state/waiting/reason");
+        let failing = self.containers().find(|it| self.stays() && FAILING.contains(&reason(it)))?;
+        let message = match text(failing, "/lastState/terminated/message") {
+            "" => text(failing, "/state/waiting/message"),
+            last_words => last_words,
+        };
+        Some(format!("{}: {}", reason(failing), message.trim()))
+    }
+
+    /// What a pod that is not ready waits for.
+    pub(super) fn obstacle(&self, api: &Api) -> String {
+        let unmet = items(&self.object, "/status/conditions").iter().find(|it| it["status"] == "False");
+        if self.object.is_null() {
+            "its StatefulSet has not created it; the events of the StatefulSet say why".to_owned()
+        } else if !self.stays() {
+            "its old process has not ended, or its machine does not answer".to_owned()
+        } else if let Some(fault) = self.fault() {
+            fault
+        } else if self.is_running() {
+            let page = api.page(text(&self.object, "/status/podIP"), 9404, "/readyz?replicas");
+            page.filter(|it| it.starts_with("not ready")).unwrap_or_else(|| "its node starts".to_owned())
+        } else {
+            let message = unmet.map(|it| text(it, "/message")).filter(|it| !it.is_empty());
+            message.unwrap_or("its containers start").to_owned()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_pod_is_outdated_only_while_it_stays() {
+        let set = json!({
+            "metadata": { "name": "a" },
+            "spec": { "replicas": 4, "ordinals": { "start": 100 } },
+            "status": { "updateRevision": "new" },
+        });
+        let pod = |name: &str, revision: &str, deleted: Option<&str>| {
+            let labels = json!({ "controller-revision-hash": revision });
+            json!({
+                "metadata": { "name": name, "labels": labels, "deletionTimestamp": deleted },
+                "status": { "conditions": [{ "type": "Ready", "status": "True" }] },
+            })
+        };
+        let objects =
+            [pod("a-100", "new", None), pod("a-101", "old", None), pod("a-102", "old", Some("now"))];
+        let found = of_set(&set, &objects);
+        let states =
+            Vec::from_iter(found.iter().map(|it| (index(&it.name), it.is_outdated(), it.is_ready())));
+        let expected = [(100, false, true), (101, true, true), (102, false, false), (103, false, false)];
+        assert_eq!(states, expected.map(|(id, is_outdated, is_ready)| (Some(id), is_outdated, is_ready)));
+    }
+}

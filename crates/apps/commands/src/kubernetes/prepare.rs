@@ -1,0 +1,96 @@
+//! `milena kubernetes prepare`: the Job before an installation, an upgrade or a rollback. If it fails, Helm changes nothing.
+
+use terminal::failure::Failure;
+
+use super::api::{self, Api, CLAIMS, PODS, STATEFUL_SETS};
+use super::memory::{self, Memory};
+use super::plan::{Fixed, Plan};
+use super::scaling::Scaling;
+use super::{lease, pods, secrets, stopped, volumes};
+
+pub(super) fn prepare(plan: &Plan) -> Result<(), Failure> {
+    plan.check().map_err(stopped)?;
+    let api = &Api::of_pod()?;
+    lease::holding(api, &plan.name, &|| {
+        let existing = api.list(PODS, &plan.selector)?;
+        let has_nodes = existing.iter().any(pods::is_ready);
+        let mut memory = remembered(api, plan, has_nodes)?;
+        // The pod of a StatefulSet may be missing for a moment, and the StatefulSet of a pod after a failed upgrade.
+        let sets = api.list(STATEFUL_SETS, &plan.selector)?;
+        let wanted = sets.iter().flat_map(|set| pods::of_set(set, &[])).map(|pod| pod.name);
+        let present = Vec::from_iter(wanted.chain(existing.iter().map(|pod| api::name(pod).to_owned())));
+        let has_leaving = has_leaving(plan, &present).map_err(stopped)?;
+        volumes::enlarge(api, plan, true)?;
+        if plan.fixed.secured {
+            secrets::provide(api, plan, has_nodes)?;
+        }
+        memory.write(api, plan)?;
+        // Otherwise the cluster is not asked: this upgrade may be the one that repairs it.
+        if has_leaving {
+            Scaling { api, plan, cluster: &secrets::cluster(api, plan)? }.drain(&mut memory)?;
+        }
+        volumes::enlarge(api, plan, false)?;
+        volumes::release_sets(api, plan)
+    })
+}
+
+/// The memory of the cluster on the volumes, or that of a new cluster.
+fn remembered(api: &Api, plan: &Plan, has_nodes: bool) -> Result<Memory, Failure> {
+    let has_volumes = !api.list(CLAIMS, &plan.selector)?.is_empty();
+    let mut memory = match Memory::read(api, plan)? {
+        Some(memory) if has_volumes => memory,
+        None if has_volumes && plan.cluster_id.is_empty() => {
+            return Err(stopped(format!(
+                "volumes of nodes exist, and the ConfigMap {} with the id of their cluster does not. Restore it, or set clusterId to \
+                 the cluster.id in meta.properties of a volume",
+                memory::name(plan)
+            )));
+        }
+        _ => Memory {
+            cluster_id: connection::entropy()?.new_id().to_string(),
+            fixed: plan.fixed.clone(),
+            filled: plan.nodes().into_iter().map(|(id, _)| id).collect(),
+            ..Memory::default()
+        }
+        .named(&plan.cluster_id),
+    };
+    if !has_nodes {
+        // Nodes that all stand still can start with other security or names. They refuse the volumes of another cluster by themselves.
+        memory.fixed = Fixed { controllers: memory.fixed.controllers, ..plan.fixed.clone() };
+        memory = memory.named(&plan.cluster_id);
+    }
+    if !["", &memory.cluster_id].contains(&plan.cluster_id.as_str()) {
+        return Err(stopped(format!(
+            "the nodes belong to the cluster {}: clusterId cannot change",
+            memory.cluster_id
+        )));
+    }
+    memory.fixed.obstacle(&plan.fixed).map_or(Ok(memory), |reason| Err(stopped(reason)))
+}
+
+/// Whether one of these pods is not in the plan.
+fn has_leaving(plan: &Plan, present: &[String]) -> Result<bool, String> {
+    let nodes = plan.nodes();
+    let leaving = Vec::from_iter(present.iter().filter(|pod| nodes.iter().all(|(_, wanted)| wanted != *pod)));
+    match leaving.iter().find(|pod| pods::index(pod).is_some_and(|id| plan.has_node(id))) {
+        Some(pod) => Err(format!(
+            "another pod would get the id of {pod}, without its volume: give the new pool other ids"
+        )),
+        None => Ok(!leaving.is_empty()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::plan::Pool;
+    use super::*;
+
+    #[test]
+    fn an_id_stays_with_its_pod() {
+        let pool = Pool { name: "a".to_owned(), first_id: 100, replicas: 2, ..Pool::default() };
+        let plan = Plan { pools: vec![pool], ..Plan::default() };
+        let leaving = |pod: &str| has_leaving(&plan, &["a-100".to_owned(), pod.to_owned()]);
+        assert_eq!((leaving("a-101"), leaving("a-102"), leaving("b-7")), (Ok(false), Ok(true), Ok(true)));
+        assert!(leaving("b-101").is_err());
+    }
+}

@@ -1,0 +1,87 @@
+//! Other volumes. Kubernetes refuses to change the claim template of a StatefulSet, so Helm has to create the StatefulSet anew.
+
+use serde_json::{Value, json};
+use terminal::failure::Failure;
+use web::client::Method;
+
+use super::api::{self, Api, CLAIMS, STATEFUL_SETS, text};
+use super::plan::{Plan, Pool};
+use super::{pods, stopped, tell};
+
+const SIZE: &str = "/resources/requests/storage";
+
+/// Enlarges the claims that are smaller than the values say. `is_dry`: Kubernetes only says whether it would.
+pub(super) fn enlarge(api: &Api, plan: &Plan, is_dry: bool) -> Result<(), Failure> {
+    for claim in api.list(CLAIMS, &plan.selector)? {
+        let name = api::name(&claim);
+        let is_its_pool =
+            |pool: &&Pool| name.rsplit_once('-').is_some_and(|it| it.0 == format!("data-{}", pool.name));
+        let Some(pool) = plan.pools.iter().find(is_its_pool) else { continue };
+        let (size, wanted) = (text(&claim["spec"], SIZE), text(&pool.claim, SIZE));
+        // The volume of a broker that has left costs nothing more until the broker returns.
+        if bytes(size) >= bytes(wanted) || !pods::index(name).is_some_and(|id| pool.ids().contains(&id)) {
+            continue;
+        }
+        let patch = json!({ "spec": { "resources": { "requests": { "storage": wanted } } } });
+        let rest = format!("/{name}{}", if is_dry { "?dryRun=All" } else { "" });
+        let answer = api.send(Method::PATCH, CLAIMS, &rest, Some(&patch))?;
+        if !answer.status.is_success() {
+            return Err(stopped(format!(
+                "the claim {name} cannot grow from {size} to {wanted}: {}",
+                answer.message()
+            )));
+        }
+        if !is_dry {
+            tell(format_args!("claim {name}: {size} enlarged to {wanted}"));
+        }
+    }
+    Ok(())
+}
+
+/// Deletes the StatefulSets that have another template than the values, and leaves their pods and claims.
+pub(super) fn release_sets(api: &Api, plan: &Plan) -> Result<(), Failure> {
+    for pool in &plan.pools {
+        let Some(set) = api.get(STATEFUL_SETS, &pool.name)? else { continue };
+        let template = &set["spec"]["volumeClaimTemplates"][0]["spec"];
+        let facts = |spec: &Value| (bytes(text(spec, SIZE)), spec["storageClassName"].clone());
+        if facts(template) == facts(&pool.claim) {
+            continue;
+        }
+        tell(format_args!(
+            "StatefulSet {} is created anew, while its pods run. Claims that exist keep their class, and never shrink",
+            pool.name
+        ));
+        let options = json!({ "propagationPolicy": "Orphan" });
+        api.send(Method::DELETE, STATEFUL_SETS, &format!("/{}", pool.name), Some(&options))?.accepted()?;
+        for attempts_left in (0..240).rev() {
+            match api.get(STATEFUL_SETS, &pool.name)? {
+                None => break,
+                Some(_) if attempts_left > 0 => std::thread::sleep(pods::INTERVAL),
+                Some(_) => {
+                    return Err(stopped(format!("StatefulSet {} has not gone within a minute", pool.name)));
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The bytes of a quantity such as `1.5Gi`; `None` for other forms than the schema of the values allows.
+fn bytes(quantity: &str) -> Option<u64> {
+    let (number, unit) = quantity.split_at(quantity.find(char::is_alphabetic).unwrap_or(quantity.len()));
+    let (prefix, base) = unit.strip_suffix('i').map_or((unit, 1000_f64), |prefix| (prefix, 1024.0));
+    let power = ["", "K", "M", "G", "T", "P"].iter().position(|it| it.eq_ignore_ascii_case(prefix))?;
+    Some((number.parse::<f64>().ok()? * base.powi(i32::try_from(power).ok()?)).round() as u64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn quantities_are_compared_by_their_bytes() {
+        assert_eq!(bytes("1.5Gi"), bytes("1536Mi"));
+        assert_eq!((bytes("10G"), bytes("512"), bytes("lots")), (Some(10_000_000_000), Some(512), None));
+        assert!(bytes("1Ti") > bytes("1000Gi"));
+    }
+}

@@ -1,0 +1,52 @@
+{{/* The spec of a pool's claims, as JSON. */}}
+{{- define "milena.claim" -}}
+{{- $spec := dict "accessModes" (list "ReadWriteOnce") "resources" (dict "requests" (dict "storage" .persistence.size)) -}}
+{{- with .persistence.storageClass }}{{ $_ := set $spec "storageClassName" (eq . "-" | ternary "" .) }}{{ end -}}
+{{ toJson $spec }}
+{{- end }}
+
+{{/* What the Jobs bring about: crates/apps/commands/src/kubernetes/plan.rs reads it. */}}
+{{- define "milena.plan" -}}
+{{- $name := include "milena.fullname" . }}{{ $security := .Values.security -}}
+{{- if and (not $security.enabled) (or .Values.users .Values.acls) }}{{ fail "users and acls need security.enabled" }}{{ end -}}
+{{- if and $security.tls.existingServicesSecret (not $security.tls.existingSecret) }}
+{{- fail "security.tls.existingServicesSecret needs security.tls.existingSecret, from the same authority" }}
+{{- end -}}
+{{- $more := concat (list "localhost" "127.0.0.1") $security.tls.extraNames -}}
+{{- $ofNodes := append (include "milena.serviceNames" (list . "") | fromJsonArray) (print "*." (include "milena.host" (list . "-nodes"))) -}}
+{{- if and .Values.external.enabled .Values.external.host -}}
+{{- range include "milena.nodes" . | fromJsonArray }}{{ $ofNodes = append $ofNodes (replace "{id}" .id $.Values.external.host) }}{{ end -}}
+{{- end -}}
+{{- $ofServices := list -}}
+{{- range list "console" "registry" "rest" "connect" -}}
+{{- $ofServices = concat $ofServices (include "milena.serviceNames" (list $ .) | fromJsonArray) -}}
+{{- end -}}
+{{- $ofServices = append $ofServices (print "*." (include "milena.host" (list . "-services"))) -}}
+name: {{ $name }}
+selector: milena/cluster={{ $name }},app.kubernetes.io/component=node
+bootstrap: {{ include "milena.bootstrap" . }}
+clusterId: {{ quote .Values.clusterId }}
+fixed:
+  controllers: {{ include "milena.controllers" . }}
+  secured: {{ $security.enabled }}
+  domain: {{ include "milena.host" (list . "-nodes") }}
+pools:
+  {{- range include "milena.pools" . | fromJsonArray }}
+  - name: {{ .name }}
+    firstId: {{ int .firstId }}
+    replicas: {{ int .replicaCount }}
+    claim: {{ include "milena.claim" . }}
+    settings: {{ include "milena.nodeSettings" (list $ .) | toJson }}
+  {{- end }}
+passwords: {name: {{ include "milena.passwordsSecret" . }}, isGiven: {{ not (empty $security.existingSecret) }}}
+certificates:
+  - secret: {name: {{ include "milena.nodesSecret" . }}, isGiven: {{ not (empty $security.tls.existingSecret) }}}
+    names: {{ concat $ofNodes $more | uniq | toJson }}
+  - secret: {name: {{ include "milena.servicesSecret" . }}, isGiven: {{ not (empty $security.tls.existingSecret) }}}
+    names: {{ concat $ofServices $more | uniq | toJson }}
+upgrade: {{ set (deepCopy .Values.upgrade) "acceptOutage" (or .Values.upgrade.acceptOutage .Values.development) | toJson }}
+features: {{ .Values.objectStore.diskless | ternary (dict "milena.tiering" 1 "milena.diskless" 1) dict | toJson }}
+topics: {{ toJson .Values.topics }}
+users: {{ toJson .Values.users }}
+acls: {{ toJson .Values.acls }}
+{{- end }}

@@ -1,0 +1,89 @@
+{{- $name := include "milena.fullname" . }}
+{{- $plan := include "milena.plan" . | fromYaml }}
+{{- with $plan.Error }}{{ fail . }}{{ end }}
+{{- $read := list $plan.passwords.name (include "milena.nodesSecret" .) (include "milena.servicesSecret" .) (print $name "-authority") }}
+{{- $read = append $read (print $name "-user-admin") }}
+{{- range .Values.users }}{{ $read = concat $read (list (print $name "-user-" .name) .existingSecret) | compact }}{{ end }}
+{{- range $verb, $phase := dict "prepare" "pre" "apply" "post" }}
+{{- $own := print $name "-" $verb }}
+{{- $hook := dict "helm.sh/hook" (printf "%[1]s-install,%[1]s-upgrade,%[1]s-rollback" $phase) }}
+{{- /* Before an installation, only hooks exist. The rights of the later Job stay, because that Job may outlast Helm's patience. */}}
+{{- $early := dict }}
+{{- if eq $phase "pre" }}
+{{- $early = merge (dict "helm.sh/hook-weight" "-1" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded") $hook }}
+{{- end }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "milena.metadata" (list $ $own "job") | nindent 2 }}
+  annotations: {{ toJson $early }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  {{- include "milena.metadata" (list $ $own "job") | nindent 2 }}
+  annotations: {{ toJson $early }}
+rules:
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
+  - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [{{ $name }}], verbs: [get, update]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-cluster], verbs: [get, update]}
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
+  - {apiGroups: [apps], resources: [statefulsets], verbs: [list]}
+  {{- if eq $phase "pre" }}
+  - {apiGroups: [""], resources: [configmaps, secrets], verbs: [create]}
+  - {apiGroups: [""], resources: [secrets], resourceNames: {{ uniq $read | toJson }}, verbs: [get, update]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch]}
+  {{- $sets := list }}
+  {{- range $plan.pools }}{{ $sets = append $sets .name }}{{ end }}
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: {{ toJson $sets }}, verbs: [get, delete]}
+  {{- else }}
+  - {apiGroups: [""], resources: [secrets], resourceNames: {{ uniq $read | toJson }}, verbs: [get]}
+  {{- $pods := list }}
+  {{- range include "milena.nodes" $ | fromJsonArray }}{{ $pods = append $pods .pod }}{{ end }}
+  - {apiGroups: [""], resources: [pods], resourceNames: {{ toJson $pods }}, verbs: [delete]}
+  - {apiGroups: [""], resources: [pods/eviction], resourceNames: {{ toJson $pods }}, verbs: [create]}
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- include "milena.metadata" (list $ $own "job") | nindent 2 }}
+  annotations: {{ toJson $early }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $own }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ $own }}, namespace: {{ $.Release.Namespace }}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "milena.metadata" (list $ $own "job") | nindent 2 }}
+  annotations:
+    {{- toYaml $hook | nindent 4 }}
+    helm.sh/hook-delete-policy: before-hook-creation
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  # For its log. Helm does not remove the Jobs of hooks with the release.
+  ttlSecondsAfterFinished: 86400
+  # A pod that was killed or evicted is replaced. One that has said why it stops ends the Job.
+  podFailurePolicy:
+    rules:
+      - {action: Ignore, onPodConditions: [{type: DisruptionTarget, status: "True"}]}
+      - {action: FailJob, onExitCodes: {containerName: milena, operator: NotIn, values: [137, 143]}}
+  template:
+    metadata:
+      {{- include "milena.podMetadata" (list $ $.Values.jobs (include "milena.selector" (list $ "job")) (toJson $plan)) | nindent 6 }}
+    spec:
+      {{- include "milena.podSpec" (list $ $.Values.jobs) | nindent 6 }}
+      serviceAccountName: {{ $own }}
+      restartPolicy: Never
+      terminationGracePeriodSeconds: 1
+      containers:
+        - name: milena
+          {{- include "milena.container" (list $ $.Values.jobs) | nindent 10 }}
+          args: [kubernetes, {{ $verb }}, /mnt/chart/file]
+          volumeMounts:
+            {{- include "milena.mounts" $ | nindent 12 }}
+      volumes:
+        {{- include "milena.volumes" $ | nindent 8 }}
+{{- end }}
