@@ -69,6 +69,7 @@ failover    three brokers and three controllers of each, with Kafka's timeouts, 
             from the kill of the active controller until a topic can be created (--kills N: so many)
 links       CPU-seconds for a gigabyte that a link, a follower and a warm MirrorMaker copy, in rounds of N/2 megabytes; the memory
             and the failover of a link with 1,000 partitions (harness/costs/replicated/link_costs.py)
+chart       the memory of the default installation on Kubernetes, and a producer's longest pause in each of four upgrades; needs root
 acls        CPU of the broker process for a small request of a user who may do what it asks, with 1 and with 1,000 access rules
 silent      memory for each of up to 5,000 connections to a listener with TLS and logins, whose clients send nothing, or nothing
             after the handshake; and the 99th percentile of another client's waits beside them, divided by the one without them
@@ -162,7 +163,7 @@ from harness.costs.connect import (
 )
 from harness.costs.counts import metrics_costs
 from harness.costs.floors import librdkafka_costs, sync_floor, tls_floor
-from harness.costs.replicated import comparison, link_costs
+from harness.costs.replicated import chart_costs, comparison, link_costs
 from harness.costs.stores import diskless_costs, tier_costs
 from harness.nodes import brokers, kafka
 from harness.rules import judges
@@ -173,6 +174,7 @@ MEASUREMENTS = [
     *(
         "failover",
         "links",
+        "chart",
         "synced",
         "replicated",
         "replicated-floor",
@@ -316,6 +318,12 @@ def links(kind: type[brokers.Node], megabytes: int) -> Iterator[throughput.Figur
     """What a link to another cluster costs."""
     if kind is brokers.Milena:
         yield from link_costs.measured(megabytes // 2)
+
+
+def chart(kind: type[brokers.Node], _: int) -> Iterator[throughput.Figure]:
+    """What an installation on Kubernetes costs."""
+    if kind is brokers.Milena:
+        yield from chart_costs.measured()
 
 
 def cluster(kind, megabytes):

@@ -13,6 +13,10 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      # It installs Helm, which lints the chart.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       # Some suites mount file systems.
       - run: sudo git config --system --add safe.directory "$PWD"
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run

@@ -85,6 +85,10 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+          sparse-checkout: packaging/helm
       - uses: actions/download-artifact@v8
       - name: images
         run: |
@@ -99,10 +103,16 @@ jobs:
           podman login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           publish "$image" milena-oci.tar
           publish "$image-shell" milena-shell-oci.tar
+      - name: the chart, whose default is the published image
+        run: |
+          sed --in-place "s|^  repository: milena$|  repository: ghcr.io/${GITHUB_REPOSITORY,,}|" packaging/helm/milena/values.yaml
+          helm package packaging/helm/milena
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          helm push "milena-${GITHUB_REF_NAME#v}.tgz" "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
       - name: archives and packages
         run: |
-          cat amd64/SHA256SUMS arm64/SHA256SUMS >SHA256SUMS
+          cat amd64/SHA256SUMS arm64/SHA256SUMS <(sha256sum milena-*.tgz) >SHA256SUMS
           pages=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --title "Milena ${GITHUB_REF_NAME#v}" \
             --notes "[Changes]($pages/CHANGELOG.md) · [Installation]($pages/docs/install.md)" \
-            SHA256SUMS ./*/*.tar.gz ./*/*.deb ./*/*.cdx.json
+            SHA256SUMS milena-*.tgz ./*/*.tar.gz ./*/*.deb ./*/*.cdx.json

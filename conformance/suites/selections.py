@@ -185,6 +185,7 @@ CI = [
     "bus_corners",
     "kcat",
     "full_disk",
+    "chart",
 ]
 CI_CLIENTS = ["java", "confluent-kafka"]
 CI_SCENARIOS = ["codecs and acks", "record fields", "the end", "seeks", "administration", "refusals", "commit and resume"]
@@ -217,6 +218,7 @@ EVERY_AREA = [
     "connect_faults",
     "connect_iceberg",
     "bus_routing",
+    "chart",
 ]
 
 

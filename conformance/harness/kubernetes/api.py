@@ -24,7 +24,9 @@ class Api:
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": kind}
         content = None if body is None else json.dumps(body).encode()
-        return self.opener.open(urllib.request.Request(f"https://{ADDRESS}:{PORT}{path}", content, headers, method=method), None, seconds)
+        return self.opener.open(
+            urllib.request.Request(f"https://{ADDRESS}:{PORT}{path}", content, headers, method=method), None, seconds
+        )
 
     def send(self, method: str, path: str, body: Any = None) -> Any:
         """The answer; None if the object does not exist, or is not the expected one."""

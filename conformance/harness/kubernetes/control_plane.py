@@ -57,7 +57,12 @@ class ControlPlane:
         key, certificate = self.scratch / "server.key", self.scratch / "server.crt"
         self.start("etcd", {"data-dir": self.scratch / "etcd", "unsafe-no-fsync": "true"})
         server = {
-            **{"etcd-servers": "http://127.0.0.1:2379", "bind-address": ADDRESS, "advertise-address": ADDRESS, "secure-port": PORT},
+            **{
+                "etcd-servers": "http://127.0.0.1:2379",
+                "bind-address": ADDRESS,
+                "advertise-address": ADDRESS,
+                "secure-port": PORT,
+            },
             **{"tls-cert-file": certificate, "tls-private-key-file": key, "token-auth-file": self.scratch / "tokens.csv"},
             **{"service-account-key-file": certificate, "service-account-signing-key-file": key},
             **{"service-account-issuer": "https://kubernetes", "service-cluster-ip-range": "10.196.0.0/24"},
@@ -73,7 +78,9 @@ class ControlPlane:
         token, at = secrets.token_hex(16), self.scratch
         names = ["-subj", "/CN=kubernetes", "-addext", f"subjectAltName=IP:{ADDRESS}"]
         files = ["-keyout", at / "server.key", "-out", at / "server.crt"]
-        processes.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", *names, *files])
+        processes.run(
+            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", *names, *files]
+        )
         (at / "tokens.csv").write_text(f"{token},admin,1,system:masters\n")
         cluster = {"server": f"https://{ADDRESS}:{PORT}", "certificate-authority": str(at / "server.crt")}
         config = {
@@ -140,6 +147,10 @@ class ControlPlane:
 
     def get(self, what: str) -> Any:
         return json.loads(self.run(f"kubectl get {what} --output json"))
+
+    def volume(self, pod: str) -> pathlib.Path:
+        """The files of a pod's claim."""
+        return self.scratch / "volumes" / str(self.get(f"pvc data-{pod}")["metadata"]["uid"])
 
     def enter(self, namespace: str) -> None:
         """Later commands are for a new namespace, which enforces the Pod Security level `restricted`."""

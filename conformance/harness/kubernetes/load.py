@@ -49,7 +49,9 @@ def load(plane: ControlPlane, bootstrap: str, secret: dict[str, str] | None = No
         security |= {"user": secret["username"], "password": secret["password"]}
     arguments = (bootstrap, "java", PARTITIONS, "true", RATE, acknowledged, login)
     command = kafka.java("RecordingProducer", *arguments, classes=kafka.compiled("RecordingProducer"))
-    java = processes.start([*plane.place.within, *command], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+    java = processes.start(
+        [*plane.place.within, *command], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
+    )
     feeder = Feeder(plane, bootstrap, security)
     try:
         processes.wait_until(lambda: acknowledged.stat().st_size > 0, 120, "Java's producer works", java, 0.1)
@@ -78,7 +80,3 @@ def fewest_in_sync(volume: pathlib.Path) -> int:
     sizes = [len(re.findall(r"\d+", ids)) for ids in re.findall(r'"isr":\[(.*?)\]', dumped.decode())]
     true(sizes, "the log has partitions")
     return min(sizes)
-
-
-def volume(plane: ControlPlane, pod: str) -> pathlib.Path:
-    return plane.scratch / "volumes" / str(plane.get(f"pvc data-{pod}")["metadata"]["uid"])

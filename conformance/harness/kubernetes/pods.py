@@ -179,7 +179,7 @@ class Pod:
             mounts.append({"destination": path, "source": str(source), "options": ["rbind", "ro" if is_read_only else "rw"]})
         spaces = [{"type": "network", "path": f"/proc/{self.place.holder.pid}/ns/net"}]
         spaces += [{"type": kind} for kind in ("pid", "ipc", "uts", "mount")]
-        root = {"path": str(image / "root"), "readonly": True}
+        root = {"path": str((image / "root").resolve()), "readonly": True}
         rest = {"hostname": self.name, "mounts": mounts, "linux": {"namespaces": spaces}}
         return {"ociVersion": "1.0.2", "root": root, "process": process, **rest}
 

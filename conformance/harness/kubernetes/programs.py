@@ -22,6 +22,8 @@ def directory(packages: list[str]) -> pathlib.Path:
         if not (prefix / "complete").exists():
             true(shutil.which("micromamba"), "Helm and Kubernetes are installed with micromamba, which is missing")
             shutil.rmtree(prefix, ignore_errors=True)
-            processes.run(["micromamba", "create", "--yes", "--prefix", prefix, "--channel", "conda-forge", *packages], seconds=900)
+            processes.run(
+                ["micromamba", "create", "--yes", "--prefix", prefix, "--channel", "conda-forge", *packages], seconds=900
+            )
             (prefix / "complete").touch()
     return prefix / "bin"

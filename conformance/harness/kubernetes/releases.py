@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import json
+import os
 import shlex
 import subprocess
 import tomllib
@@ -11,7 +12,7 @@ from typing import Any
 
 from harness import processes
 from harness.checks import true
-from harness.kubernetes import images
+from harness.kubernetes import images, kind
 from harness.kubernetes.control_plane import CHART, ControlPlane
 from harness.nodes import brokers
 
@@ -24,10 +25,12 @@ WITHOUT_SERVICES = {name: {"enabled": False} for name in ("registry", "rest", "c
 @contextlib.contextmanager
 def kubernetes() -> Iterator[ControlPlane]:
     """With the chart's image, the same as `milena:next`, and `milena:bad`, whose nodes do not start."""
-    with ControlPlane() as plane:
-        images.unpack(plane.scratch, IMAGE)
-        images.tag(plane.scratch, IMAGE, "milena:next")
-        images.tag(plane.scratch, IMAGE, "milena:bad", ["KAFKA_NUM_PARTITIONS=many"])
+    is_kind = kind.VARIABLE in os.environ
+    with kind.Kind() if is_kind else ControlPlane() as plane:
+        if not is_kind:
+            images.unpack(plane.scratch, IMAGE)
+            images.tag(plane.scratch, IMAGE, "milena:next")
+            images.tag(plane.scratch, IMAGE, "milena:bad", ["KAFKA_NUM_PARTITIONS=many"])
         (plane.scratch / "bin").mkdir()
         (plane.scratch / "bin/milena").symlink_to(brokers.Milena.binary())
         (plane.scratch / "packaging").symlink_to(brokers.ROOT / "packaging")

@@ -37,7 +37,10 @@ def scaled(plane):
             release.upgrade(**brokers(count))
             equal((sorted(replicas(release)), registered(release)), (expected, expected), "the brokers with replicas, and all")
             now = release.uids()
-            true(all(now.get(name) == uid for name, uid in before.items() if not name.startswith(f"{NAME}-brokers")), "the rest stays")
+            true(
+                all(now.get(name) == uid for name, uid in before.items() if not name.startswith(f"{NAME}-brokers")),
+                "the rest stays",
+            )
 
 
 def not_drained(plane):

@@ -24,7 +24,7 @@ def loaded(plane, name, **values):
         release.upgrade()
         with load.load(plane, release.bootstrap, release.secret("user-shop")):
             yield release
-        guaranteed(load.fewest_in_sync(load.volume(plane, f"{NAME}-0")) >= 2, True, "never below min.insync.replicas")
+        guaranteed(load.fewest_in_sync(plane.volume(f"{NAME}-0")) >= 2, True, "never below min.insync.replicas")
 
 
 def images(release):

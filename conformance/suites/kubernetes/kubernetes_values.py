@@ -31,12 +31,14 @@ def read(release, user="shop"):
     return release.milena("consume orders --from-beginning --exit-at-end", user)
 
 
-def curl(release, service, path, options=""):
+def curl(release, service, path, options="", kind="json"):
     """Asks a service as the administrator, and checks its certificate."""
     admin, port = release.secret("user-admin"), {"registry": 8081, "rest": 8082, "connect": 8083, "console": 9080}[service]
     (release.plane.scratch / "ca.crt").write_text(admin["ca.crt"])
-    login = f"--cacert ca.crt --user admin:{admin['password']} --header 'Content-Type: application/json'"
-    return release.plane.run(f"curl --silent --show-error --fail-with-body {login} https://{NAME}-{service}:{port}/{path} {options}")
+    login = f"--cacert ca.crt --user admin:{admin['password']} --header 'Content-Type: application/{kind}'"
+    return release.plane.run(
+        f"curl --silent --show-error --fail-with-body {login} https://{NAME}-{service}:{port}/{path} {options}"
+    )
 
 
 def services(plane):
@@ -47,15 +49,30 @@ def services(plane):
         for pod in (0, 1):
             schema = shlex.quote(json.dumps({"schema": '"string"'}))
             at_pod = f"--connect-to ::{NAME}-registry-{pod}.{NAME}-services:"
-            equal(json.loads(curl(release, "registry", f"subjects/s{pod}/versions", f"--data {schema} {at_pod}"))["id"], 1, "the id")
+            equal(
+                json.loads(curl(release, "registry", f"subjects/s{pod}/versions", f"--data {schema} {at_pod}"))["id"], 1, "the id"
+            )
         true("orders" in curl(release, "rest", "topics"), "the HTTP API lists topics")
+        records = shlex.quote(json.dumps({"value_schema": '"string"', "records": [{"value": "one"}]}))
+        true(
+            "offsets" in curl(release, "rest", "topics/orders", f"--data {records}", "vnd.kafka.avro.v2+json"), "a record of Avro"
+        )
         equal(json.loads(curl(release, "connect", "connectors")), [], "the connectors")
-        true('type="password"' in plane.run(f"curl --location --cacert ca.crt https://{NAME}-console:9080"), "the console's login")
+        true(f"{NAME}-rest-1" in release.milena("doctor --all"), "the cluster knows the HTTP API")
+        true(
+            'type="password"' in plane.run(f"curl --location --cacert ca.crt https://{NAME}-console:9080"), "the console's login"
+        )
         for service, port in (("registry", "8081/subjects"), ("rest", "8082/topics"), ("connect", "8083/connectors")):
-            asked = f"curl --silent --output /dev/null --write-out '%{{http_code}}' --cacert ca.crt https://{NAME}-{service}:{port}"
+            asked = (
+                f"curl --silent --output /dev/null --write-out '%{{http_code}}' --cacert ca.crt https://{NAME}-{service}:{port}"
+            )
             equal(plane.run(asked), "401", f"the answer of {service} without a login")
         release.upgrade("--wait", image={"tag": "next"})
-        equal(release.milena("schema list -o name").split(), ["s0", "s1"], "the subjects, from the address of the cluster alone")
+        equal(
+            release.milena("schema list -o name").split(),
+            ["orders-value", "s0", "s1"],
+            "the subjects, from the address of the cluster alone",
+        )
         true("healthy" in plane.run("helm test events --logs"), "helm test")
 
 
@@ -73,7 +90,9 @@ def reinstalled(plane):
         release.refused("set clusterId")
         plane.create({**kept, "metadata": {"name": f"{NAME}-cluster"}})
         plane.run("helm uninstall events")
-        release.upgrade(topics=[{"name": "orders", "partitions": 3}], acls=[{"user": "shop", "operations": ["read"], "topic": "orders"}])
+        release.upgrade(
+            topics=[{"name": "orders", "partitions": 3}], acls=[{"user": "shop", "operations": ["read"], "topic": "orders"}]
+        )
         equal((release.secret("user-shop"), read(release)), (secret, "one\n"), "the Secret, and the records")
         rights = lambda: sorted((it["operation"].lower(), it["name"]) for it in release.json("acl list"))
         equal(rights(), [("describe", "by-hand"), ("read", "orders")], "the ACLs")
@@ -92,13 +111,20 @@ def own_secrets(plane):
         plane.run(f"{new} -subj /CN=own -keyout ca.key -out ca.crt")
 
         def issue(serial):
-            leaf = f"-CA ca.crt -CAkey ca.key -set_serial {serial} -addext subjectAltName={names} -addext basicConstraints=CA:FALSE"
-            plane.run(f"{new} -subj /CN=kafka {leaf} -keyout new.key -out tls.crt; openssl rsa -traditional -in new.key -out tls.key")
+            leaf = (
+                f"-CA ca.crt -CAkey ca.key -set_serial {serial} -addext subjectAltName={names} -addext basicConstraints=CA:FALSE"
+            )
+            plane.run(
+                f"{new} -subj /CN=kafka {leaf} -keyout new.key -out tls.crt; openssl rsa -traditional -in new.key -out tls.key"
+            )
             files = "--from-file tls.key --from-file tls.crt --from-file ca.crt"
             plane.run(f"kubectl create secret generic tls {files} --dry-run=client -o json | kubectl apply -f -")
 
         issue(17)
-        passwords = " ".join(f"--from-literal {user}-password=$(openssl rand -base64 18)" for user in ("node", "admin", "registry", "connect"))
+        passwords = " ".join(
+            f"--from-literal {user}-password=$(openssl rand -base64 18)"
+            for user in ("node", "admin", "registry", "rest", "connect")
+        )
         plane.run(f"kubectl create secret generic passwords {passwords}")
         password = base64.b64encode(b'a "b" \\c\n').decode()
         plane.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "shop"}, "data": {"password": password}})
@@ -122,7 +148,9 @@ def outside(plane):
         release = Release(plane, WITHOUT_SERVICES | SHOP)
         release.upgrade()
         host = "kafka-{id}.example.org"
-        release.upgrade(external={"enabled": True, "host": host, "annotations": {PUBLIC_NAME: host}}, pools={"brokers": {"replicaCount": 1}})
+        release.upgrade(
+            external={"enabled": True, "host": host, "annotations": {PUBLIC_NAME: host}}, pools={"brokers": {"replicaCount": 1}}
+        )
         first = "-b kafka-0.example.org:9094"
         release.milena(f"produce orders {first}", "shop", b"one\n")
         true("kafka-100.example.org" in release.milena(f"node list {first}"), "the names that clients get")
@@ -131,7 +159,9 @@ def outside(plane):
         pods, rules = release.pods(), ["add table ip ports", "add chain ip ports out { type nat hook output priority -100; }"]
         for service in (it["spec"] for it in plane.get("services")["items"] if it["spec"]["type"] == "NodePort"):
             (pod,), (port,) = service["selector"].values(), service["ports"]
-            rules.append(f"add rule ip ports out tcp dport {port['nodePort']} dnat to {pods[pod]['status']['podIP']}:{port['targetPort']}")
+            rules.append(
+                f"add rule ip ports out tcp dport {port['nodePort']} dnat to {pods[pod]['status']['podIP']}:{port['targetPort']}"
+            )
         plane.run("nft --file -", "\n".join(rules).encode())
         equal(release.milena(f"consume orders --from-beginning --exit-at-end -b {ADDRESS}:30200", "shop"), "one\n", "the records")
         zones = {it["metadata"]["name"]: it["metadata"]["labels"][ZONE] for it in plane.get("nodes")["items"]}
@@ -150,7 +180,9 @@ def development(plane):
         equal([it["spec"]["containers"][0]["image"] for it in release.pods().values()], ["milena:next"], "the nodes")
         # As kubectl port-forward does, from the network of the pod.
         (process,) = (plane.scratch / "pods" / release.uids("pods")[f"{NAME}-0"]).glob("milena/pid")
-        inside = f"nsenter --net --target {process.read_text()} milena consume orders --from-beginning --exit-at-end -b localhost:9094"
+        inside = (
+            f"nsenter --net --target {process.read_text()} milena consume orders --from-beginning --exit-at-end -b localhost:9094"
+        )
         equal(plane.run(inside), "one\n", "the records")
         for page in ("registry:8081/subjects", "rest:8082/topics", "connect:8083/connectors", "console:9080/readyz"):
             plane.run(f"curl --silent --show-error --fail-with-body http://{NAME}-{page}")
@@ -170,7 +202,11 @@ def store(plane):
                 rules = "add table ip store; add chain ip store in { type nat hook prerouting priority -100; }"
                 plane.run("nft --file -", f"{rules}; add rule ip store in tcp dport {port} dnat to 127.0.0.1".encode())
                 plane.run("echo 1 >/proc/sys/net/ipv4/conf/pods/route_localnet")
-                yield f"http://{ADDRESS}:{port}", seaweed.BUCKET, {"AWS_ACCESS_KEY_ID": "kafka", "AWS_SECRET_ACCESS_KEY": server.secret}
+                yield (
+                    f"http://{ADDRESS}:{port}",
+                    seaweed.BUCKET,
+                    {"AWS_ACCESS_KEY_ID": "kafka", "AWS_SECRET_ACCESS_KEY": server.secret},
+                )
         finally:
             networks.enter(own.fileno())
 

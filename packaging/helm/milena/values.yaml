@@ -68,7 +68,7 @@ upgrade:
 # TLS, logins and ACLs everywhere.
 security:
   enabled: true
-  # A Secret with node-password, admin-password, registry-password and connect-password. The default is made once.
+  # A Secret with node-password, admin-password, registry-password, rest-password and connect-password. The default is made once.
   existingSecret: ""
   tls:
     # Secrets with tls.crt, tls.key and ca.crt, as cert-manager writes them, from one authority. The default ones are made once.

@@ -111,11 +111,10 @@ CLIENT://{{ $host }}:9092{{ if eq (last .).pool "nodes" }},CONTROLLER://{{ $host
 {{- $ := first . }}{{ $name := last . }}{{ $secured := $.Values.security.enabled -}}
 {{- $url := printf "%s://:%s" ($secured | ternary "https" "http") (include "milena.port" $name) -}}
 {{- $bootstrap := include "milena.bootstrap" $ -}}
-{{- $replicas := min 3 (include "milena.controllers" $ | int) -}}
 {{- $keys := $secured | ternary (include "milena.keys" $ | fromYaml) dict -}}
 {{- $trust := $secured | ternary (include "milena.trust" $ | fromYaml) dict -}}
 {{- $login := $secured | ternary (merge (dict "security.protocol" "SASL_SSL" "sasl.mechanism" "SCRAM-SHA-512") $trust) dict -}}
-{{- $names := $secured | ternary dict (dict "milena.host.names" (include "milena.serviceNames" . | fromJsonArray | join ",")) -}}
+{{- $names := dict "milena.host.names" (concat (include "milena.serviceNames" . | fromJsonArray) $.Values.security.tls.extraNames | join ",") -}}
 {{- $own := dict -}}
 {{- if eq $name "registry" -}}
 {{- $own = merge (dict "listeners" $url "kafkastore.bootstrap.servers" $bootstrap) $keys $trust $names -}}
@@ -123,11 +122,17 @@ CLIENT://{{ $host }}:9092{{ if eq (last .).pool "nodes" }},CONTROLLER://{{ $host
 {{- else if eq $name "rest" -}}
 {{- $own = merge (dict "listeners" $url "bootstrap.servers" $bootstrap) $keys $names -}}
 {{- range $key, $value := $login }}{{ $_ := set $own (print "client." $key) $value }}{{ end -}}
+{{- if $.Values.registry.enabled -}}
+{{- $registry := printf "%s://%s:8081" ($secured | ternary "https" "http") (include "milena.host" (list $ "-registry")) -}}
+{{- $_ := set $own "schema.registry.url" $registry -}}
+{{- range $key, $value := $trust }}{{ $_ := set $own (print "schema.registry." $key) $value }}{{ end -}}
+{{- if $secured }}{{ $_ := set $own "basic.auth.credentials.source" "SASL_INHERIT" }}{{ end -}}
+{{- end -}}
 {{- else if eq $name "connect" -}}
 {{- $own = merge (dict "listeners" $url "bootstrap.servers" $bootstrap "milena.logins" ($secured | ternary "always" "never")) $login $names -}}
 {{- range $key, $value := merge $keys $trust }}{{ $_ := set $own (print "listeners.https." $key) $value }}{{ end -}}
 {{- else -}}
-{{- $own = merge (dict "listener" ":9080") $keys -}}
+{{- $own = merge (dict "listener" ":9080") $keys $names -}}
 {{- end -}}
 {{ mergeOverwrite $own (get $.Values $name).config | include "milena.properties" }}
 {{- end }}

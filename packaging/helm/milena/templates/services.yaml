@@ -20,7 +20,7 @@ spec:
 {{- if $own.enabled }}
 {{- $selector := include "milena.selector" (list $ $service) }}
 {{- $port := include "milena.port" $service }}
-{{- $hasUser := and $secured (has $service (list "registry" "connect")) }}
+{{- $hasUser := and $secured (ne $service "console") }}
 {{- $isConsole := eq $service "console" }}
 {{- $machines := dict "maxSkew" 1 "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" "ScheduleAnyway" }}
 {{- $spread := list (set $machines "labelSelector" (dict "matchLabels" (fromYaml $selector))) }}
@@ -109,7 +109,7 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             {{- if $hasUser }}
             {{- include "milena.password" (list $ $service) | nindent 12 }}
-            - name: {{ eq $service "connect" | ternary "CONNECT" "SCHEMA_REGISTRY_KAFKASTORE" }}_SASL_JAAS_CONFIG
+            - name: {{ get (dict "registry" "SCHEMA_REGISTRY_KAFKASTORE" "rest" "KAFKA_REST_CLIENT" "connect" "CONNECT") $service }}_SASL_JAAS_CONFIG
               value: >-
                 org.apache.kafka.common.security.scram.ScramLoginModule required
                 username="{{ $service }}" password="$(PASSWORD_OF_{{ upper $service }})";

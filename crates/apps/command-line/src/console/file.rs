@@ -11,10 +11,14 @@ use web_console::SignOn;
 
 use crate::http::file::parse;
 
+const HOST_NAMES: &str = "milena.host.names";
+
 #[derive(Default)]
 pub(super) struct ConsoleFile {
     /// The settings of a node and the command line override it.
     pub listener: Option<ConsoleListener>,
+    /// Further names under which browsers reach the console.
+    pub host_names: Vec<String>,
     pub tls: Option<ServerTls>,
     pub sign_on: Option<SignOn>,
 }
@@ -29,14 +33,14 @@ impl ConsoleFile {
         config_providers::resolve(&mut file, &std::env::vars_os().cold_collect())
             .map_err(|error| wrong(error.to_string()))?;
         let is_known = |key: &str| {
-            key == "listener"
+            ["listener", HOST_NAMES].contains(&key)
                 || key.starts_with("ssl.")
                 || key.starts_with("config.providers")
                 || SignOn::knows(key)
         };
         if let Some((key, _)) = file.iter().find(|(key, _)| !is_known(key)) {
             return Err(wrong(format!(
-                "{key} is no key of the console, which has listener, ssl.* and oidc.*"
+                "{key} is no key of the console, which has listener, {HOST_NAMES}, ssl.* and oidc.*"
             )));
         }
         let has_tls = file.iter().any(|(key, _)| key.starts_with("ssl."));
@@ -46,6 +50,8 @@ impl ConsoleFile {
             .map_err(wrong)?;
         let listener = file.get("listener").map(|text| ConsoleListener::parse(text.trim())).transpose();
         let listener = listener.map_err(|expected| wrong(format!("listener: expected {expected}")))?;
-        Ok(Self { listener, tls, sign_on: SignOn::read(&file).map_err(wrong)? })
+        let names = file.get(HOST_NAMES).unwrap_or_default().split(',').map(str::trim);
+        let host_names = names.filter(|name| !name.is_empty()).map(str::to_owned).collect();
+        Ok(Self { listener, host_names, tls, sign_on: SignOn::read(&file).map_err(wrong)? })
     }
 }

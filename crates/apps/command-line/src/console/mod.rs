@@ -87,7 +87,8 @@ pub struct ConsoleArguments {
 pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
     io::use_small_pages();
     logging::start(&arguments.log, "warn,web_console=info")?;
-    let ConsoleFile { listener: of_file, tls, sign_on } = ConsoleFile::read(arguments.config.as_deref())?;
+    let ConsoleFile { listener: of_file, host_names, tls, sign_on } =
+        ConsoleFile::read(arguments.config.as_deref())?;
     let clusters = clusters(arguments, sign_on.is_some())?;
     let sockets = listener::bind(
         arguments.listener.as_ref().or(of_file.as_ref()),
@@ -99,7 +100,7 @@ pub(crate) fn console(arguments: &ConsoleArguments) -> Result<(), Failure> {
     let mut own = OwnTrail::start(&audit_settings(arguments.audit_config.as_deref())?, client)?;
     let settings = Settings {
         clusters,
-        host_names: vec![io::host_name()],
+        host_names: [vec![io::host_name()], host_names].concat(),
         url: arguments.url.clone(),
         trusted_proxies: arguments.trusted_proxies.clone(),
         tls,

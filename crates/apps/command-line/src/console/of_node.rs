@@ -80,7 +80,7 @@ impl NodeConsole {
         };
         let settings = Settings {
             clusters: vec![cluster],
-            host_names: way_in::host_names(node),
+            host_names: [way_in::host_names(node), self.file.host_names].concat(),
             url: config.console.url.clone(),
             trusted_proxies: self.trusted_proxies,
             tls: self.file.tls,

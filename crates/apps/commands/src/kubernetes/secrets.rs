@@ -16,8 +16,8 @@ use crate::security::settings::{ADMINISTRATOR, CLIENT_PORT, login, trust};
 
 pub(super) const AUTHORITY: &str = "ca.crt";
 pub(super) const ADMINISTRATOR_PASSWORD: &str = "admin-password";
-const PASSWORDS: [&str; 4] =
-    ["node-password", ADMINISTRATOR_PASSWORD, "registry-password", "connect-password"];
+const PASSWORDS: [&str; 5] =
+    ["node-password", ADMINISTRATOR_PASSWORD, "registry-password", "rest-password", "connect-password"];
 const DAYS: u32 = 1825;
 const RENEWAL_MS: i64 = DAYS as i64 / 2 * 24 * 60 * 60 * 1000;
 

@@ -6,6 +6,7 @@ use clap::{Args, ValueHint};
 use client::admin::links::GivenSetting;
 use terminal::failure::Failure;
 
+use crate::config::value;
 use crate::key_value;
 
 #[derive(Args, Clone, Debug)]
@@ -31,7 +32,7 @@ pub struct SourceArguments {
     #[arg(long, value_name = "PATTERNS")]
     pub groups: Option<String>,
 
-    /// Set a key, such as topics.exclude=tmp-.* or bytes.per.second=50000000; may be repeated.
+    /// Set a key, such as topics.exclude=tmp-.* or bytes.per.second=50MB; may be repeated.
     #[arg(short = 'c', long = "config", value_name = "KEY=VALUE", value_parser = key_value::parse)]
     pub set: Vec<(String, String)>,
 }
@@ -56,6 +57,8 @@ impl SourceArguments {
             .extend(options.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value.clone()?))));
         let typed_from = settings.len();
         for (key, value) in &self.set {
+            let in_bytes = value::bytes(value).filter(|_| key == "bytes.per.second").map(|it| it.to_string());
+            let value = in_bytes.as_ref().unwrap_or(value);
             // Each problem names its own topic to exclude.
             match settings[typed_from..].iter_mut().find(|(known, _)| known == key && key.ends_with("clude"))
             {

@@ -19,12 +19,14 @@ use crate::{connect, missing};
 
 type Resources = (ResourceType, PatternType, &'static str);
 
+/// Only an HTTP API outside a node needs a user.
+const REST: &str = "rest";
 const OF_STORE: &[AclOperation] = &[Read, Write, Create, DescribeConfigs];
 const ANNOUNCE: &str = "announce its address";
 
 /// A user, the operations, the resources, and the purpose. No right is on a topic of an application.
 #[rustfmt::skip]
-const RIGHTS: [(&str, &[AclOperation], Resources, &str); 15] = [
+const RIGHTS: [(&str, &[AclOperation], Resources, &str); 16] = [
     (REGISTRY, OF_STORE, (Topic, Literal, "_schemas"), "keep the schemas"),
     (REGISTRY, &[Read], (Group, Literal, "schema-registry"), "elect its leader"),
     (REGISTRY, &[Write], (Cluster, Literal, CLUSTER_NAME), ANNOUNCE),
@@ -40,6 +42,7 @@ const RIGHTS: [(&str, &[AclOperation], Resources, &str); 15] = [
     (CONNECT, &[Describe], (Cluster, Literal, CLUSTER_NAME), "check the rights of the authors of rules"),
     (CONNECT, &[Write], (Topic, Literal, audit::DEFAULT_TOPIC), "record changes, if the audit trail is on"),
     (CONNECT, &[Write], (Cluster, Literal, CLUSTER_NAME), ANNOUNCE),
+    (REST, &[Write], (Cluster, Literal, CLUSTER_NAME), ANNOUNCE),
 ];
 
 #[derive(Args, Clone, Debug)]
@@ -65,7 +68,9 @@ pub(super) fn grant(GrantArguments { directory, change }: &GrantArguments) -> Re
         users.push((user, passwords.get(user).ok_or_else(missing)?));
     }
     let mut items = Vec::new();
-    for (user, operations, (resource_type, pattern_type, name), purpose) in RIGHTS {
+    for (user, operations, (resource_type, pattern_type, name), purpose) in
+        RIGHTS.into_iter().filter(|it| it.0 != REST)
+    {
         let operations = Vec::from_iter(operations.iter().map(|it| format!("{it:?}"))).join(", ");
         let right = format!(
             "{operations} on {resource_type:?} {name}{}",

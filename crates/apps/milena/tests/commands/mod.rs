@@ -16,7 +16,6 @@ mod files;
 mod groups;
 mod joining;
 mod kafka_commands;
-mod kubernetes;
 mod large_answers;
 mod launcher;
 mod links;

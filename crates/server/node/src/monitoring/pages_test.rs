@@ -74,7 +74,9 @@ async fn ask(node: &ServedNode, method: &str, path: &str) -> (String, String) {
 async fn a_node_tells_that_it_lives_and_is_ready_and_what_it_measures() {
     let node = start(&[]).await;
     assert_eq!(page(&node, "/livez").await, ("HTTP/1.1 200 OK".to_owned(), "alive\n".to_owned()));
-    assert_eq!(page(&node, "/readyz").await, ("HTTP/1.1 200 OK".to_owned(), "ready\n".to_owned()));
+    for path in ["/readyz", "/readyz?replicas"] {
+        assert_eq!(page(&node, path).await, ("HTTP/1.1 200 OK".to_owned(), "ready\n".to_owned()));
+    }
     let (status, metrics) = page(&node, "/metrics").await;
     assert_eq!(status, "HTTP/1.1 200 OK");
     let connections = "kafka_server_socket_server_metrics_connection_count{listener=\"PLAINTEXT\"} 0\n";

@@ -1,0 +1,94 @@
+"""The chart, rendered: Helm's lint, the schema of its values, and the admission of its objects by the API server. No pod runs."""
+
+import json
+import pathlib
+import re
+
+from harness import processes
+from harness.checks import case, equal, true
+from harness.kubernetes import programs
+from harness.kubernetes.control_plane import CHART, ControlPlane
+from harness.kubernetes.releases import IMAGE
+
+MILENA_ONLY = "tests Milena's chart"
+EVERYTHING = {
+    "config": {
+        "log.retention.bytes": 1_000_000_000,
+        "super.users": "User:ann",
+        "ssl.principal.mapping.rules": "RULE:^CN=(\\w+)$/$1/",
+    },
+    "pools": {"brokers": {"replicaCount": 2}, "large": {"replicaCount": 1, "firstId": 200, "persistence": {"size": "1Ti"}}},
+    "topics": [{"name": "orders", "config": {"retention.bytes": 5_000_000_000}}],
+    "users": [{"name": "shop", "existingSecret": "shop"}],
+    "rack": {"enabled": True},
+    "external": {"enabled": True, "host": "kafka-{id}.example.org", "annotations": {"a": "{id}"}},
+    "objectStore": {"bucket": "kafka", "existingSecret": "s3", "backupTopics": "*", "diskless": True},
+    "metrics": {"dashboards": {"enabled": True}},
+    "commonLabels": {"team": "events"},
+    "connect": {"extraEnv": [{"name": "A", "value": "b"}], "tolerations": [{"operator": "Exists"}]},
+}
+OF_OTHERS = {
+    "metrics": {"podMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}},
+    "external": {"enabled": True, "type": "TLSRoute", "host": "kafka-{id}.example.org", "parentRefs": [{"name": "gateway"}]},
+}
+NATIVE = [{}, EVERYTHING, {"development": True, "security": {"enabled": False}}]
+MISTAKES = [
+    ({"replicaCount": 5}, "replicaCount"),
+    ({"nodes": {"persistance": {}}}, "persistance"),
+    ({"nodes": {"replicaCount": 2}}, "replicaCount"),
+    ({"pools": {"more": {"replicaCount": 1}}}, "firstId"),
+    ({"config": {"log": {"retention": 1}}}, "/config/log"),
+    ({"config": {"log.retention.ms": 2**63 - 1}}, "log.retention.ms"),
+    ({"config": {"listeners": "PLAINTEXT://:1"}}, "the chart sets listeners itself"),
+    ({"users": [{"name": "admin"}]}, "/users/0/name"),
+    ({"acls": [{"user": "a", "operations": ["raed"], "topic": "t"}]}, "operations"),
+    ({"external": {"enabled": True, "host": "kafka.example.org"}}, "a name for each broker"),
+    ({"objectStore": {"backupTopics": "*"}}, "need objectStore.bucket"),
+]
+
+
+def helm(words, values):
+    program = programs.directory(programs.HELM) / "helm"
+    return processes.finish(
+        [program, *words.split(), CHART, "--kube-version", programs.VERSION, "-f", "-"], json.dumps(values).encode()
+    )
+
+
+def rendered(values, options=""):
+    done = helm(f"template {options} events", values)
+    true(done.returncode == 0, done.stderr.decode())
+    return done.stdout.decode()
+
+
+def run(world):
+    with case("the chart passes Helm's lint, and two renderings are equal"):
+        for values in (*NATIVE, OF_OTHERS):
+            equal(helm("lint --strict", values).returncode, 0, "the exit code of the lint")
+            equal(rendered(values), rendered(values), "the objects")
+        templates = "".join(map(pathlib.Path.read_text, CHART.glob("templates/*")))
+        equal(re.findall(r"\b(?:lookup|rand[A-Z]\w+|gen[A-Z]\w+|uuidv4|now|Release\.Revision)\b", templates), [], "what changes")
+    with case("the chart has the version of the program"):
+        equal(set(re.findall(r'image: "(.*)"', rendered({}))), {IMAGE}, "the images")
+        for name in ("kubernetes.yaml", "kubernetes-upgrade.yaml"):
+            equal(re.findall(r"image: (.*)", (CHART.parent.parent / name).read_text()), [IMAGE], f"the image of {name}")
+    with case("mistakes in the values are errors that name them"):
+        for values, named in MISTAKES:
+            done = helm("template events", values)
+            true(done.returncode != 0 and named in done.stderr.decode(), f"{values}: {done.stderr.decode()}")
+    with case("settings arrive as they were written, and OpenShift chooses the user"):
+        for line in ("log.retention.bytes=1000000000", "super.users=User:node;User:admin;User:ann", r"RULE:^CN=(\\w+)$/$1/"):
+            true(f"{line}\n" in rendered(EVERYTHING), line)
+        true("runAsUser" not in rendered({}, "--api-versions security.openshift.io/v1"), "no fixed user")
+    with case("the alerts are those of this release, and keep their own templates"):
+        text = rendered(OF_OTHERS)
+        true(
+            'job=~"milena-default-events-milena"' in text and "milena.*" not in text and "{{ $labels.instance }}" in text,
+            text[-900:],
+        )
+    if not world.ci:
+        with case("the API server admits every object under restricted"), ControlPlane(has_machines=False) as plane:
+            plane.enter("default-like")
+            plane.run("kubectl create serviceaccount default")
+            for values in NATIVE:
+                text = rendered(values, "--namespace default-like")
+                plane.run("kubectl create --dry-run=server --validate=strict --warnings-as-errors --filename -", text.encode())
