@@ -69,7 +69,7 @@ failover    three brokers and three controllers of each, with Kafka's timeouts, 
             from the kill of the active controller until a topic can be created (--kills N: so many)
 links       CPU-seconds for a gigabyte that a link, a follower and a warm MirrorMaker copy, in rounds of N/2 megabytes; the memory
             and the failover of a link with 1,000 partitions (harness/costs/replicated/link_costs.py)
-chart       the memory of the default installation on Kubernetes, and a producer's longest pause in each of four upgrades; needs root
+chart       the memory of the default installation on Kubernetes, and a producer's longest pause in four upgrades; needs root
 acls        CPU of the broker process for a small request of a user who may do what it asks, with 1 and with 1,000 access rules
 silent      memory for each of up to 5,000 connections to a listener with TLS and logins, whose clients send nothing, or nothing
             after the handshake; and the 99th percentile of another client's waits beside them, divided by the one without them

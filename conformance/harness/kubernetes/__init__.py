@@ -1,1 +1,1 @@
-"""Kubernetes without a container engine: its real control plane, and a stand-in for the kubelet that runs Milena's image with runc."""
+"""Kubernetes without a container engine: its real control plane, and a stand-in for the kubelet with runc."""

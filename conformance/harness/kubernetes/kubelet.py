@@ -1,6 +1,6 @@
 """A stand-in for what surrounds pods: the kubelet, a driver of volumes, and DNS. It runs until its standard input ends.
 
-A real kubelet changes the kernel's settings and control groups of the whole machine. This one changes only the network of the suite.
+A real kubelet changes kernel settings and control groups of the whole machine. This one changes only the network of the suite.
 Names are in one hosts file: that of a Service leads to its ready pods, as if they were behind its address.
 """
 

@@ -20,9 +20,9 @@ from harness.faults.networks import Place
 from harness.kubernetes.api import ADDRESS, PORT, Api
 
 # The fields that are carried out, and then those that are for the control plane, or have no effect in a test.
-OF_POD = """containers initContainers volumes securityContext restartPolicy serviceAccountName hostname terminationGracePeriodSeconds
-    affinity automountServiceAccountToken dnsPolicy enableServiceLinks nodeName nodeSelector preemptionPolicy priority schedulerName
-    serviceAccount subdomain tolerations topologySpreadConstraints"""
+OF_POD = """containers initContainers volumes securityContext restartPolicy serviceAccountName hostname
+    affinity automountServiceAccountToken dnsPolicy enableServiceLinks nodeName nodeSelector preemptionPolicy priority
+    schedulerName serviceAccount subdomain terminationGracePeriodSeconds tolerations topologySpreadConstraints"""
 OF_CONTAINER = """name image command args env envFrom workingDir volumeMounts securityContext readinessProbe livenessProbe
     imagePullPolicy ports resources terminationMessagePath terminationMessagePolicy"""
 TICK, BACK_OFF, PROJECTION_INTERVAL = 0.1, 2, 2
@@ -167,7 +167,11 @@ class Pod:
         given = {"KUBERNETES_SERVICE_HOST": ADDRESS, "KUBERNETES_SERVICE_PORT": str(PORT), **own}
         variables = dict(it.split("=", 1) for it in config["Env"]) | given
         user = {"uid": context["runAsUser"], "gid": context.get("runAsGroup", 0), "additionalGids": [context["fsGroup"]]}
-        process = {"user": user, "args": [expanded(word, own) for word in words], "env": list(map("=".join, variables.items()))}
+        process: dict[str, Any] = {
+            "user": user,
+            "args": [expanded(word, own) for word in words],
+            "env": list(map("=".join, variables.items())),
+        }
         process |= {"cwd": container.get("workingDir", "/"), "noNewPrivileges": True}
         volumes = {it["name"]: it for it in self.spec["volumes"]}
         mounts: list[Any] = [{"destination": path, "type": kind} for path, kind in (("/proc", "proc"), ("/dev", "tmpfs"))]
@@ -184,7 +188,7 @@ class Pod:
         return {"ociVersion": "1.0.2", "root": root, "process": process, **rest}
 
     def variables(self, container: Any) -> dict[str, str]:
-        found = {}
+        found: dict[str, str] = {}
         for source in container.get("envFrom", []):
             found |= {key: value.decode() for key, value in self.data("secrets", source["secretRef"]["name"]).items()}
         for variable in container.get("env", []):

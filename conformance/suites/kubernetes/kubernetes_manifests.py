@@ -1,4 +1,4 @@
-"""packaging/kubernetes.yaml, and the upgrade of a cluster that runs the one of dd95feba. It needs root, runc, and `cargo xtask dist`."""
+"""packaging/kubernetes.yaml, and the upgrade from that of dd95feba. It needs root, runc, and `cargo xtask dist`."""
 
 from harness import processes, scenes
 from harness.checks import equal, guaranteed, true

@@ -4,7 +4,6 @@ import collections
 
 from harness import processes, scenes
 from harness.checks import equal, true
-from harness.kubernetes import load
 from harness.kubernetes.releases import NAME, WITHOUT_SERVICES, Release, is_ready, kubernetes, namespace
 from suites.kubernetes.kubernetes_upgrades import loaded
 
@@ -30,7 +29,7 @@ def registered(release):
 
 
 def scaled(plane):
-    """3, 5, 3 and 5 brokers: new ones are filled, leaving ones drained and unregistered, and those that return get replicas again"""
+    """3, 5, 3 and 5 brokers: new ones are filled, leaving ones drained and unregistered, and returning ones filled again"""
     with loaded(plane, "scaled") as release:
         for count, expected in ((2, [0, 1, 2, 100, 101]), (0, [0, 1, 2]), (2, [0, 1, 2, 100, 101])):
             before = release.uids()

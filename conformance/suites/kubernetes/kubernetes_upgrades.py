@@ -32,7 +32,7 @@ def images(release):
 
 
 def upgraded(plane):
-    """an upgrade and a rollback replace the pods of two pools in turn, the active controller last; other values restart nothing"""
+    """an upgrade and a rollback replace the pods of two pools in turn, the active controller last; topics restart nothing"""
     with loaded(plane, "upgraded", pools={"brokers": {"replicaCount": 1}}) as release:
         first, leader = images(release), re.search(r"(?m)^leader +(\d+)", release.milena("cluster quorum"))[1]
         order = re.findall(r"node (\d+): replacing", release.upgrade("--wait", image={"tag": "next"}))

@@ -1,4 +1,4 @@
-"""What the values of the chart promise: services, secrets, users, clients outside, buckets. It needs root, runc, and `cargo xtask dist`."""
+"""The values of the chart: services, secrets, users, clients outside, buckets. It needs root, runc, and `cargo xtask dist`."""
 
 import base64
 import contextlib
@@ -42,7 +42,7 @@ def curl(release, service, path, options="", kind="json"):
 
 
 def services(plane):
-    """the default installation: the four services have TLS and logins, know each other, and survive an upgrade; helm test passes"""
+    """by default, the four services have TLS and logins, know each other, and survive an upgrade; helm test passes"""
     with namespace(plane, "services"):
         release = Release(plane, dict(SHOP))
         release.upgrade("--wait")
@@ -191,7 +191,7 @@ def development(plane):
 
 @contextlib.contextmanager
 def store(plane):
-    """SeaweedFS on the loopback interface of the control plane, to which the pods' gateway leads: its address, bucket and keys."""
+    """SeaweedFS on the loopback interface of the control plane, to which the pods' gateway leads: address, bucket, keys."""
     server = seaweed.Seaweed({"kafka": ["Admin", "Read", "Write", "List"]})
     seaweed.program()
     with open("/proc/thread-self/ns/net") as own, open(f"/proc/{plane.place.holder.pid}/ns/net") as of_plane:

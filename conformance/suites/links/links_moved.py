@@ -21,6 +21,9 @@ def run(world: Any) -> None:
         source = zookeeper.OldKafka(version, SOURCE) if version in zookeeper.RELEASES else brokers.Oracle(overrides=SOURCE)
         with titled(f"from {version}"), case("all was tried"), source, clusters.Cluster(["milena"] * 3, ()) as target:
             move(source, target)
+            with case("milena topic delete works at the source"):
+                wire.create_topic(source.port, "emptied", 1, {})
+                processes.run([brokers.Milena.binary(), "topic", "delete", "emptied", "-b", source.bootstrap])
     with case("after the feature is lowered, Kafka reads, writes and compacts the promoted directories"):
         way_back()
 
