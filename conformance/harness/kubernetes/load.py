@@ -1,4 +1,4 @@
-"""Producers of Java and librdkafka that work through every change of a release, and the checks of what became of their records."""
+"""Producers of Java and librdkafka that work through every change of a release, and the checks of their records."""
 
 import contextlib
 import pathlib

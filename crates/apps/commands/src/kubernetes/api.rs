@@ -1,6 +1,6 @@
 //! The REST API of Kubernetes, with the token of this pod.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use connection::block_on;
@@ -9,15 +9,15 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 use terminal::failure::Failure;
 use tokio::runtime::Runtime;
+use tokio::time::Instant;
 use web::client::{Client, Full, HttpAddress, Method, Reach, Request, StatusCode, header};
 
-use super::stopped;
+use super::{pause, stopped};
 
 const ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a request is repeated while the API server is away, as during its own upgrade.
 const OUTAGE_MAX: Duration = Duration::from_secs(60);
-const PAUSE: Duration = Duration::from_millis(500);
 /// An answer may have 1 MiB, and an object with its settings some tens of KiB.
 const PAGE_OBJECTS: u32 = 8;
 
@@ -152,14 +152,14 @@ impl Api {
                     request: format!("{method} {plural}{rest}"),
                 });
             }
-            std::thread::sleep(PAUSE);
+            pause();
         }
     }
 
     /// The first line of a page without TLS, such as that of a probe.
     pub(super) fn page(&self, host: &str, port: u16, path: &str) -> Option<String> {
         let address = HttpAddress { has_tls: false, host: host.to_owned(), port, path: path.to_owned() };
-        let client = Client { tls: None, connect_timeout: PAUSE, ..self.client.clone() };
+        let client = Client { tls: None, connect_timeout: TIMEOUT / 5, ..self.client.clone() };
         let request = Request::get(path).body(Full::default()).ok()?;
         let answer = block_on(&self.runtime, client.send(&address, request)).ok()?;
         Some(String::from_utf8_lossy(answer.body()).lines().next()?.to_owned())

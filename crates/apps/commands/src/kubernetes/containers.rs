@@ -1,7 +1,6 @@
 //! What runs in the pods of nodes and services before their programs, and in the pod of `helm test`.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use clap::Args;
 use config::Properties;
@@ -11,7 +10,7 @@ use terminal::properties_file;
 use super::api::{Api, MACHINES};
 use super::cluster::Cluster;
 use super::secrets::{self, ADMINISTRATOR_PASSWORD, AUTHORITY};
-use super::{stopped, tell};
+use super::{pause, stopped, tell};
 use crate::security::grant;
 
 #[derive(Args, Clone, Debug)]
@@ -86,7 +85,7 @@ pub(super) fn grant(GrantArguments { user, login }: &GrantArguments) -> Result<(
         if std::mem::replace(&mut told, error.to_string()).is_empty() {
             tell(format_args!("waiting for the cluster: {error}"));
         }
-        std::thread::sleep(Duration::from_millis(500));
+        pause();
     }
     let (Some(user), Some(directory)) = (user, &login.secrets) else { return Ok(()) };
     let password = read(directory, &format!("{user}-password"))?;

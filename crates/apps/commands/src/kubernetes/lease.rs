@@ -1,15 +1,16 @@
 //! One Job at a time changes a cluster: Helm stops waiting for a Job that goes on, and the next upgrade starts another one.
 
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::{Value, json};
 use terminal::failure::Failure;
+use tokio::time::Instant;
 use types::calendar::DateTime;
 use web::client::StatusCode;
 
 use super::api::{Api, LEASES, text};
-use super::{stopped, tell};
+use super::{pause, stopped, tell};
 
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(2);
 /// A holder that could not renew for so long ends.
@@ -62,7 +63,7 @@ fn take(api: &Api, name: &str) -> Result<Value, Failure> {
             }
             (seen, seen_since) = (lease, Instant::now());
         }
-        std::thread::sleep(Duration::from_millis(500));
+        pause();
     }
 }
 
@@ -87,6 +88,7 @@ fn write(api: &Api, mut lease: Value, holder: &str) -> Result<Option<Value>, Fai
     api.write(LEASES, &lease)?.unless(&[StatusCode::CONFLICT])
 }
 
+#[allow(clippy::disallowed_methods, reason = "the work must not take one more step, and has no files")]
 fn give_up(reason: &Failure) -> ! {
     tell(format_args!("error[kubernetes]: the Lease is lost: {reason}; the same upgrade continues the work"));
     std::process::exit(1)

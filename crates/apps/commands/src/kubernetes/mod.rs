@@ -52,6 +52,7 @@ pub enum KubernetesVerb {
     Test(containers::LoginArguments),
 }
 
+/// The options of the chart's Jobs.
 #[derive(Args, Clone, Debug)]
 pub struct PlanArguments {
     /// The JSON that the chart makes of its values.
@@ -79,4 +80,13 @@ fn stopped(reason: impl Display) -> Failure {
 /// Writes a line into the log of the pod.
 fn tell(line: impl Display) {
     terminal::log_output::print(line);
+}
+
+/// The time between two questions to Kubernetes or to the cluster.
+#[allow(
+    clippy::disallowed_methods,
+    reason = "a Job waits for states of two systems, and has nothing else to do"
+)]
+fn pause() {
+    std::thread::sleep(std::time::Duration::from_millis(250));
 }

@@ -1,15 +1,11 @@
 //! The pods of the nodes, as Kubernetes shows them.
 
-use std::time::Duration;
-
 use serde_json::Value;
 use terminal::failure::Failure;
 
 use super::api::{self, Api, PODS, STATEFUL_SETS, items, text};
-use super::stopped;
+use super::{pause, stopped};
 
-/// How often Kubernetes is asked while a Job waits.
-pub(super) const INTERVAL: Duration = Duration::from_millis(250);
 /// Reasons for which a container waits until somebody changes the image, the settings or a Secret.
 const FAILING: [&str; 6] = [
     "CrashLoopBackOff",
@@ -39,7 +35,7 @@ pub(super) fn of_sets(api: &Api, selector: &str) -> Result<Vec<Pod>, Failure> {
             let objects = api.list(PODS, selector)?;
             return Ok(sets.iter().flat_map(|set| of_set(set, &objects)).collect());
         }
-        std::thread::sleep(INTERVAL);
+        pause();
     }
     Err(stopped("the controller of StatefulSets has not seen their change within a minute"))
 }

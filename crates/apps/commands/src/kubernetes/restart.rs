@@ -1,19 +1,20 @@
 //! `milena kubernetes restart`: the rule of `milena cluster restart`, for pods. It skips pods that are up to date, so it can run again.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use clap::Args;
 use config::Properties;
 use record_formats::duration;
 use serde_json::json;
 use terminal::failure::Failure;
+use tokio::time::Instant;
 use types::NodeId;
 use web::client::{Method, StatusCode};
 
 use super::api::{self, Api, PODS, STATEFUL_SETS, text};
 use super::cluster::Cluster;
 use super::pods::{self, Pod};
-use super::{lease, stopped, tell};
+use super::{lease, pause, stopped, tell};
 use crate::arguments::ClusterArguments;
 use crate::cluster::cluster_state::ClusterState;
 use crate::cluster::turn::Turn;
@@ -88,7 +89,7 @@ impl Restart<'_> {
                 if refused_since.get_or_insert_with(Instant::now).elapsed() > self.patience {
                     return Err(stopped(format!("pod {} cannot be evicted: {refusal}", pod.name)));
                 }
-                std::thread::sleep(pods::INTERVAL);
+                pause();
                 continue;
             }
             refused_since = None;
@@ -130,7 +131,7 @@ impl Restart<'_> {
             } else if broken.is_empty() {
                 return Ok(outdated);
             }
-            std::thread::sleep(pods::INTERVAL);
+            pause();
         }
     }
 

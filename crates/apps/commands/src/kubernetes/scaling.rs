@@ -1,15 +1,16 @@
 //! Brokers that come and go.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use client::admin::FencedBrokers;
 use terminal::failure::Failure;
+use tokio::time::Instant;
 
 use super::api::Api;
 use super::cluster::Cluster;
 use super::memory::Memory;
 use super::plan::Plan;
-use super::{pods, stopped};
+use super::{pause, stopped};
 
 /// A broker whose machine has died is fenced when its session ends.
 const FENCING_MAX: Duration = Duration::from_secs(120);
@@ -54,7 +55,7 @@ impl Scaling<'_> {
                     "node {id} is not in the values, and still runs: delete its pod"
                 )));
             }
-            std::thread::sleep(pods::INTERVAL);
+            pause();
         }
         self.drain(memory)?;
         self.leaving()?.iter().try_for_each(|(id, _)| self.cluster.run("node unregister", &words(&[*id])))

@@ -6,7 +6,7 @@ use web::client::Method;
 
 use super::api::{self, Api, CLAIMS, STATEFUL_SETS, text};
 use super::plan::{Plan, Pool};
-use super::{pods, stopped, tell};
+use super::{pause, pods, stopped, tell};
 
 const SIZE: &str = "/resources/requests/storage";
 
@@ -56,7 +56,7 @@ pub(super) fn release_sets(api: &Api, plan: &Plan) -> Result<(), Failure> {
         for attempts_left in (0..240).rev() {
             match api.get(STATEFUL_SETS, &pool.name)? {
                 None => break,
-                Some(_) if attempts_left > 0 => std::thread::sleep(pods::INTERVAL),
+                Some(_) if attempts_left > 0 => pause(),
                 Some(_) => {
                     return Err(stopped(format!("StatefulSet {} has not gone within a minute", pool.name)));
                 }

@@ -29,7 +29,8 @@ impl Admin {
             ..DeleteTopicsRequest::default()
         };
         let verdict = |answer: &DeleteTopicsResponse| answer.responses.first().map_or(0, |it| it.error_code);
-        let is_old = |node: NodeVersions| node.apis.get(&DELETE_TOPICS).is_some_and(|(_, newest)| *newest < 6);
+        let is_old =
+            |node: NodeVersions| node.apis.get(&DELETE_TOPICS).is_some_and(|(_, newest)| *newest < 6);
         let answer = match self.ask(Target::Any, &request, verdict).await {
             Err(error) if !error.is_retriable() && self.describe_versions(None).await.is_ok_and(is_old) => {
                 request.topics.clear();
