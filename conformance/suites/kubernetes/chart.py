@@ -19,7 +19,7 @@ EVERYTHING = {
     },
     "pools": {"brokers": {"replicaCount": 2}, "large": {"replicaCount": 1, "firstId": 200, "persistence": {"size": "1Ti"}}},
     "topics": [{"name": "orders", "config": {"retention.bytes": 5_000_000_000}}],
-    "users": [{"name": "shop", "existingSecret": "shop"}],
+    "users": [{"name": "My_Shop", "existingSecret": "shop"}],
     "rack": {"enabled": True},
     "external": {"enabled": True, "host": "kafka-{id}.example.org", "annotations": {"a": "{id}"}},
     "objectStore": {"bucket": "kafka", "existingSecret": "s3", "backupTopics": "*", "diskless": True},
@@ -40,7 +40,12 @@ MISTAKES = [
     ({"config": {"log": {"retention": 1}}}, "/config/log"),
     ({"config": {"log.retention.ms": 2**63 - 1}}, "log.retention.ms"),
     ({"config": {"listeners": "PLAINTEXT://:1"}}, "the chart sets listeners itself"),
-    ({"users": [{"name": "admin"}]}, "/users/0/name"),
+    ({"users": [{"name": "admin"}]}, "has the user admin already"),
+    ({"pools": {"rest": {"replicaCount": 1, "firstId": 200}}}, "uses this name itself"),
+    ({"fullnameOverride": "1st"}, "begins with a letter"),
+    ({"config": {"sasl.enabled.mechanisms": "SCRAM-SHA-512"}}, "needs PLAIN"),
+    ({"topics": [{"name": "t", "storage": "tiered"}]}, "needs objectStore.bucket"),
+    ({"external": {"enabled": True, "type": "NodePort", "host": "a", "firstNodePort": 32766}}, "lower external.firstNodePort"),
     ({"acls": [{"user": "a", "operations": ["raed"], "topic": "t"}]}, "operations"),
     ({"external": {"enabled": True, "host": "kafka.example.org"}}, "a name for each broker"),
     ({"objectStore": {"backupTopics": "*"}}, "need objectStore.bucket"),
@@ -78,6 +83,8 @@ def run(world):
     with case("settings arrive as they were written, and OpenShift chooses the user"):
         for line in ("log.retention.bytes=1000000000", "super.users=User:node;User:admin;User:ann", r"RULE:^CN=(\\w+)$/$1/"):
             true(f"{line}\n" in rendered(EVERYTHING), line)
+        text = rendered({"global": {"imageRegistry": "example.org", "imagePullSecrets": ["pull"], "storageClass": "fast"}})
+        true(all(it in text for it in (f"example.org/{IMAGE}", 'name: "pull"', '"storageClassName":"fast"')), "the global values")
         true("runAsUser" not in rendered({}, "--api-versions security.openshift.io/v1"), "no fixed user")
     with case("the alerts are those of this release, and keep their own templates"):
         text = rendered(OF_OTHERS)

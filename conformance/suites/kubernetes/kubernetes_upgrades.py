@@ -94,7 +94,17 @@ def refused(plane):
         release.refused("there is no Secret nowhere", security={"existingSecret": "nowhere"})
         release.refused("clusterId cannot change", clusterId="4L6g3nShT-eMCtK--X86sw")
         release.refused("would interrupt lonely-0", image={"tag": "next"})
+        release.refused("an empty cluster would replace its nodes", fullnameOverride="kafka")
+        release.refused("Is --values missing?", topics=[])
+        other = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=other -keyout tls.key -out tls.crt; cp tls.crt ca.crt"
+        plane.run(f"{other}; kubectl create secret generic other --from-file tls.key --from-file tls.crt --from-file ca.crt")
+        login = release.secret("user-admin")
+        release.refused("with the new ca.crt", security={"tls": {"existingSecret": "other"}})
         kept = plane.get(f"secret {NAME}-passwords")
+        for key in ("admin-password", "node-password"):
+            plane.run(f"kubectl patch secret {NAME}-passwords --patch '{json.dumps({'stringData': {key: 'new'}})}'")
+            release.refused(f"{key} in the Secret")
+        equal(release.secret("user-admin"), login, "the Secret of a user")
         plane.run(f"kubectl delete secret {NAME}-passwords")
         release.refused(f"{NAME}-passwords is missing")
         plane.create({**kept, "metadata": {"name": f"{NAME}-passwords"}})

@@ -98,7 +98,7 @@ def reinstalled(plane):
         equal(rights(), [("describe", "by-hand"), ("read", "orders")], "the ACLs")
         true("keeps its 3 partitions" in release.upgrade(topics=SHOP["topics"], users=[], acls=[]), "a warning")
         equal((rights(), release.json("user list")), ([("describe", "by-hand")], []), "ACLs and users")
-        release.upgrade(topics=[])
+        release.upgrade(topics=[], upgrade={"acceptDefaults": True})
         equal(read(release, "admin"), "one\n", "the records of a topic that has left the values")
 
 
@@ -187,6 +187,9 @@ def development(plane):
         for page in ("registry:8081/subjects", "rest:8082/topics", "connect:8083/connectors", "console:9080/readyz"):
             plane.run(f"curl --silent --show-error --fail-with-body http://{NAME}-{page}")
         plane.run("helm test events --logs")
+        release.refused("--readonly", console={"extraArgs": ["--readonly"]}, upgrade={"patience": "15s"})
+        plane.run(f"kubectl scale statefulset {NAME}-rest --replicas 0; kubectl wait --for delete pod/{NAME}-rest-0")
+        true(b"no pod of" in plane.finish("helm test events --logs").stdout, "helm test misses a service")
 
 
 @contextlib.contextmanager

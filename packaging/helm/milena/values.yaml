@@ -1,6 +1,10 @@
-# The manual is docs/kubernetes.md. A key that is not in this file is an error.
+# The manual is docs/kubernetes.md. A key that is not in this file is an error, except below global.
+
+# For charts that have this one as a dependency: imageRegistry, imagePullSecrets and storageClass have their usual meaning.
+global: {}
 
 image:
+  registry: ""
   repository: milena
   # The default is the version of the chart.
   tag: ""
@@ -8,6 +12,7 @@ image:
   digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
+# The names of all objects, for the life of the cluster.
 nameOverride: ""
 fullnameOverride: ""
 commonLabels: {}
@@ -60,6 +65,8 @@ upgrade:
   patience: 10m
   # Restart a node also if a topic has its only replica there.
   acceptOutage: false
+  # Upgrade also if config, topics, users, acls and the bucket have all gone, as when --values is forgotten.
+  acceptDefaults: false
   # Move partitions to new brokers.
   balance: true
   # The bytes a second of each broker for moves, or "off".

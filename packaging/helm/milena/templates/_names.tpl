@@ -3,7 +3,9 @@
 {{- $name := .Values.nameOverride | default .Chart.Name -}}
 {{- $usual := contains $name .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $name) -}}
 {{- $full := .Values.fullnameOverride | default $usual -}}
-{{- if gt (len $full) 39 }}{{ fail (printf "the name %s has more than 39 characters: set fullnameOverride" $full) }}{{ end -}}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,37}[a-z0-9])?$" $full) -}}
+{{- fail (printf "set fullnameOverride, because %s is no name of a Service with at most 39 characters, which begins with a letter" $full) -}}
+{{- end -}}
 {{- $full -}}
 {{- end }}
 
@@ -19,7 +21,7 @@
 
 {{/* From (list $ COMPONENT). */}}
 {{- define "milena.selector" -}}
-app.kubernetes.io/name: {{ (first .).Values.nameOverride | default (first .).Chart.Name }}
+app.kubernetes.io/name: {{ (first .).Chart.Name }}
 app.kubernetes.io/instance: {{ (first .).Release.Name }}
 milena/cluster: {{ include "milena.fullname" (first .) }}
 app.kubernetes.io/component: {{ last . }}
@@ -50,6 +52,10 @@ labels:
 {{ $tls.existingServicesSecret | default $tls.existingSecret | default (printf "%s-services-tls" (include "milena.fullname" .)) }}
 {{- end }}
 
+{{- define "milena.userSecret" -}}
+{{ include "milena.fullname" (first .) }}-user-{{ last . | lower | replace "_" "-" }}
+{{- end }}
+
 {{- define "milena.controllers" -}}
 {{ .Values.development | ternary 1 .Values.nodes.replicaCount }}
 {{- end }}
@@ -58,9 +64,14 @@ labels:
 {{- define "milena.pools" -}}
 {{- $name := include "milena.fullname" . -}}
 {{- $own := dict "name" $name "pool" "nodes" "firstId" 0 "replicaCount" (include "milena.controllers" . | int) -}}
-{{- $pools := list (mergeOverwrite (deepCopy .Values.nodes) $own) -}}
+{{- $nodes := deepCopy .Values.nodes }}{{ $global := .Values.global | default dict -}}
+{{- $_ := set $nodes.persistence "storageClass" (coalesce $nodes.persistence.storageClass $global.storageClass $global.defaultStorageClass) -}}
+{{- $pools := list (mergeOverwrite (deepCopy $nodes) $own) -}}
 {{- range $key, $pool := .Values.pools -}}
-{{- $merged := mergeOverwrite (deepCopy $.Values.nodes) $pool (dict "name" (printf "%s-%s" $name $key) "pool" $key) -}}
+{{- if has $key (list "nodes" "registry" "rest" "connect" "console" "prepare" "apply" "rollback") -}}
+{{- fail (printf "pools.%s: the chart uses this name itself" $key) -}}
+{{- end -}}
+{{- $merged := mergeOverwrite (deepCopy $nodes) $pool (dict "name" (printf "%s-%s" $name $key) "pool" $key) -}}
 {{- $pools = append $pools (set $merged "replicaCount" $pool.replicaCount) -}}
 {{- end -}}
 {{ toJson $pools }}

@@ -12,6 +12,16 @@
 {{- if and $security.tls.existingServicesSecret (not $security.tls.existingSecret) }}
 {{- fail "security.tls.existingServicesSecret needs security.tls.existingSecret, from the same authority" }}
 {{- end -}}
+{{- range .Values.users }}{{ if has (lower .name) (list "node" "admin" "registry" "rest" "connect") }}
+{{- fail (printf "users: the chart has the user %s already; acls can name it" .name) }}
+{{- end }}{{ end -}}
+{{- $hasStore := or .Values.objectStore.bucket (hasKey .Values.config "remote.log.storage.system.enable") -}}
+{{- range .Values.topics }}
+{{- if and (eq (toString .storage) "tiered") (not $hasStore) }}{{ fail (printf "topic %s needs objectStore.bucket" .name) }}{{ end }}
+{{- if and (eq (toString .storage) "diskless") (not $.Values.objectStore.diskless) }}
+{{- fail (printf "topic %s needs objectStore.diskless" .name) }}
+{{- end }}
+{{- end -}}
 {{- $more := concat (list "localhost" "127.0.0.1") $security.tls.extraNames -}}
 {{- $ofNodes := append (include "milena.serviceNames" (list . "") | fromJsonArray) (print "*." (include "milena.host" (list . "-nodes"))) -}}
 {{- if and .Values.external.enabled .Values.external.host -}}
@@ -24,6 +34,11 @@
 {{- $ofServices = append $ofServices (print "*." (include "milena.host" (list . "-services"))) -}}
 name: {{ $name }}
 selector: milena/cluster={{ $name }},app.kubernetes.io/component=node
+renamedSelector: >-
+  app.kubernetes.io/name={{ .Chart.Name }},app.kubernetes.io/instance={{ .Release.Name }},
+  app.kubernetes.io/component=node,milena/cluster,milena/cluster!={{ $name }}
+servicesSelector: milena/service-of={{ $name }}
+isBare: {{ or .Values.config .Values.nodes.config .Values.topics .Values.users .Values.acls $hasStore | empty }}
 bootstrap: {{ include "milena.bootstrap" . }}
 clusterId: {{ quote .Values.clusterId }}
 fixed:

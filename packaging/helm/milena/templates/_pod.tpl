@@ -21,8 +21,11 @@ annotations:
 enableServiceLinks: false
 securityContext:
   {{- mergeOverwrite $context $.Values.podSecurityContext | toYaml | nindent 2 }}
-{{- with $.Values.imagePullSecrets }}
-imagePullSecrets: {{ toJson . }}
+{{- with concat $.Values.imagePullSecrets (($.Values.global).imagePullSecrets | default list) }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ kindIs "string" . | ternary (dict "name" .) . | dig "name" "" | quote }}
+  {{- end }}
 {{- end }}
 {{- range $key := list "affinity" "topologySpreadConstraints" "nodeSelector" "tolerations" "priorityClassName" }}
 {{- with get $own $key }}
@@ -35,7 +38,8 @@ imagePullSecrets: {{ toJson . }}
 {{- define "milena.container" -}}
 {{- $ := first . }}{{ $image := $.Values.image -}}
 {{- $tag := $image.tag | default $.Chart.AppVersion | toJson | trimAll "\"" -}}
-image: {{ printf "%s%s" $image.repository (empty $image.digest | ternary (printf ":%s" $tag) (printf "@%s" $image.digest)) | quote }}
+{{- $repository := list (($.Values.global).imageRegistry | default $image.registry) $image.repository | compact | join "/" -}}
+image: {{ printf "%s%s" $repository (empty $image.digest | ternary (printf ":%s" $tag) (printf "@%s" $image.digest)) | quote }}
 imagePullPolicy: {{ $image.pullPolicy }}
 command: [/usr/bin/milena]
 terminationMessagePolicy: FallbackToLogsOnError

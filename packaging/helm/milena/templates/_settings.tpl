@@ -22,6 +22,11 @@ ssl.keystore.location: /mnt/tls
 {{- end -}}
 {{- $settings := mergeOverwrite (include "milena.defaultSettings" $ | fromYaml) $given $fixed -}}
 {{- if $.Values.security.enabled -}}
+{{- range list "PLAIN" "SCRAM-SHA-512" -}}
+{{- if not (get $settings "sasl.enabled.mechanisms" | nospace | splitList "," | has .) -}}
+{{- fail (printf "config: sasl.enabled.mechanisms needs %s, with which the chart's own users log in" .) -}}
+{{- end -}}
+{{- end -}}
 {{- $_ := set $settings "super.users" (list "User:node;User:admin" (get $given "super.users") | compact | join ";") -}}
 {{- end -}}
 {{ include "milena.properties" $settings }}

@@ -10,6 +10,10 @@
 {{- end }}
 {{- if and (eq .type "TLSRoute") (not .parentRefs) }}{{ fail "external.parentRefs has to name the gateway" }}{{ end }}
 {{- range $node := $nodes }}
+{{- $last := add (int $external.firstNodePort) (int $node.id) }}
+{{- if and (eq $external.type "NodePort") (le (int $external.firstNodePort) 32767) (gt $last 32767) }}
+{{- fail (printf "node %s would have the port %d, above those of Kubernetes: lower external.firstNodePort" $node.id $last) }}
+{{- end }}
 {{- $name := printf "%s-external-%s" (include "milena.fullname" $) $node.id }}
 ---
 apiVersion: v1

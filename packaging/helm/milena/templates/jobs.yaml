@@ -3,7 +3,7 @@
 {{- with $plan.Error }}{{ fail . }}{{ end }}
 {{- $read := list $plan.passwords.name (include "milena.nodesSecret" .) (include "milena.servicesSecret" .) (print $name "-authority") }}
 {{- $read = append $read (print $name "-user-admin") }}
-{{- range .Values.users }}{{ $read = concat $read (list (print $name "-user-" .name) .existingSecret) | compact }}{{ end }}
+{{- range .Values.users }}{{ $read = concat $read (list (include "milena.userSecret" (list $ .name)) .existingSecret) | compact }}{{ end }}
 {{- range $verb, $phase := dict "prepare" "pre" "apply" "post" }}
 {{- $own := print $name "-" $verb }}
 {{- $hook := dict "helm.sh/hook" (printf "%[1]s-install,%[1]s-upgrade,%[1]s-rollback" $phase) }}
@@ -53,13 +53,17 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $own }}}
 subjects:
   - {kind: ServiceAccount, name: {{ $own }}, namespace: {{ $.Release.Namespace }}}
+{{- /* A rollback takes no values, so it cannot have forgotten any. */}}
+{{- $before := dict $own "pre-install,pre-upgrade" (print $name "-rollback") "pre-rollback" }}
+{{- range $job, $events := eq $phase "pre" | ternary $before (dict $own (get $hook "helm.sh/hook")) }}
+{{- $plan := mergeOverwrite (deepCopy $plan) (eq $events "pre-rollback" | ternary (dict "upgrade" (dict "acceptDefaults" true)) dict) }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "milena.metadata" (list $ $own "job") | nindent 2 }}
+  {{- include "milena.metadata" (list $ $job "job") | nindent 2 }}
   annotations:
-    {{- toYaml $hook | nindent 4 }}
+    helm.sh/hook: {{ $events }}
     helm.sh/hook-delete-policy: before-hook-creation
     helm.sh/hook-output-log-policy: hook-failed
 spec:
@@ -86,4 +90,5 @@ spec:
             {{- include "milena.mounts" $ | nindent 12 }}
       volumes:
         {{- include "milena.volumes" $ | nindent 8 }}
+{{- end }}
 {{- end }}

@@ -43,7 +43,7 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: {{ $name }} has fewer than the {{ $count }} ready nodes of its values
-            description: A pod does not start, or kubectl scale has removed it. The volume stays. helm upgrade brings the pod back.
+            description: A pod does not start, or kubectl scale has removed it. The volume stays. helm upgrade --force-conflicts brings the pod back.
         - alert: OutdatedPods
           expr: kube_statefulset_status_replicas_updated{{ $own }} < kube_statefulset_status_replicas{{ $own }}
           for: 1h

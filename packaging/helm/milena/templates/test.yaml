@@ -12,7 +12,18 @@ spec:
   containers:
     - name: milena
       {{- include "milena.container" (list . .Values.jobs) | nindent 6 }}
-      args: [kubernetes, test, "--bootstrap-server={{ include "milena.bootstrap" . }}"{{ if $secured }}, --secrets=/mnt/login{{ end }}]
+      args:
+        - kubernetes
+        - test
+        - --bootstrap-server={{ include "milena.bootstrap" . }}
+        {{- if $secured }}
+        - --secrets=/mnt/login
+        {{- end }}
+        {{- range list "registry" "rest" "connect" "console" }}
+        {{- if (get $.Values .).enabled }}
+        - {{ include "milena.host" (list $ (print "-" .)) }}:{{ include "milena.port" . }}
+        {{- end }}
+        {{- end }}
       volumeMounts:
         - {name: tmp, mountPath: /tmp}
         {{- if $secured }}

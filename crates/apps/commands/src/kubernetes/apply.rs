@@ -6,9 +6,10 @@ use terminal::failure::Failure;
 use super::api::Api;
 use super::memory::{self, Memory};
 use super::plan::Plan;
+use super::pods::{self, Wait};
 use super::restart::Restart;
 use super::scaling::Scaling;
-use super::{lease, resources, secrets, stopped, tell};
+use super::{lease, pause, resources, secrets, stopped, tell};
 
 pub(super) fn apply(plan: &Plan) -> Result<(), Failure> {
     let patience = duration::parse(&plan.upgrade.patience).map_err(stopped)?;
@@ -29,6 +30,10 @@ pub(super) fn apply(plan: &Plan) -> Result<(), Failure> {
         }
         resources::topics(cluster, plan)?;
         scaling.fill(&mut memory)?;
+        let mut wait = Wait::new(patience);
+        while !wait.is_over(api, &pods::labelled(api, &plan.services_selector)?)? {
+            pause();
+        }
         tell("the cluster is as the values say");
         Ok(())
     })

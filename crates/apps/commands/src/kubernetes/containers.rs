@@ -1,6 +1,7 @@
 //! What runs in the pods of nodes and services before their programs, and in the pod of `helm test`.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use clap::Args;
 use config::Properties;
@@ -61,6 +62,16 @@ pub struct GrantArguments {
     pub login: LoginArguments,
 }
 
+#[derive(Args, Clone, Debug)]
+pub struct TestArguments {
+    /// The addresses of the services.
+    #[arg(value_name = "HOST:PORT")]
+    pub services: Vec<String>,
+
+    #[command(flatten)]
+    pub login: LoginArguments,
+}
+
 pub(super) fn place(arguments: &PlaceArguments) -> Result<(), Failure> {
     let port = u32::from(arguments.first_port) + u32::from(arguments.id);
     let mut settings = Properties::default();
@@ -92,8 +103,12 @@ pub(super) fn grant(GrantArguments { user, login }: &GrantArguments) -> Result<(
     cluster.wait(grant::admit(&cluster.admin, &[(user, &password)]))
 }
 
-pub(super) fn test(login: &LoginArguments) -> Result<(), Failure> {
+pub(super) fn test(TestArguments { services, login }: &TestArguments) -> Result<(), Failure> {
     let cluster = connect(login)?;
+    for address in services {
+        let connected = cluster.wait(connection::connect_tcp(address, Duration::from_secs(5)));
+        connected.map_err(|error| stopped(format!("no pod of {address} answers: {error}")))?;
+    }
     cluster.run("cluster status", &[])?;
     cluster.run("doctor", &[])
 }

@@ -15,6 +15,8 @@ pub(super) struct Memory {
     #[serde(skip)]
     pub(super) cluster_id: String,
     pub(super) fixed: Fixed,
+    /// Whether the last values had more than the defaults.
+    pub(super) had_values: bool,
     /// Brokers that have got their share of the partitions.
     pub(super) filled: Vec<i32>,
     /// Brokers that a Job has cordoned.

@@ -49,7 +49,7 @@ pub enum KubernetesVerb {
     /// Before a service starts: wait for the cluster, and give the service its user
     Grant(containers::GrantArguments),
     /// Check that the cluster is healthy and that its services answer
-    Test(containers::LoginArguments),
+    Test(containers::TestArguments),
 }
 
 /// The options of the chart's Jobs.

@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 
-use config::{ConfigWarning, NodeConfig, Properties};
+use config::{ConfigWarning, KeyFamily, KnownKey, NodeConfig, Properties};
 use serde::{Deserialize, Serialize};
 use terminal::failure::Failure;
 
 use super::stopped;
+use crate::config::value;
+use terminal::output::suggest::{nearest, or_nearest};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -17,6 +19,12 @@ pub(super) struct Plan {
     pub(super) name: String,
     /// The labels of the nodes' StatefulSets, pods and claims.
     pub(super) selector: String,
+    /// The labels of the nodes that this release had under another name.
+    pub(super) renamed_selector: String,
+    /// The labels of the services' pods.
+    pub(super) services_selector: String,
+    /// Whether the values have no setting, topic, user, ACL or bucket.
+    pub(super) is_bare: bool,
     /// The address for clients.
     pub(super) bootstrap: String,
     pub(super) fixed: Fixed,
@@ -75,6 +83,7 @@ pub(super) struct Certificate {
 pub(super) struct Upgrade {
     pub(super) patience: String,
     pub(super) accept_outage: bool,
+    pub(super) accept_defaults: bool,
     pub(super) balance: bool,
     pub(super) throttle: String,
 }
@@ -159,7 +168,7 @@ impl Plan {
 
     /// The Secret that applications of a user mount.
     pub(super) fn secret_of(&self, user: &str) -> String {
-        format!("{}-user-{user}", self.name)
+        format!("{}-user-{}", self.name, user.to_ascii_lowercase().replace('_', "-"))
     }
 
     /// Refuses what the schema of the values cannot see.
@@ -178,10 +187,43 @@ impl Plan {
         for (at, pool) in self.pools.iter().enumerate().filter(|(_, pool)| pool.replicas > 0) {
             pool.check_settings(at == 0).map_err(|reason| format!("config of {}: {reason}", pool.name))?;
         }
-        match self.topics.iter().find(|topic| topic.replication_factor > Some(nodes.len())) {
-            Some(topic) => Err(format!("topic {} would have more replicas than there are nodes", topic.name)),
-            None => Ok(()),
+        let secrets = Vec::from_iter(self.users.iter().map(|user| self.secret_of(&user.name)));
+        if let Some(secret) = repeated(&secrets) {
+            return Err(format!("two entries of users would have the Secret {secret}"));
         }
+        if let Some(name) = repeated(&Vec::from_iter(self.topics.iter().map(|topic| topic.name.clone()))) {
+            return Err(format!("topic {name} is twice in topics"));
+        }
+        let check =
+            |topic: &Topic| topic.check(nodes.len()).map_err(|it| format!("topic {}: {it}", topic.name));
+        self.topics.iter().try_for_each(check)
+    }
+}
+
+fn repeated(names: &[String]) -> Option<&String> {
+    names.iter().enumerate().find(|(at, name)| names[..*at].contains(name)).map(|(_, name)| name)
+}
+
+impl Topic {
+    /// Its settings as `KEY=VALUE`.
+    pub(super) fn settings(&self) -> Vec<String> {
+        let text =
+            |value: &serde_json::Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        self.config.iter().map(|(key, value)| format!("{key}={}", text(value))).collect()
+    }
+
+    fn check(&self, nodes: usize) -> Result<(), String> {
+        if self.replication_factor > Some(nodes) {
+            return Err(format!("replicationFactor is more than the number of nodes, {nodes}"));
+        }
+        let known = || KnownKey::all().filter(|key| key.family == KeyFamily::Topic).map(|key| key.name());
+        for setting in self.settings() {
+            let (key, _) = value::parse_setting(&setting)?;
+            if known().all(|name| name != key) {
+                return Err(format!("there is no key {key}{}", or_nearest(nearest(&key, known()))));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -191,7 +233,7 @@ impl Fixed {
         let reason = if self.controllers != wanted.controllers {
             format!(
                 "the cluster has {0} controllers, and their number cannot change: nodes with different lists of voters could elect two \
-                 leaders. Keep nodes.replicaCount={0}; pools.brokers.replicaCount adds brokers",
+                 leaders. Keep nodes.replicaCount={0} and development as they were; pools.brokers.replicaCount adds brokers",
                 self.controllers
             )
         } else if self.secured != wanted.secured {
@@ -204,7 +246,10 @@ impl Fixed {
         } else {
             return None;
         };
-        Some(format!("{reason}. To get another cluster, install a second release, and move with milena link"))
+        Some(format!(
+            "{reason}. To get another cluster, install a second release, and move with milena link. If this one has no records that you \
+             need, uninstall it, and delete its PersistentVolumeClaims"
+        ))
     }
 }
 
@@ -229,11 +274,15 @@ mod tests {
 
     #[test]
     fn values_that_would_stop_a_node_are_refused() {
+        let with_topics = |json| Plan { topics: serde_json::from_str(json).unwrap(), ..plan(100, "") };
         assert_eq!(plan(100, "log.retention.bytes=1000000000\nnum.partitions=${env:N}").check(), Ok(()));
         for (plan, said) in [
             (plan(0, ""), "a-0 and a-brokers-0 would have the same id"),
             (plan(100, "log.retention.bytes=1e+09"), "log.retention.bytes"),
             (plan(100, "log.retention.byte=1"), "log.retention.bytes"),
+            (with_topics(r#"[{"name": "a"}, {"name": "a"}]"#), "topic a is twice"),
+            (with_topics(r#"[{"name": "a", "config": {"retension.ms": 1}}]"#), "retention.ms"),
+            (with_topics(r#"[{"name": "a", "replicationFactor": 3}]"#), "number of nodes, 2"),
             (Plan { cluster_id: "a b".to_owned(), ..plan(100, "") }, "clusterId"),
         ] {
             let refused = plan.check().expect_err(said);

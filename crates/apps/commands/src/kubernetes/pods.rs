@@ -1,11 +1,16 @@
 //! The pods of the nodes, as Kubernetes shows them.
 
+use std::time::Duration;
+
 use serde_json::Value;
 use terminal::failure::Failure;
+use tokio::time::Instant;
 
 use super::api::{self, Api, PODS, STATEFUL_SETS, items, text};
-use super::{pause, stopped};
+use super::{pause, stopped, tell};
 
+/// A container that has failed for so long will not start by itself.
+const FAULT_MAX: Duration = Duration::from_secs(60);
 /// Reasons for which a container waits until somebody changes the image, the settings or a Secret.
 const FAILING: [&str; 6] = [
     "CrashLoopBackOff",
@@ -50,6 +55,54 @@ pub(super) fn of_set(set: &Value, objects: &[Value]) -> Vec<Pod> {
         Pod { name, object, wanted_revision: text(set, "/status/updateRevision").to_owned() }
     };
     (first..first + number("/spec/replicas")).map(pod).collect()
+}
+
+/// The pods with these labels that are not being deleted, whoever owns them.
+pub(super) fn labelled(api: &Api, selector: &str) -> Result<Vec<Pod>, Failure> {
+    let pod =
+        |object: Value| Pod { name: api::name(&object).to_owned(), object, wanted_revision: String::new() };
+    Ok(api.list(PODS, selector)?.into_iter().map(pod).filter(Pod::stays).collect())
+}
+
+/// A wait for pods, which says what it waits for, and ends if that is hopeless.
+pub(super) struct Wait {
+    patience: Duration,
+    began: Instant,
+    faulty_since: Option<Instant>,
+    told: String,
+}
+
+impl Wait {
+    pub(super) fn new(patience: Duration) -> Self {
+        Self { patience, began: Instant::now(), faulty_since: None, told: String::new() }
+    }
+
+    /// Whether all of these pods are ready.
+    ///
+    /// # Errors
+    /// If the patience is over, or a container has failed for a minute.
+    pub(super) fn is_over(&mut self, api: &Api, pods: &[Pod]) -> Result<bool, Failure> {
+        let late = Vec::from_iter(pods.iter().filter(|pod| !pod.is_ready()));
+        // A pod with a fault is the cause, and the others may only wait for it.
+        let faulty = late.iter().find(|pod| pod.fault().is_some());
+        let Some(pod) = faulty.or(late.iter().find(|pod| !pod.is_running())).or(late.first()) else {
+            return Ok(true);
+        };
+        let reason = format!("pod {} is not ready: {}", pod.name, pod.obstacle(api));
+        let is_hopeless = faulty.is_some()
+            && self.faulty_since.get_or_insert_with(Instant::now).elapsed() > FAULT_MAX.min(self.patience);
+        if is_hopeless || self.began.elapsed() > self.patience {
+            return Err(stopped(format!(
+                "{reason}\nNo further pod is replaced. Mend the cause, and upgrade again or roll back"
+            )));
+        }
+        // Numbers change all the time.
+        let gist = reason.replace(|it: char| it.is_ascii_digit(), "");
+        if std::mem::replace(&mut self.told, gist) != self.told {
+            tell(reason);
+        }
+        Ok(false)
+    }
 }
 
 /// The index at the end of a pod's name.
@@ -112,7 +165,10 @@ impl Pod {
             fault
         } else if self.is_running() {
             let page = api.page(text(&self.object, "/status/podIP"), 9404, "/readyz?replicas");
-            page.filter(|it| it.starts_with("not ready")).unwrap_or_else(|| "its node starts".to_owned())
+            page.as_deref()
+                .and_then(|it| it.strip_prefix("not ready: "))
+                .unwrap_or("its program starts")
+                .to_owned()
         } else {
             let message = unmet.map(|it| text(it, "/message")).filter(|it| !it.is_empty());
             message.unwrap_or("its containers start").to_owned()

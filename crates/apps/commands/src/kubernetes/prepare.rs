@@ -11,6 +11,14 @@ use super::{lease, pods, secrets, stopped, volumes};
 pub(super) fn prepare(plan: &Plan) -> Result<(), Failure> {
     plan.check().map_err(stopped)?;
     let api = &Api::of_pod()?;
+    if let Some(set) = api.list(STATEFUL_SETS, &plan.renamed_selector)?.first() {
+        return Err(stopped(format!(
+            "this release has the StatefulSet {}. Under the name {}, an empty cluster would replace its nodes: keep nameOverride and \
+             fullnameOverride as they were",
+            api::name(set),
+            plan.name
+        )));
+    }
     lease::holding(api, &plan.name, &|| {
         let existing = api.list(PODS, &plan.selector)?;
         let has_nodes = existing.iter().any(pods::is_ready);
@@ -20,6 +28,13 @@ pub(super) fn prepare(plan: &Plan) -> Result<(), Failure> {
         let wanted = sets.iter().flat_map(|set| pods::of_set(set, &[])).map(|pod| pod.name);
         let present = Vec::from_iter(wanted.chain(existing.iter().map(|pod| api::name(pod).to_owned())));
         let has_leaving = has_leaving(plan, &present).map_err(stopped)?;
+        if memory.had_values && plan.is_bare && !plan.upgrade.accept_defaults {
+            return Err(stopped(
+                "the values have no config, topics, users, acls or bucket, and the earlier ones had. Is --values missing? The defaults \
+                 would delete users, and could shorten the retention. upgrade.acceptDefaults=true accepts that",
+            ));
+        }
+        memory.had_values = !plan.is_bare;
         volumes::enlarge(api, plan, true)?;
         if plan.fixed.secured {
             secrets::provide(api, plan, has_nodes)?;

@@ -52,9 +52,7 @@ fn options(topic: &Topic, found: Option<&TopicReplicas>) -> Vec<String> {
         None => true,
         Some(found) => partitions.iter().any(|it| found.counts(it).expected() != *wanted),
     };
-    let settings = topic.config.iter().map(|(key, value)| {
-        format!("--config={key}={}", value.as_str().map_or_else(|| value.to_string(), str::to_owned))
-    });
+    let settings = topic.settings().into_iter().map(|it| format!("--config={it}"));
     let factor = topic.replication_factor.filter(is_other).map(|it| format!("--replication-factor={it}"));
     more.map(|it| format!("--partitions={it}")).into_iter().chain(factor).chain(settings).collect()
 }

@@ -13,16 +13,13 @@ use web::client::{Method, StatusCode};
 
 use super::api::{self, Api, PODS, STATEFUL_SETS, text};
 use super::cluster::Cluster;
-use super::pods::{self, Pod};
+use super::pods::{self, Pod, Wait};
 use super::{lease, pause, stopped, tell};
 use crate::arguments::ClusterArguments;
 use crate::cluster::cluster_state::ClusterState;
 use crate::cluster::turn::Turn;
 use crate::connect::Connection;
 use crate::moves::some_of;
-
-/// A container that has failed for so long will not start by itself.
-const FAULT_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Args, Clone, Debug)]
 pub struct RestartArguments {
@@ -102,7 +99,7 @@ impl Restart<'_> {
     /// Replaces outdated pods that serve nobody, and waits for all pods that are up to date: a template that has broken one pod must
     /// not reach the next. Returns the outdated pods.
     pub(super) fn repair(&self) -> Result<Vec<Pod>, Failure> {
-        let (began, mut faulty_since, mut told) = (Instant::now(), None, String::new());
+        let mut wait = Wait::new(self.patience);
         loop {
             let (outdated, current): (Vec<_>, Vec<_>) =
                 pods::of_sets(self.api, self.selector)?.into_iter().partition(Pod::is_outdated);
@@ -111,24 +108,7 @@ impl Restart<'_> {
                 tell(format_args!("replacing pod {}, which does not work", pod.name));
                 self.remove(pod)?;
             }
-            let late = Vec::from_iter(current.iter().filter(|pod| !pod.is_ready()));
-            // A pod with a fault is the cause, and the others may only wait for it.
-            let faulty = late.iter().find(|pod| pod.fault().is_some());
-            if let Some(pod) = faulty.or(late.iter().find(|pod| !pod.is_running())).or(late.first()) {
-                let reason = format!("pod {} is not ready: {}", pod.name, pod.obstacle(self.api));
-                let is_hopeless = faulty.is_some()
-                    && faulty_since.get_or_insert_with(Instant::now).elapsed() > FAULT_MAX.min(self.patience);
-                if is_hopeless || began.elapsed() > self.patience {
-                    return Err(stopped(format!(
-                        "{reason}\nNo further pod is replaced. Mend the cause, and upgrade again or roll back"
-                    )));
-                }
-                // Numbers change all the time.
-                let gist = reason.replace(|it: char| it.is_ascii_digit(), "");
-                if std::mem::replace(&mut told, gist) != told {
-                    tell(reason);
-                }
-            } else if broken.is_empty() {
+            if wait.is_over(self.api, &current)? && broken.is_empty() {
                 return Ok(outdated);
             }
             pause();

@@ -16,8 +16,9 @@ use crate::security::settings::{ADMINISTRATOR, CLIENT_PORT, login, trust};
 
 pub(super) const AUTHORITY: &str = "ca.crt";
 pub(super) const ADMINISTRATOR_PASSWORD: &str = "admin-password";
+const NODE_PASSWORD: &str = "node-password";
 const PASSWORDS: [&str; 5] =
-    ["node-password", ADMINISTRATOR_PASSWORD, "registry-password", "rest-password", "connect-password"];
+    [NODE_PASSWORD, ADMINISTRATOR_PASSWORD, "registry-password", "rest-password", "connect-password"];
 const DAYS: u32 = 1825;
 const RENEWAL_MS: i64 = DAYS as i64 / 2 * 24 * 60 * 60 * 1000;
 
@@ -94,6 +95,11 @@ pub(super) fn provide(api: &Api, plan: &Plan, has_nodes: bool) -> Result<(), Fai
         [AUTHORITY, "tls.crt", "tls.key"].iter().try_for_each(|key| secret.expect(key).map(drop))?;
     }
     let authority = authority_certificate(api, plan)?;
+    let mut in_use = Secret::read(api, &plan.secret_of(ADMINISTRATOR))?;
+    if has_nodes && in_use.exists() {
+        expect_accepted(plan, &in_use, &passwords, &authority)?;
+    }
+    in_use.write(api, &[(NODE_PASSWORD, &passwords.expect(NODE_PASSWORD)?)])?;
     let of_user = |name: &str, user: &str, mechanism: &str, password: &str| {
         let mut settings = login(mechanism, user, password);
         settings.overlay(trust(&authority));
@@ -122,6 +128,34 @@ pub(super) fn provide(api: &Api, plan: &Plan, has_nodes: bool) -> Result<(), Fai
             None => Secret::read(api, &name)?.get("password").map_or_else(connection::secret, Ok)?,
         };
         of_user(&name, &user.name, "SCRAM-SHA-512", &password)?;
+    }
+    Ok(())
+}
+
+/// Refuses passwords and an authority that the running nodes do not know. `in_use`, the administrator's Secret, has the earlier ones.
+fn expect_accepted(plan: &Plan, in_use: &Secret, passwords: &Secret, authority: &str) -> Result<(), Failure> {
+    let refusal = |what: String| {
+        stopped(format!(
+            "{what}, so a restarted node could not reach the others. Take the change back; or stop all nodes with helm uninstall, \
+             which keeps their volumes, and install again"
+        ))
+    };
+    for (key, kept) in [(NODE_PASSWORD, NODE_PASSWORD), (ADMINISTRATOR_PASSWORD, "password")] {
+        if in_use.get(kept).is_some_and(|earlier| Some(earlier) != passwords.get(key)) {
+            let earlier = format!("{kept} in {}", api::name(&in_use.0));
+            return Err(refusal(format!(
+                "{key} in the Secret {} is no longer {earlier}",
+                plan.passwords.name
+            )));
+        }
+    }
+    // An authority may be renewed, or stand beside its successor.
+    if in_use.get(AUTHORITY).is_some_and(|earlier| earlier != authority) {
+        let cluster =
+            reached(plan, &of_administrator(&passwords.expect(ADMINISTRATOR_PASSWORD)?, authority))?;
+        if let Err(error) = cluster.wait(cluster.impatient.describe_features()) {
+            return Err(refusal(format!("the nodes cannot be reached with the new {AUTHORITY} ({error})")));
+        }
     }
     Ok(())
 }
@@ -182,9 +216,13 @@ pub(super) fn cluster(api: &Api, plan: &Plan) -> Result<Cluster, Failure> {
         true => of_administrator(&password_of(api, plan, ADMINISTRATOR)?, &authority_certificate(api, plan)?),
         false => Properties::default(),
     };
+    reached(plan, &settings)
+}
+
+fn reached(plan: &Plan, settings: &Properties) -> Result<Cluster, Failure> {
     let controllers = plan.nodes().into_iter().filter(|(id, _)| *id < plan.fixed.controllers);
     Cluster::new(
         controllers.map(|(_, pod)| format!("{pod}.{}:{CLIENT_PORT}", plan.fixed.domain)).collect(),
-        &settings,
+        settings,
     )
 }
