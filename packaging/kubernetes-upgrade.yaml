@@ -39,7 +39,7 @@ spec:
         - name: milena
           image: milena:0.1.1
           # Such a cluster has one controller, so its restart is an outage of decisions; so is that of a topic's only replica.
-          args: [kubernetes, restart, --selector=app=kafka, --bootstrap-server=kafka:9092, --accept-outage]
+          args: [kubernetes, restart, --selector=app=kafka, --bootstrap-server=kafka:9092, --accept-outage, --pause=60s]
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}

@@ -10,9 +10,8 @@ kind: Service
 metadata:
   name: kafka
 spec:
-  # Each pod has its own name, such as kafka-0.kafka.
   clusterIP: None
-  # Nodes have to find each other before they are ready.
+  # As in the earlier version of this file, so that a cluster which runs that one survives an attempt with this one.
   publishNotReadyAddresses: true
   selector:
     app: kafka
@@ -21,6 +20,31 @@ spec:
       port: 9092
     - name: controller
       port: 9093
+# A node keeps the address of its Service. That of its pod changes at each restart, and clients remember it for half a minute.
+---
+apiVersion: v1
+kind: Service
+metadata: {name: kafka-0}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: kafka-0, role: node}
+  ports: [{name: clients, port: 9092}, {name: controller, port: 9093}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: kafka-1}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: kafka-1, role: node}
+  ports: [{name: clients, port: 9092}, {name: controller, port: 9093}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: kafka-2}
+spec:
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: kafka-2, role: node}
+  ports: [{name: clients, port: 9092}, {name: controller, port: 9093}]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -42,6 +66,8 @@ spec:
   replicas: 3
   # A quorum cannot become ready one pod after the other.
   podManagementPolicy: Parallel
+  # Time for clients to connect again.
+  minReadySeconds: 3
   selector:
     matchLabels:
       app: kafka
@@ -84,7 +110,7 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: KAFKA_NODE_ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
-            - {name: DOMAIN, value: kafka.$(NAMESPACE).svc.cluster.local}
+            - {name: DOMAIN, value: $(NAMESPACE).svc.cluster.local}
             # Give each cluster its own before the first start: milena storage random-uuid prints one.
             - {name: CLUSTER_ID, value: bWlsZW5hLWt1YmVybmV0ZQ}
             - {name: KAFKA_PROCESS_ROLES, value: "broker,controller"}

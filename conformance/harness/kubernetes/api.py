@@ -10,6 +10,7 @@ from typing import Any
 
 # The bridge of the pods. The control plane and all machines have this address, which exists only in the network of the suite.
 ADDRESS, PORT, KUBELET_PORT = "10.197.0.1", 6443, 10250
+SERVICES = "10.196.0.0/24"
 
 
 class Api:

@@ -15,7 +15,7 @@ from harness import processes
 from harness.checks import true
 from harness.faults.networks import Place
 from harness.kubernetes import programs
-from harness.kubernetes.api import ADDRESS, KUBELET_PORT, PORT
+from harness.kubernetes.api import ADDRESS, KUBELET_PORT, PORT, SERVICES
 from harness.nodes import brokers, kafka
 
 CHART = brokers.ROOT / "packaging/helm/milena"
@@ -51,6 +51,8 @@ class ControlPlane:
         (self.scratch / "resolv.conf").write_text("nameserver 127.0.0.1\n")
         self.place.run(
             f"ip link add pods address 02:00:00:00:00:01 type bridge; ip address add {ADDRESS}/16 dev pods; ip link set pods up\n"
+            f"ip route add {SERVICES} dev pods; echo 1 >/proc/sys/net/ipv4/ip_forward\n"
+            "echo 0 | tee /proc/sys/net/ipv4/conf/*/send_redirects\n"
             f"mount --bind {self.scratch}/hosts /etc/hosts; mount --bind {self.scratch}/resolv.conf /etc/resolv.conf"
         )
         self.write_logins()
@@ -65,7 +67,7 @@ class ControlPlane:
             },
             **{"tls-cert-file": certificate, "tls-private-key-file": key, "token-auth-file": self.scratch / "tokens.csv"},
             **{"service-account-key-file": certificate, "service-account-signing-key-file": key},
-            **{"service-account-issuer": "https://kubernetes", "service-cluster-ip-range": "10.196.0.0/24"},
+            **{"service-account-issuer": "https://kubernetes", "service-cluster-ip-range": SERVICES},
             **{"authorization-mode": "RBAC", "disable-admission-plugins": "TaintNodesByCondition"},
         }
         started = self.start("kube-apiserver", server)

@@ -1,7 +1,6 @@
-"""A stand-in for what surrounds pods: the kubelet, a driver of volumes, and DNS. It runs until its standard input ends.
+"""A stand-in for what surrounds pods: the kubelet, a driver of volumes, and Services. It runs until its standard input ends.
 
 A real kubelet changes kernel settings and control groups of the whole machine. This one changes only the network of the suite.
-Names are in one hosts file: that of a Service leads to its ready pods, as if they were behind its address.
 """
 
 import http.server
@@ -12,13 +11,10 @@ import sys
 import threading
 import traceback
 from collections.abc import Callable
-from typing import Any
 
 from harness.kubernetes.api import ADDRESS, KUBELET_PORT, Api
 from harness.kubernetes.pods import Pod
-
-# An annotation of a Service, by which external-dns would give it a name.
-PUBLIC_NAME = "external-dns.alpha.kubernetes.io/hostname"
+from harness.kubernetes.services import Services
 
 
 class Kubelet:
@@ -43,27 +39,6 @@ class Kubelet:
                 volume |= {"capacity": spec["resources"]["requests"], "claimRef": named}
                 volume |= {"csi": {"driver": "directories.example.org", "volumeHandle": named["uid"]}}
                 self.api.send("POST", "/api/v1/persistentvolumes", {"metadata": {"name": named["uid"]}, "spec": volume})
-
-    def write_names(self) -> None:
-        lines: dict[str, list[str]] = {}
-        for exists, item in self.api.watch("/apis/discovery.k8s.io/v1/endpointslices"):
-            lines[item["metadata"]["uid"]] = self.names_of(item) if exists else []
-            text = "".join(["127.0.0.1 localhost\n", *(line for some in lines.values() for line in some)])
-            # In place and in one write, because pods have mounted the file, and read it at any time.
-            with open(self.scratch / "hosts", "r+b", buffering=0) as hosts:
-                hosts.write(text.encode().ljust(os.fstat(hosts.fileno()).st_size, b"\n"))
-
-    def names_of(self, item: Any) -> list[str]:
-        namespace, name = item["metadata"]["namespace"], item["metadata"]["labels"]["kubernetes.io/service-name"]
-        service = self.api.send("GET", f"/api/v1/namespaces/{namespace}/services/{name}") or {"metadata": {}}
-        lines = []
-        for endpoint in item.get("endpoints") or []:
-            short = [name, *([f"{endpoint['hostname']}.{name}"] if "hostname" in endpoint else [])]
-            names = [*(f"{it}.{namespace}.svc.cluster.local" for it in short), *short]
-            names.append(service["metadata"].get("annotations", {}).get(PUBLIC_NAME, ""))
-            if endpoint["conditions"]["ready"]:
-                lines.append(f"{endpoint['addresses'][0]} {' '.join(names)}\n")
-        return lines
 
     def serve_logs(self) -> None:
         pods = self.pods
@@ -99,8 +74,11 @@ ended = threading.Event()
 
 if __name__ == "__main__":
     kubelet = Kubelet(pathlib.Path(sys.argv[1]))
-    for part in (kubelet.run_pods, kubelet.provide_volumes, kubelet.write_names, kubelet.serve_logs):
+    services = Services(kubelet.api, kubelet.scratch / "hosts")
+    for part in (kubelet.run_pods, kubelet.provide_volumes, kubelet.serve_logs, services.serve):
         start(part)
+    start(lambda: services.follow("/api/v1/services", services.services))
+    start(lambda: services.follow("/apis/discovery.k8s.io/v1/endpointslices", services.slices))
     start(lambda: ended.set() if not os.read(0, 1) else None)
     try:
         ended.wait()

@@ -10,6 +10,7 @@ from harness import processes
 from harness.checks import equal, guaranteed, true
 from harness.clients.feeder import ClusterFeeder
 from harness.clients.programs import Program
+from harness.faults import written_again
 from harness.kubernetes.control_plane import ControlPlane
 from harness.nodes import brokers, kafka
 
@@ -69,7 +70,12 @@ def load(plane: ControlPlane, bootstrap: str, secret: dict[str, str] | None = No
 
     equal(len(acknowledged.read_text().splitlines()), sent, "the answers to Java's producer")
     guaranteed(sorted(read("java", "%p %o %s")), sorted(acknowledged.read_text().splitlines()), "Java's records and their places")
-    guaranteed(sorted(map(int, read("librdkafka", "%s"))), list(range(feeder.sent)), "the records of librdkafka")
+    written = [written_again.Written(*map(int, line.split())) for line in read("librdkafka", "%p %o %s %y")]
+    copies = written_again.copies(written)
+    numbers = sorted(it.number for it in written if (it.partition, it.offset) not in copies)
+    guaranteed(numbers, list(range(feeder.sent)), "the records of librdkafka")
+    if copies:
+        print(f"       librdkafka has written {len(copies)} records twice, the second time in a newer epoch", flush=True)
 
 
 def fewest_in_sync(volume: pathlib.Path) -> int:

@@ -17,7 +17,7 @@ from typing import Any
 
 from harness import processes
 from harness.faults.networks import Place
-from harness.kubernetes.api import ADDRESS, PORT, Api
+from harness.kubernetes.api import ADDRESS, PORT, SERVICES, Api
 
 # The fields that are carried out, and then those that are for the control plane, or have no effect in a test.
 OF_POD = """containers initContainers volumes securityContext restartPolicy serviceAccountName hostname
@@ -66,6 +66,7 @@ class Pod:
             link = f"ip link add pod{self.number} type veth peer name ethernet netns {self.place.holder.pid}"
             processes.run(["sh", "-ec", f"{link}; ip link set pod{self.number} master pods up"])
             self.place.run(f"ip address add {self.address}/16 dev ethernet; ip link set ethernet up")
+            self.place.run(f"ip route add {SERVICES} via {ADDRESS}")
             succeeded = all(map(self.keep_running, self.containers.values()))
         self.phase = "Succeeded" if succeeded else "Failed"
         self.has_ended.set()

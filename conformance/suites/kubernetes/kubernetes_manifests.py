@@ -8,6 +8,8 @@ from harness.kubernetes.releases import IMAGE, kubernetes, namespace
 from harness.nodes import brokers, earlier
 
 MILENA_ONLY = "tests Milena's manifests"
+# Its pause is for two caches of names. Here, only Java has one.
+JOB = "packaging/kubernetes-upgrade.yaml"
 RELEASE, BOOTSTRAP = "dd95feba", "kafka:9092"
 
 
@@ -55,7 +57,7 @@ def released(plane):
             )
             equal(running(plane), [old] * 3, "the images")
             for image in (IMAGE, old):
-                follow(plane, "kubernetes-earlier", {f"={IMAGE}": f"={image}"})
+                follow(plane, "kubernetes-earlier", {f"={IMAGE}": f"={image}", JOB: f"<(sed s/=60s/=35s/ {JOB})"})
                 equal(running(plane), [image] * 3, "the images")
         equal([claim["metadata"]["uid"] for claim in plane.get("pvc")["items"]], claims, "the claims")
         guaranteed(load.fewest_in_sync(plane.volume("kafka-0")) >= 2, True, "never below min.insync.replicas")

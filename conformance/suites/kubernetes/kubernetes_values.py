@@ -10,8 +10,8 @@ from harness.checks import equal, true
 from harness.faults import networks
 from harness.kubernetes.api import ADDRESS
 from harness.kubernetes.control_plane import ZONE
-from harness.kubernetes.kubelet import PUBLIC_NAME
 from harness.kubernetes.releases import NAME, WITHOUT_SERVICES, Release, kubernetes, namespace
+from harness.kubernetes.services import PUBLIC_NAME
 from harness.services import seaweed
 
 MILENA_ONLY = "tests Milena's chart"
@@ -105,7 +105,7 @@ def reinstalled(plane):
 def own_secrets(plane):
     """the user's own Secrets, as cert-manager writes them: nodes and services take a renewed certificate without a restart"""
     with namespace(plane, "own"):
-        names = [f"*.{NAME}-nodes", f"*.{NAME}-services", NAME]
+        names = ["*", f"*.{NAME}-services"]
         names = ",".join(f"DNS:{name}" for name in (*(f"{it}.own.svc.cluster.local" for it in names), f"{NAME}-registry"))
         new = "openssl req -x509 -newkey rsa:2048 -nodes"
         plane.run(f"{new} -subj /CN=own -keyout ca.key -out ca.crt")
@@ -135,7 +135,7 @@ def own_secrets(plane):
         states = lambda: [(it["metadata"]["uid"], it["status"]["containerStatuses"]) for it in plane.get("pods")["items"]]
         before = states()
         issue(34)
-        for address in (f"{NAME}-0.{NAME}-nodes:9092", f"{NAME}-2.{NAME}-nodes:9093", f"{NAME}-registry:8081"):
+        for address in (f"{NAME}-0:9092", f"{NAME}-2:9093", f"{NAME}-registry:8081"):
             shown = f"openssl s_client -connect {address} </dev/null | openssl x509 -noout -serial"
             processes.wait_until(lambda: plane.run(shown).strip() == "serial=22", 60, f"the certificate of {address}", pause=1)
         release.milena("produce orders", "shop", b"one\n")
@@ -156,13 +156,7 @@ def outside(plane):
         true("kafka-100.example.org" in release.milena(f"node list {first}"), "the names that clients get")
         with_ports = {"external": {"enabled": True, "type": "NodePort"}, "security": {"tls": {"extraNames": [ADDRESS]}}}
         release.upgrade(**with_ports, rack={"enabled": True})
-        pods, rules = release.pods(), ["add table ip ports", "add chain ip ports out { type nat hook output priority -100; }"]
-        for service in (it["spec"] for it in plane.get("services")["items"] if it["spec"]["type"] == "NodePort"):
-            (pod,), (port,) = service["selector"].values(), service["ports"]
-            rules.append(
-                f"add rule ip ports out tcp dport {port['nodePort']} dnat to {pods[pod]['status']['podIP']}:{port['targetPort']}"
-            )
-        plane.run("nft --file -", "\n".join(rules).encode())
+        pods = release.pods()
         equal(release.milena(f"consume orders --from-beginning --exit-at-end -b {ADDRESS}:30200", "shop"), "one\n", "the records")
         zones = {it["metadata"]["name"]: it["metadata"]["labels"][ZONE] for it in plane.get("nodes")["items"]}
         expected = {int(name.rpartition("-")[2]): zones[pod["spec"]["nodeName"]] for name, pod in pods.items()}

@@ -12,7 +12,11 @@
 {{/* The full host name of a Service, from (list $ SUFFIX). */}}
 {{- define "milena.host" -}}
 {{- $ := first . -}}
-{{ include "milena.fullname" $ }}{{ last . }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}
+{{ include "milena.fullname" $ }}{{ last . }}.{{ include "milena.domain" $ }}
+{{- end }}
+
+{{- define "milena.domain" -}}
+{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
 {{- define "milena.bootstrap" -}}
@@ -68,7 +72,7 @@ labels:
 {{- $_ := set $nodes.persistence "storageClass" (coalesce $nodes.persistence.storageClass $global.storageClass $global.defaultStorageClass) -}}
 {{- $pools := list (mergeOverwrite (deepCopy $nodes) $own) -}}
 {{- range $key, $pool := .Values.pools -}}
-{{- if has $key (list "nodes" "registry" "rest" "connect" "console" "prepare" "apply" "rollback") -}}
+{{- if has $key (list "nodes" "registry" "rest" "connect" "console" "prepare" "apply" "rollback" "external") -}}
 {{- fail (printf "pools.%s: the chart uses this name itself" $key) -}}
 {{- end -}}
 {{- $merged := mergeOverwrite (deepCopy $nodes) $pool (dict "name" (printf "%s-%s" $name $key) "pool" $key) -}}

@@ -23,7 +23,8 @@
 {{- end }}
 {{- end -}}
 {{- $more := concat (list "localhost" "127.0.0.1") $security.tls.extraNames -}}
-{{- $ofNodes := append (include "milena.serviceNames" (list . "") | fromJsonArray) (print "*." (include "milena.host" (list . "-nodes"))) -}}
+{{- $ofNodes := include "milena.serviceNames" (list . "") | fromJsonArray -}}
+{{- range include "milena.nodes" . | fromJsonArray }}{{ $ofNodes = append $ofNodes (print .pod "." (include "milena.domain" $)) }}{{ end -}}
 {{- if and .Values.external.enabled .Values.external.host -}}
 {{- range include "milena.nodes" . | fromJsonArray }}{{ $ofNodes = append $ofNodes (replace "{id}" .id $.Values.external.host) }}{{ end -}}
 {{- end -}}
@@ -44,7 +45,7 @@ clusterId: {{ quote .Values.clusterId }}
 fixed:
   controllers: {{ include "milena.controllers" . }}
   secured: {{ $security.enabled }}
-  domain: {{ include "milena.host" (list . "-nodes") }}
+  domain: {{ include "milena.domain" . }}
 pools:
   {{- range include "milena.pools" . | fromJsonArray }}
   - name: {{ .name }}

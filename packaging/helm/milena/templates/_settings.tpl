@@ -37,7 +37,7 @@ ssl.keystore.location: /mnt/tls
 {{- $protocol := $.Values.security.enabled | ternary "SASL_SSL" "PLAINTEXT" -}}
 {{- $voters := list -}}
 {{- range until (include "milena.controllers" $ | int) -}}
-{{- $voters = append $voters (printf "%d@%s-%d.%s:9093" . (include "milena.fullname" $) . (include "milena.host" (list $ "-nodes"))) -}}
+{{- $voters = append $voters (printf "%d@%s-%d.%s:9093" . (include "milena.fullname" $) . (include "milena.domain" $)) -}}
 {{- end -}}
 process.roles: broker{{ if $isController }},controller{{ end }}
 controller.quorum.voters: {{ join "," $voters }}
@@ -101,7 +101,7 @@ milena.backup.topics: {{ quote . }}
 {{/* The advertised.listeners of a pool's pods, with their variables. {port} is for milena kubernetes place. */}}
 {{- define "milena.advertised" -}}
 {{- $ := first . }}{{ $external := $.Values.external -}}
-{{- $host := printf "$(POD_NAME).%s" (include "milena.host" (list $ "-nodes")) -}}
+{{- $host := printf "$(POD_NAME).%s" (include "milena.domain" $) -}}
 CLIENT://{{ $host }}:9092{{ if eq (last .).pool "nodes" }},CONTROLLER://{{ $host }}:9093{{ end }}
 {{- if $external.enabled -}}
 ,EXTERNAL://{{ $external.host | replace "{id}" "$(KAFKA_NODE_ID)" | default "$(HOST_IP)" }}:

@@ -15,20 +15,22 @@ spec:
     {{- if .Values.development }}
     - {name: tcp-external, port: 9094}
     {{- end }}
+{{- range include "milena.nodes" . | fromJsonArray }}
 ---
+# A node keeps this address. That of its pod changes at each restart, and clients remember it for half a minute.
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "milena.metadata" (list . (print $name "-nodes") "node") | nindent 2 }}
+  {{- include "milena.metadata" (list $ .pod "node") | nindent 2 }}
 spec:
-  clusterIP: None
   # Nodes have to find each other before they are ready.
   publishNotReadyAddresses: true
   selector:
-    {{- $selector | nindent 4 }}
+    statefulset.kubernetes.io/pod-name: {{ .pod }}
   ports:
     - {name: tcp-clients, port: 9092}
     - {name: tcp-controller, port: 9093}
+{{- end }}
 ---
 # One budget for all pools: a partition may have replicas in several of them.
 apiVersion: policy/v1
@@ -57,7 +59,7 @@ kind: StatefulSet
 metadata:
   {{- include "milena.metadata" (list $ $pool.name "node") | nindent 2 }}
 spec:
-  serviceName: {{ $name }}-nodes
+  serviceName: {{ $name }}
   replicas: {{ int $pool.replicaCount }}
   {{- if $pool.firstId }}
   ordinals: {start: {{ int $pool.firstId }}}

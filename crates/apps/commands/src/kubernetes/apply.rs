@@ -1,5 +1,7 @@
 //! `milena kubernetes apply`: the Job after an installation, an upgrade or a rollback.
 
+use std::time::Duration;
+
 use record_formats::duration;
 use terminal::failure::Failure;
 
@@ -24,7 +26,7 @@ pub(super) fn apply(plan: &Plan) -> Result<(), Failure> {
         // Replicas on a broker that has gone without a drain would hold up every restart.
         restart.repair()?;
         scaling.unregister(&mut memory)?;
-        restart.all()?;
+        restart.all(Duration::ZERO)?;
         if plan.fixed.secured {
             resources::rights(api, cluster, plan, &mut memory)?;
         }

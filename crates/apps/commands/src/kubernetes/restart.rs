@@ -35,6 +35,10 @@ pub struct RestartArguments {
     #[arg(long)]
     pub accept_outage: bool,
 
+    /// How long to wait after each node, until clients and DNS have forgotten the address of its old pod.
+    #[arg(long, value_name = "DURATION", default_value = "60s", value_parser = duration::parse)]
+    pub pause: Duration,
+
     #[command(flatten)]
     pub cluster: ClusterArguments,
 }
@@ -54,7 +58,7 @@ pub(super) fn restart(arguments: &RestartArguments) -> Result<(), Failure> {
     connection.settings.into_iter().for_each(|(key, value)| login.set(key, value));
     let cluster = &Cluster::new(connection.servers, &login)?;
     let restart = Restart { api, cluster, selector, patience: *patience, accept_outage: *accept_outage };
-    lease::holding(api, api::name(first), &|| restart.all())
+    lease::holding(api, api::name(first), &|| restart.all(arguments.pause))
 }
 
 pub(super) struct Restart<'a> {
@@ -66,8 +70,8 @@ pub(super) struct Restart<'a> {
 }
 
 impl Restart<'_> {
-    /// Replaces every outdated pod, and returns when all pods are ready.
-    pub(super) fn all(&self) -> Result<(), Failure> {
+    /// Replaces every outdated pod, and returns when all pods are ready. `rest`: the time after each node.
+    pub(super) fn all(&self, rest: Duration) -> Result<(), Failure> {
         let turn = Turn {
             admin: &self.cluster.impatient,
             patience: self.patience,
@@ -93,6 +97,7 @@ impl Restart<'_> {
             tell(format_args!("node {node}: replacing pod {}", pod.name));
             self.repair()?;
             self.cluster.wait(turn.await_return(node))?;
+            self.cluster.wait(async { tokio::time::sleep(rest).await });
         }
     }
 

@@ -25,7 +25,8 @@ impl Scaling<'_> {
     /// The brokers of this release that the cluster knows and the values do not, and whether they are out of service.
     fn leaving(&self) -> Result<Vec<(i32, bool)>, Failure> {
         let known = self.cluster.wait(self.cluster.admin.describe_cluster(FencedBrokers::Included))?.nodes;
-        let own = known.iter().filter(|node| node.host.ends_with(&format!(".{}", self.plan.fixed.domain)));
+        let (first, last) = (format!("{}-", self.plan.name), format!(".{}", self.plan.fixed.domain));
+        let own = known.iter().filter(|node| node.host.starts_with(&first) && node.host.ends_with(&last));
         Ok(own
             .filter(|node| !self.plan.has_node(node.id.0))
             .map(|node| (node.id.0, node.is_fenced))
