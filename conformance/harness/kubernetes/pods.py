@@ -65,6 +65,7 @@ class Pod:
         with contextlib.closing(Place(self.name)) as self.place:
             link = f"ip link add pod{self.number} type veth peer name ethernet netns {self.place.holder.pid}"
             processes.run(["sh", "-ec", f"{link}; ip link set pod{self.number} master pods up"])
+            processes.run(["bridge", "link", "set", "dev", f"pod{self.number}", "hairpin", "on"])
             self.place.run(f"ip address add {self.address}/16 dev ethernet; ip link set ethernet up")
             self.place.run(f"ip route add {SERVICES} via {ADDRESS}")
             succeeded = all(map(self.keep_running, self.containers.values()))

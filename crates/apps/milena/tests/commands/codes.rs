@@ -49,7 +49,7 @@ fn without_a_node(provoked: &mut BTreeSet<String>) {
     let (missing, damaged) = (path("missing"), path("damaged.log"));
     std::fs::write(&damaged, "no batch").expect("written");
     let format = ["storage", "format", "--data-dir", &missing];
-    let cases: [(&str, &[&str]); 25] = [
+    let cases: [(&str, &[&str]); 26] = [
         ("usage", &["topic", "lsit"]),
         ("unreachable", &["topic", "list", "-b", &ports::reserve().to_string(), "--timeout", "300ms"]),
         ("bootstrap-server", &["topic", "list", "-b", "localhost:"]),
@@ -71,6 +71,7 @@ fn without_a_node(provoked: &mut BTreeSet<String>) {
         ("scram", &[&format[..], &["--add-scram", "SCRAM-SHA-256=[name=alice]"]].concat()),
         ("password", &["user", "set", "ann", "--password-file", &missing]),
         ("security", &["security", "create", "kafka-1:9092"]),
+        ("kubernetes", &["kubernetes", "prepare", &missing]),
         ("command", &["man", "nothing"]),
         ("code", &["explain", "nothing"]),
         ("shell", &["completions", "nothing"]),
