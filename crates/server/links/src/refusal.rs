@@ -32,7 +32,13 @@ impl Refusal {
 
 impl From<CallError> for Refusal {
     fn from(error: CallError) -> Self {
-        Self::unavailable(error)
+        match error {
+            // Not the code of a failed login: that is for the caller's own.
+            CallError::NotAuthenticated { .. } | CallError::MechanismRefused { .. } => {
+                Self::new(ErrorCode::InvalidConfig, error)
+            }
+            _ => Self::unavailable(error),
+        }
     }
 }
 

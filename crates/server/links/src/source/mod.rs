@@ -129,9 +129,10 @@ impl Source {
         let found = found.ok_or_else(|| Refusal::unavailable(format!("{address} names no cluster id")))?;
         match self.cluster_id.lock().get_or_insert_with(|| found.clone()) {
             pinned if *pinned == found => Ok(connection),
-            pinned => Err(Refusal::unavailable(format!(
-                "{address} belongs to the cluster {found}, and the link copies from {pinned}"
-            ))),
+            pinned => Err(Refusal::new(
+                ErrorCode::InvalidConfig,
+                format!("{address} belongs to the cluster {found}, and the link copies from {pinned}"),
+            )),
         }
     }
 

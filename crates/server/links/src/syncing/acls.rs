@@ -42,6 +42,9 @@ impl Round<'_> {
             ),
             Err(refusal) if refusal.code == ErrorCode::SecurityDisabled => return true,
             Err(refusal) if is_wanted => {
+                // The earlier copies still apply.
+                self.found.acls =
+                    self.links.image().links.by_id(self.record.id).map_or(0, |it| it.acls.len());
                 let remedy = format!("the link's user needs DESCRIBE on the cluster; {without}");
                 problem(
                     "",
