@@ -49,6 +49,7 @@ def released(plane):
         plane.run("kubectl apply --filename -", manifest.replace(b"milena:0.1.0", old.encode()))
         plane.run("kubectl rollout status statefulset kafka kafka-broker")
         create_topics(plane)
+        plane.run(f"sed s/=60s/=35s/ {JOB} >job.yaml")
         claims = [claim["metadata"]["uid"] for claim in plane.get("pvc")["items"]]
         with load.load(plane, BOOTSTRAP):
             true(
@@ -57,7 +58,7 @@ def released(plane):
             )
             equal(running(plane), [old] * 3, "the images")
             for image in (IMAGE, old):
-                follow(plane, "kubernetes-earlier", {f"={IMAGE}": f"={image}", JOB: f"<(sed s/=60s/=35s/ {JOB})"})
+                follow(plane, "kubernetes-earlier", {f"={IMAGE}": f"={image}", JOB: "job.yaml"})
                 equal(running(plane), [image] * 3, "the images")
         equal([claim["metadata"]["uid"] for claim in plane.get("pvc")["items"]], claims, "the claims")
         guaranteed(load.fewest_in_sync(plane.volume("kafka-0")) >= 2, True, "never below min.insync.replicas")
