@@ -13,7 +13,6 @@ from suites.connect.iceberg.house import CREATE, URI, House
 REFUSED = {
     "iceberg.catalog.type": "hive",
     "iceberg.catalog.rest.sigv4-enabled": "true",
-    "iceberg.control.topic": "control",
     "iceberg.tables.upsert-mode-enabled": "true",
     "iceberg.table.db.other.partition-by": "id",
     "iceberg.table.db.own.route-regex": ".*",
