@@ -9,7 +9,7 @@ from harness.connect.examples import blocks
 from harness.kubernetes.control_plane import ControlPlane
 
 
-def follow(plane: ControlPlane, name: str, replaced: Mapping[str, str] | None = None) -> None:
+def follow(name: str, plane: ControlPlane, replaced: Mapping[str, str] | None = None) -> None:
     """A command has to succeed. If the page shows its output, it is repeated until it prints that."""
     text = blocks()[name]
     for shown, actual in (replaced or {}).items():

@@ -2,8 +2,7 @@
 
 from harness import processes, scenes
 from harness.checks import equal, guaranteed, true
-from harness.kubernetes import images, load
-from harness.kubernetes.examples import follow
+from harness.kubernetes import examples, images, load
 from harness.kubernetes.releases import IMAGE, kubernetes, namespace
 from harness.nodes import brokers, earlier
 
@@ -58,7 +57,7 @@ def released(plane):
             )
             equal(running(plane), [old] * 3, "the images")
             for image in (IMAGE, old):
-                follow(plane, "kubernetes-earlier", {f"={IMAGE}": f"={image}", JOB: "job.yaml"})
+                examples.follow("kubernetes-earlier", plane, {f"={IMAGE}": f"={image}", JOB: "job.yaml"})
                 equal(running(plane), [image] * 3, "the images")
         equal([claim["metadata"]["uid"] for claim in plane.get("pvc")["items"]], claims, "the claims")
         guaranteed(load.fewest_in_sync(plane.volume("kafka-0")) >= 2, True, "never below min.insync.replicas")

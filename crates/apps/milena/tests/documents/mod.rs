@@ -3,7 +3,7 @@
 //! | kind | held against the program |
 //! |---|---|
 //! | `console` | a transcript: `$ ` begins a command, what follows is what it prints ([`transcript`]) |
-//! | `console example=NAME` | a transcript that needs a Connect worker or a second cluster: one of [`EXAMPLES_SUITES`] runs it |
+//! | `console example=NAME` | a transcript that needs a Connect worker, a second cluster or Kubernetes: one of [`EXAMPLES_SUITES`] runs it |
 //! | `sh` | a script that ends well |
 //! | `sh machines` | a script of docs/production.md that needs the worker: the conformance suite `production` runs it |
 //! | `sh not-run` | calls nothing but [`NOT_RUN`], programs that change the machine or need more than Rust; and `milena`, if it is to join a cluster, asks a secured one, or needs a bucket (the suite `object-stores` runs that) |
@@ -70,6 +70,8 @@ const LANGUAGES_PAGE: &str = "docs/testing.md";
 
 /// The files of the conformance suites that run the examples.
 const EXAMPLES_SUITES: &[&str] = &[
+    "conformance/suites/kubernetes/kubernetes_manifests.py",
+    "conformance/suites/kubernetes/kubernetes_page.py",
     "conformance/suites/connect/changes/mysql/page.py",
     "conformance/suites/connect/connect_pages.py",
     "conformance/suites/connect/parts/mirror_groups.py",
