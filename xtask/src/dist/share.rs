@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 67] = [
+const PAGES: [&str; 68] = [
     "alerts.md",
     "audit.md",
     "backup.md",
@@ -53,6 +53,7 @@ const PAGES: [&str; 67] = [
     "install.md",
     "kafka-commands.md",
     "kcat.md",
+    "kubernetes.md",
     "links.md",
     "lost-controllers.md",
     "metrics.md",
