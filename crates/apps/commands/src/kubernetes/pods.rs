@@ -57,7 +57,7 @@ pub(super) fn of_set(set: &Value, objects: &[Value]) -> Vec<Pod> {
     (first..first + number("/spec/replicas")).map(pod).collect()
 }
 
-/// The pods with these labels that are not being deleted, whoever owns them.
+/// The pods with these labels that are not being deleted, of a StatefulSet or a Deployment.
 pub(super) fn labelled(api: &Api, selector: &str) -> Result<Vec<Pod>, Failure> {
     let pod =
         |object: Value| Pod { name: api::name(&object).to_owned(), object, wanted_revision: String::new() };
