@@ -1,4 +1,4 @@
-"""Two brokers join with the same id. One has a named pipe as its --config, so that it waits whenever it reads its settings."""
+"""Another broker takes the id of one that joins. That one has a named pipe as its --config, and waits whenever it reads it."""
 
 import contextlib
 import os
@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from harness import processes
 from harness.checks import case, true
 from harness.nodes import brokers
-from harness.nodes.clusters import Cluster
+from harness.nodes.clusters import BROKER, Cluster, Member
 
 
 class Joining(brokers.Milena):
@@ -50,14 +50,15 @@ def play(cluster: Cluster) -> None:
     with (
         case("a broker that has lost its id to another stops at a signal before it has the next"),
         contextlib.closing(Joining(cluster)) as loser,
-        contextlib.closing(Joining(cluster)) as winner,
     ):
         loser.replace_config(os.mkfifo)
         loser.launch()
         # It creates the directory when it has chosen its id.
         with loser.held(loser.data.exists):
-            winner.start()
-        with loser.held(lambda: loser.said("still has a session")):
+            # A second join on this machine would see the claim of the first, and choose another id.
+            cluster.brokers.append(Member(cluster, "milena", BROKER, 2))
+            cluster.start()
+        with loser.held(lambda: loser.said("following the metadata quorum")):
             loser.process.terminate()
             loser.replace_config(pathlib.Path.touch)
         loser.process.wait(loser.stop_seconds)
