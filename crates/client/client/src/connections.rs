@@ -94,6 +94,15 @@ impl Connections {
         }
     }
 
+    /// Whether a connection is open, or is being opened.
+    pub(crate) fn has_open(&self) -> bool {
+        let is_open = |slot: &Arc<Slot>| match slot.last.try_lock() {
+            Ok(last) => matches!(&*last, Some(Ok(open)) if !open.is_closed()),
+            Err(_) => true,
+        };
+        self.lock().values().any(is_open)
+    }
+
     fn lock(&self) -> MutexGuard<'_, SortedMap<String, Arc<Slot>>> {
         self.slots.lock()
     }

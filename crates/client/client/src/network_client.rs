@@ -136,6 +136,11 @@ impl NetworkClient {
         &self.shared.config
     }
 
+    /// Whether a connection to any broker is open, or is being opened. A request opens one again.
+    pub fn is_connected(&self) -> bool {
+        self.shared.connections.has_open()
+    }
+
     /// A copy of the current metadata.
     pub fn metadata(&self) -> ClusterMetadata {
         (*self.snapshot()).clone()

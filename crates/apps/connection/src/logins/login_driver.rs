@@ -4,7 +4,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use client::ClientConfig;
-use client::admin::Admin;
+use client::admin::{Admin, FencedBrokers};
 use terminal::failure::Failure;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -23,6 +23,8 @@ const OUTAGE_TIME: Duration = Duration::from_secs(1);
 
 /// A login ends when this many verifications in a row have no answer.
 const UNANSWERED_MAX: u32 = 5;
+/// How soon a login notices that the brokers have closed its connections.
+const LOOK_TIME: Duration = Duration::from_secs(1);
 
 pub(super) struct LoginDriver {
     table: Weak<Table>,
@@ -40,7 +42,7 @@ impl LoginDriver {
         // The login ends with the sender.
         let (validity, watched) = watch::channel(());
         let ended = match driver.log_in(&config, plain, watched).await {
-            Ok(config) => driver.keep(&config).await,
+            Ok(admin) => driver.keep(&admin).await,
             Err(error) => Some(error),
         };
         let Some(error) = ended else { return };
@@ -70,13 +72,13 @@ impl LoginDriver {
             .is_some_and(|(table, user)| table.has_login(user))
     }
 
-    /// Returns the configuration that the cluster has accepted.
+    /// Returns the client of the login.
     async fn log_in(
         &self,
         config: &ClientConfig,
         plain: PlainFallback,
         validity: watch::Receiver<()>,
-    ) -> Result<ClientConfig, LoginError> {
+    ) -> Result<Admin, LoginError> {
         let credentials = &self.ticket.credentials;
         let verified = verdict(match credentials {
             Credentials::Password { user, password } => verify_password(config, user, password, plain).await,
@@ -85,28 +87,34 @@ impl LoginDriver {
         let table = self.table.upgrade().ok_or(LoginError::Unavailable)?;
         let admin = verified?;
         table.throttle.forgive(self.ticket.attempt);
-        let accepted = admin.client().config().clone();
-        table
-            .accept(&self.ticket, Login::new(admin, credentials.user().map(str::to_owned), Some(validity)))?;
-        Ok(accepted)
+        let user = credentials.user().map(str::to_owned);
+        table.accept(&self.ticket, Login::new(admin.clone(), user, Some(validity)))?;
+        Ok(admin)
     }
 
     /// Returns why the login is no longer valid; `None` if it is no longer used.
-    async fn keep(&self, config: &ClientConfig) -> Option<LoginError> {
+    async fn keep(&self, admin: &Admin) -> Option<LoginError> {
         let interval = self.table.upgrade()?.limits.verification_interval;
-        let mut unanswered = 0;
+        let (mut unanswered, mut is_connected) = (0, true);
         loop {
             let due = Instant::now() + interval;
             loop {
                 let idle_end = self.table.upgrade()?.expire(&self.ticket)?;
-                if Instant::now() >= due {
+                sleep_until(idle_end.min(due).min(Instant::now() + LOOK_TIME)).await;
+                // `milena user disconnect` ends the connections of a login, which must not outlive them without a verification.
+                let was_connected = std::mem::replace(&mut is_connected, admin.client().is_connected());
+                if Instant::now() >= due || was_connected && !is_connected {
                     break;
                 }
-                sleep_until(idle_end.min(due)).await;
             }
+            self.table.upgrade()?.expire(&self.ticket)?;
             // Brokers check credentials only on new connections.
-            match verdict(verify(config.clone()).await) {
-                Ok(_) => unanswered = 0,
+            match verdict(verify(admin.client().config().clone()).await) {
+                Ok(_) if admin.client().is_connected() => unanswered = 0,
+                Ok(_) => {
+                    drop(admin.describe_cluster(FencedBrokers::Excluded).await);
+                    (unanswered, is_connected) = (0, true);
+                }
                 Err(LoginError::Unavailable) if unanswered + 1 < UNANSWERED_MAX => unanswered += 1,
                 Err(error) => return Some(error),
             }

@@ -26,6 +26,7 @@ pub struct LoginLimits {
     /// An unused login is closed after this time. Default: a minute.
     pub idle_time: Duration,
     /// The time between two verifications, for which an old password or an expired token can still work. Default: a minute.
+    /// The end of the login's connections brings the next one forward.
     pub verification_interval: Duration,
 }
 
