@@ -15,7 +15,7 @@ OF_LIBRARIES = (
     *("streams_rust", "streams_port", "streams_nexmark", "streams_operators"),
 )
 # The beginnings of the names of suites that start a worker of Connect.
-WITH_WORKERS = ("connect_", "bus_", "eventbridge", "console_buses", "kerberos_programs")
+WITH_WORKERS = ("connect_", "bus_", "eventbridge", "console_buses", "kerberos_programs", "jms")
 ONLY_JAVA_WORKERS = ["connect_java", "connect_commands"]
 
 

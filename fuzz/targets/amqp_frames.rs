@@ -22,7 +22,7 @@ fn run(input: &[u8]) {
     let mut words = 0..;
     let new_word = Box::new(move || words.next().unwrap_or(0).to_string());
     let (mut state, mut ends) = (SortedMap::new(), SortedMap::new());
-    let mut server = Server::load(limits.clone(), new_word, &state).expect("an empty state");
+    let mut server = Server::load(limits.clone(), String::new(), new_word, &state).expect("an empty state");
     let (id, mut rest, mut bytes, mut now_ms) =
         (server.connect(String::new()), input, b"AMQP\0\x01\0\0".to_vec(), 0);
     while let Some((frame, after)) =
@@ -83,5 +83,5 @@ fn run(input: &[u8]) {
         server.totals().consumers + server.totals().producers + server.totals().temporary_destinations,
         0
     );
-    Server::load(limits, Box::new(String::new), &state).expect("a successor reads the state");
+    Server::load(limits, String::new(), Box::new(String::new), &state).expect("a successor reads the state");
 }

@@ -4,8 +4,9 @@ import contextlib
 import json
 import os
 import pathlib
+import subprocess
 import urllib.request
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from harness import processes
@@ -52,6 +53,15 @@ class Server(brokers.Node):
         destinations = json.loads(self.get("/destinations"))["destinations"]
         return next((it for destination in destinations for it in destination["subscriptions"] if it["id"] == name), None)
 
+    def records(self, topic: str) -> list[Any]:
+        """What kcat reads in a topic."""
+        lines = processes.run(["kcat", "-b", self.cluster, "-C", "-e", "-q", "-J", "-t", topic]).decode(errors="replace")
+        return [json.loads(line) for line in lines.replace("\x7f", "").split("\n") if line]
+
+    def jms(self, *words: object) -> subprocess.CompletedProcess[bytes]:
+        """How a verb of `milena jms` ends."""
+        return processes.finish([brokers.Milena.binary(), "jms", *map(str, words), "-b", self.cluster, "--amqp", self.api])
+
     def milena(self, *words: object, stdin: bytes | None = None) -> str:
         """The output of a command at its cluster."""
         return str(processes.run([brokers.Milena.binary(), *map(str, words), "-b", self.cluster], stdin).decode())
@@ -80,3 +90,7 @@ def served(kind: type[brokers.Node], settings: Mapping[str, object] | None = Non
     """A node, and a server at it."""
     with kind() as node, Server(node.bootstrap, settings) as server:
         yield node, server
+
+
+def until(condition: Callable[[], object], what: str) -> None:
+    processes.wait_until(condition, 60, what, pause=0.1)

@@ -6,8 +6,7 @@ import time
 from harness import processes, scenes
 from harness.checks import equal, guaranteed, true
 from harness.jms.remote import CLIENT, TRANSACTED, WAIT_MS, Jvm, browsed, rest, send, thrown
-from harness.jms.servers import Server, served
-from harness.nodes import brokers
+from harness.jms.servers import Server, served, until
 
 PERSISTENT = 2
 
@@ -15,18 +14,8 @@ PERSISTENT = 2
 def run(world):
     with served(world.Node, {"deliveries.max": 3}) as (_, server), Jvm() as jvm:
         about_messages = [records, bodies, names, timed, grouped, poisoned, subscriptions, temporary, refused, failed_commit]
-        scenes.play(
-            [*about_messages, restarted, failed_over, retention, recreated, deleted, trimmed, full, commands, needle], server, jvm
-        )
-
-
-def until(condition, what):
-    processes.wait_until(condition, 60, what, pause=0.1)
-
-
-def kafka_records(server, topic):
-    command = ["kcat", "-b", server.cluster, "-C", "-e", "-q", "-J", "-t", topic]
-    return [json.loads(line) for line in processes.run(command).decode(errors="replace").replace("\x7f", "").split("\n") if line]
+        about_load = [busy_group, batch, full, needle]
+        scenes.play([*about_messages, *about_load, restarted, failed_over, commands], server, jvm)
 
 
 def records(server, jvm):
@@ -35,7 +24,7 @@ def records(server, jvm):
         queue, message = session.createQueue("orders"), session.createTextMessage("größe")
         message.setIntProperty("count", 7), message.setStringProperty("JMSXGroupID", "ann"), message.setJMSCorrelationID("c1")
         session.createProducer(queue).send(message)
-        (record,) = kafka_records(server, "orders")
+        (record,) = server.records("orders")
         headers = dict(zip(record["headers"][::2], record["headers"][1::2], strict=True))
         equal(
             (record["key"], record["payload"], headers["count"], headers["JMSCorrelationID"]), ("ann", "größe", "7", "c1"), "it"
@@ -46,6 +35,12 @@ def records(server, jvm):
         message = consumer.receive(WAIT_MS)
         found = jvm.own.bytesOf(message), message.getStringProperty("a"), message.getStringProperty("JMSXGroupID")
         equal(found, (b"plain", "b", "bob"), "the message of a record")
+        equal(message.getStringProperty("recordPartsLeftOut"), None, "what it lacks")
+        odd = ["-H", "a=1", "-H", "a=2", "-H", "AMQ_SCHEDULED_CRON=0", "-K", ":"]
+        processes.run(["kcat", "-b", server.cluster, "-P", "-t", "orders", *odd], b"\xff\x01:binary\n" + b"k" * 5000 + b":long\n")
+        names = ("JMSXGroupID", "a", "recordPartsLeftOut")
+        found = [[*map(consumer.receive(WAIT_MS).getStringProperty, names)] for _ in range(2)]
+        equal(found, [["ff01", "2", "2"], [None, "2", "3"]], "messages that lack parts of their records")
     until(lambda: "amqp.queue.orders" in server.milena("group", "list"), "a group shows the position")
 
 
@@ -113,6 +108,38 @@ def grouped(server, jvm):
         equal(rest(second), ["again"], "the group of a consumer that has left")
 
 
+def busy_group(server, jvm):
+    """a consumer that takes nothing more holds up only its own group, which then follows in its order"""
+    lines = b"".join(b"%s:%06d%s\n" % (b"other" if at % 100 == 99 else b"busy", at, b"." * 1000) for at in range(30_000))
+    with jvm.session(f"{server.url}?jms.prefetchPolicy.all=0") as session:
+        queue = session.createQueue("busy")
+        busy, other = session.createConsumer(queue), session.createConsumer(queue)
+        processes.run(["kcat", "-b", server.cluster, "-P", "-t", "busy", "-K", ":"], lines)
+        numbers = lambda consumer, count: [int(jvm.own.bytesOf(consumer.receive(WAIT_MS))[:6]) for _ in range(count)]
+        equal(numbers(busy, 1), [0], "the first message")
+        equal(numbers(other, 300), [*range(99, 30_000, 100)], "the other group")
+        equal(other.receiveNoWait(), None, "a further message for the other consumer")
+        ordered = [at for at in range(1, 30_000) if at % 100 != 99]
+        guaranteed(numbers(busy, 2500), ordered[:2500], "the busy group")
+        busy.close()
+        guaranteed(numbers(other, 1500), ordered[2500:4000], "the group of a consumer that has left")
+
+
+def batch(server, jvm):
+    """of a batch that fails again and again, only the bad message becomes a dead letter"""
+    with jvm.session(server.url, TRANSACTED) as session:
+        queue = session.createQueue("batch")
+        send(session, queue, "one", "bad", "two"), session.commit()
+        done = []
+        for _ in range(20):
+            consumer = session.createConsumer(queue)
+            texts = rest(consumer)
+            session.rollback() if "bad" in texts else (session.commit(), done.extend(texts))
+            consumer.close()
+        guaranteed(done, ["one", "two"], "the good messages")
+        equal([it["payload"] for it in server.records("dlq.batch")], ["bad"], "the dead letters")
+
+
 def poisoned(server, jvm):
     """only failed deliveries count, and after the last one the whole message is in the queue of dead letters"""
     with jvm.session(server.url, TRANSACTED) as session:
@@ -131,6 +158,11 @@ def poisoned(server, jvm):
             seen.append((message.getText(), message.getIntProperty("JMSXDeliveryCount")))
             session.rollback() if seen[-1][0] == "bad" else session.commit()
         equal(seen, [("bad", 1), ("bad", 2), ("bad", 3), ("good", 1)], "the deliveries")
+        backlog = lambda: (server.subscription("queue.dlq.poisoned") or {}).get("backlog")
+        until(lambda: server.subscription("queue.poisoned")["dead"] == 1, "it moves")
+        # The server learns of the marker when it next looks at the topic, which it does before it shows the position.
+        until(lambda: "amqp.queue.dlq.poisoned" in server.milena("group", "list"), "a group shows the position")
+        until(lambda: backlog() == 1, "the backlog counts the dead letter, and not its marker")
         dead = session.createConsumer(session.createQueue("dlq.poisoned")).receive(WAIT_MS)
         found = dead.getText(), dead.getObjectProperty("n"), dead.getJMSDestination().getQueueName(), dead.getJMSExpiration()
         equal(found, ("bad", 7, "poisoned", 0), "the dead letter")
@@ -234,80 +266,6 @@ def failed_over(server, jvm):
         equal(consumer.receive(WAIT_MS).getText(), "again", "the message")
 
 
-def retention(server, jvm):
-    """a topic that others have made is not trimmed, and what its retention takes is reported"""
-    server.milena("topic", "create", "foreign", "--partitions", 1)
-    with jvm.session(server.url) as session:
-        queue = session.createQueue("foreign")
-        send(session, queue, *range(5))
-        true(server.said("milena topic alter foreign --config retention.ms=-1"), "the log warns of its retention")
-        server.milena("partition", "delete-records", "foreign-0=3")
-        equal(rest(session.createConsumer(queue)), ["3", "4"], "the rest")
-        equal(server.subscription("queue.foreign")["lost"], 3, "the lost messages")
-        server.milena("topic", "alter", "foreign", "--partitions", 3)
-        consumer = session.createConsumer(queue, "JMSXGroupID IS NULL")
-        processes.run(["kcat", "-b", server.cluster, "-P", "-t", "foreign", "-p", "2"], b"new\n")
-        until(lambda: server.subscription("queue.foreign")["delivered"] == 3, "a new partition is read")
-        consumer.close()
-
-
-def recreated(server, jvm):
-    """a topic that is deleted and created again is read from its beginning"""
-    with jvm.session(server.url) as session:
-        queue = session.createQueue("twice")
-        send(session, queue, *range(5))
-        consumer = session.createConsumer(queue)
-        equal(len(rest(consumer)), 5, "the first messages")
-        server.milena("topic", "delete", "twice")
-        until(lambda: "unrecoverable" in thrown(consumer.receiveNoWait), "the consumer is told")
-        send(session, queue, "new")
-        guaranteed(rest(session.createConsumer(queue)), ["new"], "the messages of the new topic")
-        true(
-            json.loads(server.milena("jms", "describe", "twice", "--amqp", server.api, "-o", "json"))[0]["is_trimmed"],
-            "it is trimmed",
-        )
-
-
-def deleted(server, jvm):
-    """a deleted topic fails only its own transaction, a producer creates it again, and a deleted state is written again"""
-    with jvm.session(server.url, TRANSACTED) as session, jvm.session(server.url) as plain:
-        queue, other = session.createQueue("doomed"), session.createQueue("bystander")
-        send(session, queue, "zero"), send(session, other, "done"), session.commit()
-        session.createConsumer(other).receive(WAIT_MS), session.commit()
-        producer = plain.createProducer(queue)
-        send(session, queue, "one")
-        server.milena("topic", "delete", "doomed")
-        true("TransactionRolledBackException" in thrown(session.commit), "the commit fails")
-        producer.send(plain.createTextMessage("two"))
-        guaranteed(browsed(plain, queue), ["two"], "the new topic")
-        server.milena("topic", "delete", "_amqp_state")
-        send(session, plain.createQueue("doomed"), "three")
-        thrown(session.commit)
-        until(lambda: server.said("is written again"), "the state is written again")
-    with server.away():
-        pass
-    with jvm.session(server.url) as session:
-        guaranteed(browsed(session, other), [], "a queue whose message was acknowledged")
-
-
-def trimmed(server, jvm):
-    """finished records are deleted, behind the slowest subscription and the slowest group of Kafka"""
-    with (
-        Server(server.cluster, {"group.id": "trimming", "trim.age.ms": 0}) as own,
-        jvm.session(own.url, client_id="c") as session,
-    ):
-        topic = session.createTopic("trimmed")
-        session.createDurableConsumer(topic, "slow").close()
-        send(session, topic, *range(6))
-        server.milena("group", "reset", "reader", "--topic", "trimmed", "--to-offset", 4, "--execute")
-        first = lambda: [it["offset"] for it in kafka_records(server, "trimmed")][:1]
-        consumer = session.createDurableConsumer(topic, "slow")
-        consumer.receive(WAIT_MS), consumer.receive(WAIT_MS)
-        until(lambda: first() == [2], "the subscription holds the rest")
-        guaranteed(rest(consumer), ["2", "3", "4", "5"], "its messages")
-        until(lambda: first() == [4], "the group holds the rest")
-
-
 def full(server, jvm):
     """a full queue gives no credit until a consumer or expiry has made room"""
     with Server(server.cluster, {"group.id": "full", "queue.messages.max": 3}) as own, jvm.session(own.url) as session:
@@ -318,6 +276,13 @@ def full(server, jvm):
         true("is full" in server.milena("why", "jms", "full", "--amqp", own.api), "why says so")
         session.createConsumer(queue).receive(WAIT_MS)
         send(session, queue, 4)
+        second = session.createQueue("full.too")
+        send(session, second, *range(3))
+        anonymous, text = impatient.createProducer(None), impatient.createTextMessage
+        true("JmsSendTimedOutException" in thrown(anonymous.send, second, text("3")), "one without a destination waits, too")
+        equal(browsed(session, second), ["0", "1", "2"], "the queue while it waits")
+        consumer = session.createConsumer(second)
+        equal([consumer.receive(WAIT_MS).getText() for _ in range(4)], ["0", "1", "2", "3"], "the queue with room")
         producer = session.createProducer(session.createQueue("expiring"))
         producer.setTimeToLive(1)
         for _ in range(12):
@@ -340,10 +305,9 @@ def commands(server, jvm):
         true("no selector of its consumers matches" in jms("why", "jms", "in/box"), "why names the selector")
         true("color = 'red'" in jms("jms", "describe", "in/box"), "describe has the consumer")
         true('milena_amqp_backlog{destination="in/box",subscription="queue.in--2Fbox"} 3' in server.get("/metrics"), "metrics")
-        purge = [brokers.Milena.binary(), "jms", "purge", "in/box", "-b", server.cluster, "--amqp", server.api]
-        true(b"drops up to 3 messages" in processes.finish([*purge, "--dry-run"]).stderr, "the warning comes first")
+        true(b"drops up to 3 messages" in server.jms("purge", "in/box", "--dry-run").stderr, "the warning comes first")
         equal(len(browsed(session, queue)), 3, "the queue after a dry run")
-        processes.run(purge), consumer.close()
+        jms("jms", "purge", "in/box"), consumer.close()
         equal(browsed(session, queue), [], "the purged queue")
     jms("jms", "delete", "subscription.shop.archive"), jms("jms", "delete", "in/box")
     with server.away(server.kill):
@@ -356,9 +320,9 @@ def needle(server, jvm):
     with jvm.session(server.url) as session:
         queue = session.createQueue("haystack")
         consumer = session.createConsumer(queue, "kind = 'needle'")
-        before = len(kafka_records(server, "_amqp_state"))
+        before = len(server.records("_amqp_state"))
         processes.run(["kcat", "-b", server.cluster, "-P", "-t", "haystack"], b"hay\n" * 200_000)
         send(session, queue, "found", kind="needle")
         equal(consumer.receive(120_000).getText(), "found", "the message")
-    true(len(kafka_records(server, "_amqp_state")) - before < 50, "few records of the state")
+    true(len(server.records("_amqp_state")) - before < 50, "few records of the state")
     equal(server.subscription("queue.haystack")["backlog"], 200_000, "the backlog")

@@ -10,8 +10,8 @@ from harness.checks import equal, guaranteed, true
 from harness.clients.maven import Project
 from harness.connect.examples import Terminal
 from harness.jms.remote import TRANSACTED, WAIT_MS, Jvm, browsed, rest, send, thrown
-from harness.jms.servers import Server
-from harness.nodes import brokers
+from harness.jms.servers import Server, until
+from harness.nodes import brokers, kafka
 from harness.nodes.tiers import TieredCluster
 from harness.nodes.whole import ADMIN, Secured, Whole
 
@@ -20,7 +20,7 @@ MILENA_ONLY = "tests Milena's services together"
 
 def run(world):
     with Jvm() as jvm:
-        scenes.play([spring, found, beside_another, secured, restored], world, jvm)
+        scenes.play([spring, found, beside_another, secured, disconnected, restored, kept], world, jvm)
 
 
 def moved_application(scratch, url):
@@ -66,6 +66,15 @@ def found(world, jvm):
         true("drops up to 1 message" in (preview := purge("")), f"the preview has the loss: {preview}")
         purge("confirm=1")
         node.until("and no trouble", "doctor", "--all")
+        node.milena("topic", "create", "theirs")
+        with jvm.session(node.addresses["amqp"]) as session:
+            send(session, session.createQueue("theirs"), "one")
+            node.until("milena topic alter theirs --config retention.ms=-1", "doctor")
+            node.milena("topic", "alter", "theirs", "--config", "retention.ms=-1")
+            node.until("and no trouble", "doctor", "--all")
+            with Server(node.bootstrap, {"group.id": "second"}) as second, jvm.session(second.url) as other:
+                browsed(other, other.createQueue("theirs"))
+                node.until("that several groups of servers deliver", "doctor")
 
 
 def beside_another(world, jvm):
@@ -86,16 +95,21 @@ def failure(work):
         return error
 
 
+def with_user(node):
+    """Starts a secured node with the user ann. Returns the URL for JMS, and her password."""
+    node.start().milena("security", "grant")
+    node.milena("user", "set", "ann", "--password-file", "/dev/stdin", *ADMIN, stdin=(password := node.scratch.name).encode())
+    store, authority = node.scratch / "trust.p12", node.scratch / "security/authority.pem"
+    processes.run(["keytool", "-importcert", "-noprompt", "-file", authority, "-keystore", store, "-storepass", password])
+    return f"{node.addresses['amqp']}?transport.trustStoreLocation={store}&transport.trustStorePassword={password}", password
+
+
 def secured(world, jvm):
     """with TLS and logins, each user has the rights of their own ACLs, and loses them while connected"""
     with Secured() as node:
         node.add("localhost.services/amqp", {"rights.interval.ms": 200})
         node.add("localhost", {"milena.audit.kinds": "login"})
-        node.start().milena("security", "grant")
-        node.milena("user", "set", "ann", "--password-file", "/dev/stdin", *ADMIN, stdin=(password := node.scratch.name).encode())
-        store, authority = node.scratch / "trust.p12", node.scratch / "security/authority.pem"
-        processes.run(["keytool", "-importcert", "-noprompt", "-file", authority, "-keystore", store, "-storepass", password])
-        url = f"{node.addresses['amqp']}?transport.trustStoreLocation={store}&transport.trustStorePassword={password}"
+        url, password = with_user(node)
         true(url.startswith("amqps://"), "the listener has TLS")
         for login in ((), ("ann", "wrong")):
             true("JMSSecurity" in thrown(jvm.connection, url, None, login), f"the login {login} is refused")
@@ -123,6 +137,50 @@ def secured(world, jvm):
             node.milena("acl", "deny", "ann", "read", "--topic", "shop.orders", *ADMIN)
             processes.wait_until(lambda: "unrecoverable" in thrown(consumer.receiveNoWait), 60, "the consumer ends", pause=0.1)
         node.until("amqp.queue.shop.orders", "group", "list", *ADMIN)
+
+
+def disconnected(world, jvm):
+    """`user disconnect` ends the connections of an old password at once, and keeps those of a valid one"""
+    with Secured() as node:
+        node.add("localhost.services/amqp", {"rights.interval.ms": 86_400_000})
+        url, password = with_user(node)
+        with jvm.session(url, login=("ann", password)) as session:
+            node.milena("user", "disconnect", "ann", *ADMIN)
+            node.until('"connections": 1', "user", "disconnect", "ann", "--dry-run", "-o", "json", *ADMIN)
+            equal(thrown(session.createTemporaryQueue), "nothing", "the connection of a valid password")
+            node.milena("user", "set", "ann", "--password-file", "/dev/stdin", *ADMIN, stdin=password[::-1].encode())
+            node.milena("user", "disconnect", "ann", *ADMIN)
+            until(lambda: thrown(session.createTemporaryQueue) != "nothing", "the connection ends")
+        true("JMSSecurity" in thrown(jvm.connection, url, None, ("ann", password)), "the old password is refused")
+
+
+def kept(world, jvm):
+    """finished records stay for a share group, and until the backup has them"""
+    overrides = {"milena.backup.topics": "saved"}
+    with (
+        TieredCluster(["milena"], overrides=overrides) as cluster,
+        Server(cluster.bootstrap, {"trim.age.ms": 0}) as server,
+        jvm.session(server.url) as session,
+    ):
+        queues = {name: session.createQueue(name) for name in ("saved", "shared", "free")}
+        for queue in queues.values():
+            send(session, queue, *range(4))
+        first = lambda name: [it["offset"] for it in server.records(name)][:1]
+        kafka.tool(
+            *("kafka-share-groups", "--bootstrap-server", cluster.bootstrap, "--group", "workers", "--topic", "shared"),
+            *("--reset-offsets", "--to-offset", 1, "--execute"),
+        )
+        server.milena("backup")
+        away = cluster.store.root.rename(cluster.store.root.with_name("away"))
+        cluster.store.root.touch()
+        send(session, queues["saved"], 4, 5)
+        for queue in queues.values():
+            rest(session.createConsumer(queue))
+        until(lambda: first("free") == [] and first("shared") == [1], "the records that nobody needs are deleted")
+        guaranteed(first("saved"), [4], "the first record while the store is away")
+        cluster.store.root.unlink(), away.rename(cluster.store.root)
+        server.milena("backup")
+        until(lambda: first("saved") == [], "saved records are deleted")
 
 
 def restored(world, jvm):

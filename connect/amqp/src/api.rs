@@ -149,7 +149,8 @@ impl Api {
                     (Err(error), _) if error.condition == Condition::NotFound => {
                         failure(StatusCode::NOT_FOUND, &error.text)
                     }
-                    (Err(error), _) => failure(StatusCode::CONFLICT, &error.text),
+                    // Commands would repeat a request after 409, as they must for Connect.
+                    (Err(error), _) => failure(StatusCode::UNPROCESSABLE_ENTITY, &error.text),
                 }
             }
         })

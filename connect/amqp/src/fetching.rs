@@ -44,13 +44,11 @@ pub(crate) async fn read(hub: Arc<Hub>, topics: Arc<Topics>) -> Fault {
             fetcher.hub.reads.notified().await;
             continue;
         };
-        let leader = fetcher.leader(&place);
-        let leader = if leader.is_some() {
-            leader
-        } else {
-            fetcher.find_leaders(std::slice::from_ref(&place)).await.then(|| fetcher.leader(&place)).flatten()
-        };
-        if !fetcher.fetch(leader, std::slice::from_ref(&place), READ_WAIT).await.has_records {
+        let places = std::slice::from_ref(&place);
+        if fetcher.leader(&place).is_none() {
+            fetcher.find_leaders(places).await;
+        }
+        if !fetcher.fetch(fetcher.leader(&place), places, READ_WAIT).await.has_records {
             fetcher.hub.with(|server| server.read(&place, Vec::new(), place.offset));
         }
     }
@@ -73,17 +71,13 @@ pub(crate) async fn watch(hub: Arc<Hub>, topics: Arc<Topics>) -> Fault {
                 leader
             });
         }
-        match timeout(tick_time(&fetcher.hub).min(WATCH_WAIT), async {
-            match requests.join_next().await {
-                Some(ended) => ended,
-                None => std::future::pending().await,
-            }
-        })
-        .await
-        {
-            Ok(Ok(leader)) => _ = asked.remove(&leader),
-            Ok(Err(panic)) => return Fault::panicked(panic),
-            Err(_) => {}
+        tokio::select! {
+            biased;
+            Some(ended) = requests.join_next() => match ended {
+                Ok(leader) => _ = asked.remove(&leader),
+                Err(panic) => return Fault::panicked(panic),
+            },
+            () = sleep(tick_time(&fetcher.hub).min(WATCH_WAIT)) => {}
         }
     }
 }
@@ -103,9 +97,9 @@ impl Fetcher {
         self.admin.client().known_topic(&place.topic)?.partitions.get(place.partition)?.leader
     }
 
-    async fn find_leaders(&self, places: &[Place]) -> bool {
+    async fn find_leaders(&self, places: &[Place]) {
         let topics = Vec::from_iter(SortedSet::from_iter(places.iter().map(|it| (*it.topic).into())));
-        timeout(ANSWER_TIME, self.admin.client().refresh(&topics, AutoCreate::Forbidden)).await.is_ok()
+        drop(timeout(ANSWER_TIME, self.admin.client().refresh(&topics, AutoCreate::Forbidden)).await);
     }
 
     async fn fetch(&self, leader: Option<NodeId>, places: &[Place], wait: Duration) -> Fetched {

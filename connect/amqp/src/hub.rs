@@ -11,7 +11,7 @@ use types::{Mutex, SortedMap};
 const NOTICES_PER_SECOND: usize = 20;
 
 pub(crate) struct Hub {
-    pub(crate) cluster_id: Option<String>,
+    pub(crate) cluster_id: String,
     state: Mutex<State>,
     commits: mpsc::UnboundedSender<Commit>,
     /// There is a first message for the brokers, or an urgent one.
@@ -35,10 +35,7 @@ struct State {
 
 impl Hub {
     /// Also returns the commits, of which one runs at a time.
-    pub(crate) fn new(
-        server: Server,
-        cluster_id: Option<String>,
-    ) -> (Arc<Self>, mpsc::UnboundedReceiver<Commit>) {
+    pub(crate) fn new(server: Server, cluster_id: String) -> (Arc<Self>, mpsc::UnboundedReceiver<Commit>) {
         let (commits, queue) = mpsc::unbounded_channel();
         let state = Mutex::new(State { server, writers: SortedMap::new(), told: None, noticed: (0, 0) });
         let [sendings, reads, committed, busy] = [(); 4].map(|()| Notify::new());

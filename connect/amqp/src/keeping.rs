@@ -73,13 +73,10 @@ impl Keeper {
     pub(crate) async fn look_at_topics(&mut self) {
         let (positions, client) = (self.hub.look(Server::positions), self.topics.admin.client());
         let names = Vec::from_iter(positions.iter().map(|it| TopicName::from(&*it.topic)));
-        let Some(Ok(unknown)) = (if names.is_empty() {
-            None
-        } else {
-            Some(client.refresh_topics(&names, AutoCreate::Forbidden).await)
-        }) else {
+        if names.is_empty() {
             return;
-        };
+        }
+        let Ok(unknown) = client.refresh_topics(&names, AutoCreate::Forbidden).await else { return };
         let missing = unknown
             .into_iter()
             .filter(|it| it.1 == ErrorCode::UnknownTopicOrPartition)
@@ -130,9 +127,10 @@ impl Keeper {
                     };
                     (TopicPartition::new(&*topic, PartitionIndex(at)), committed)
                 };
-                let is_missing = offsets.is_empty() || self.missing.contains(&*topic);
-                let asked =
-                    if is_missing { continue } else { BTreeMap::from_iter((0..).zip(&offsets).map(one)) };
+                if offsets.is_empty() || self.missing.contains(&*topic) {
+                    continue;
+                }
+                let asked = BTreeMap::from_iter((0..).zip(&offsets).map(one));
                 match admin
                     .alter_group_offsets(&group, &asked)
                     .await

@@ -79,15 +79,16 @@ pub async fn run(settings: Settings, stop: BoxFuture<'static, ()>) -> Result<(),
         stopping.send_replace(true);
         std::future::pending().await
     };
+    let panic = async {
+        while tasks.join_next().await.transpose()?.is_some() {}
+        Ok::<_, tokio::task::JoinError>(())
+    };
     let ended = tokio::select! {
-           biased;
-           ended = take_turns(&settings, &url, &phase, &mut arrivals, stopped()) => ended,
-           Err(panic) = async {
-    while tasks.join_next().await.transpose()?.is_some() {}
-    Ok::<_, tokio::task::JoinError>(())
-    } => Err(Fault::panicked(panic)),
-           ended = signals => ended,
-       };
+        biased;
+        ended = take_turns(&settings, &url, &phase, &mut arrivals, stopped()) => ended,
+        Err(panic) = panic => Err(Fault::panicked(panic)),
+        ended = signals => ended,
+    };
     // A server that has failed must not tell the cluster that it ends on purpose.
     while ended.is_ok() && tasks.join_next().await.is_some() {}
     let help = "with the files of milena security create, milena security grant creates the server's user and its rights";
@@ -118,16 +119,17 @@ async fn take_turns(
     arrivals: &mut Arrivals,
     mut stop: BoxFuture<'static, ()>,
 ) -> Result<(), Fault> {
+    let joining = async {
+        if settings.is_lazy {
+            await_use(settings, phase, arrivals).await;
+        }
+        Election::join(settings, url).await
+    };
     let mut election = tokio::select! {
-           biased;
-           () = &mut stop => return Ok(()),
-           election = async {
-    if settings.is_lazy {
-    await_use(settings, phase, arrivals).await;
-    }
-    Election::join(settings, url).await
-    } => election,
-       };
+        biased;
+        () = &mut stop => return Ok(()),
+        election = joining => election,
+    };
     let mut term = None;
     let ended = tokio::select! {
         biased;

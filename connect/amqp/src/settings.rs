@@ -8,10 +8,11 @@ use client::ClientConfig;
 use client::admin::NewTopic;
 use client::group::MemberConfig;
 use client::settings::{ClientKind, ConfigKey};
-use config::{KeyFamily, KnownKey, Properties};
+use config::{KnownKey, Properties};
 use connect_model::settings::{Config, Key, Problems};
 use connection::logins::{LoginLimits, Logins};
 use connection::own_trail::OwnTrail;
+use connection::retention::KEEPING;
 use connector::clients::{pairs, problem, topic_template};
 use terminal::failure::Failure;
 
@@ -48,7 +49,7 @@ pub const KEYS: &[Key] = &[
         .default("268435456")
         .range(1 << 20, i64::MAX),
     Key::int("destinations.max", "Queues and topics; as many again can be temporary.").default("10000").range(1, i32::MAX as i64),
-    Key::int("connections.max", "Clients at one time.").default("10000").range(1, i32::MAX as i64),
+    Key::int("connections.max", "Clients at one time; fewer if the limit on open files is low.").default("10000").range(1, i32::MAX as i64),
 ];
 
 /// The checked settings of a server.
@@ -70,7 +71,8 @@ pub struct Settings {
     pub(crate) logins: Option<Logins>,
     pub(crate) rights_interval: Duration,
     pub(crate) limits: Limits,
-    pub(crate) connections_max: usize,
+    /// Clients at one time.
+    pub connections_max: usize,
     pub(crate) new_topic: NewTopic,
     pub(crate) trim_age_ms: Option<i64>,
     pub(crate) prefers_text: bool,
@@ -170,13 +172,9 @@ impl Settings {
         let mut of_topics = settings.family("topic.");
         check_topic_keys(&of_topics)?;
         let record_bytes = record_bytes_max(&limits).to_string();
-        for (key, value) in [
-            ("partitions", "1"),
-            ("cleanup.policy", "delete"),
-            ("retention.ms", "-1"),
-            ("retention.bytes", "-1"),
-            ("max.message.bytes", &record_bytes),
-        ] {
+        for (key, value) in
+            [("partitions", "1"), ("max.message.bytes", &record_bytes)].into_iter().chain(KEEPING)
+        {
             of_topics.entry(key.to_owned()).or_insert_with(|| value.to_owned());
         }
         Ok(Self {
@@ -253,8 +251,6 @@ pub(crate) fn record_bytes_max(limits: &Limits) -> usize {
 
 /// The brokers would refuse a mistake only to the first client of a destination.
 fn check_topic_keys(keys: &Config) -> Result<(), Problems> {
-    let known = KnownKey::all().filter(|key| key.family == KeyFamily::Topic).map(|key| key.name());
-    let known = Vec::from_iter(known.chain(["partitions", "replication.factor"]));
     for (key, value) in keys {
         match key.as_str() {
             "cleanup.policy" if value.contains("compact") => {
@@ -268,10 +264,8 @@ fn check_topic_keys(keys: &Config) -> Result<(), Problems> {
                     "topic.{key}={value} also deletes messages that nobody has received; trim.age.ms deletes only finished ones"
                 );
             }
-            key if !known.contains(&key) => {
-                return Err(Problems::of(&format!("topic.{key}"), "topics have no such setting"));
-            }
-            _ => {}
+            "partitions" | "replication.factor" => {}
+            key => KnownKey::check_of_topics(key).map_err(|it| Problems::of(&format!("topic.{key}"), it))?,
         }
     }
     Ok(())
@@ -324,29 +318,14 @@ impl Address {
 
     /// Listens at each of its addresses that belongs to this machine; at another port, if one is given.
     fn bind(&self, other_port: Option<u16>) -> Result<Vec<TcpListener>, Failure> {
-        let (mut sockets, mut port, mut last) =
-            (Vec::new(), other_port.unwrap_or(self.resolved[0].port()), None);
-        for address in &self.resolved {
-            match TcpListener::bind((address.ip(), port)).and_then(|it| Ok((it.local_addr()?.port(), it))) {
-                Ok((bound, socket)) => (port, ()) = (bound, sockets.push(socket)),
-                Err(error) if last.insert(error.kind()) == &std::io::ErrorKind::AddrInUse => sockets.clear(),
-                Err(_) => {}
-            }
-        }
-        match last.filter(|_| sockets.is_empty()) {
-            None => Ok(sockets),
-            Some(kind) => Err(Failure::runtime(
+        let port = other_port.unwrap_or(self.resolved[0].port());
+        web_api::bind_each(&self.resolved, port).map_err(|error| {
+            let (kind, host) = (error.kind(), &self.host);
+            let key = if self.is_of_api { "api.listener" } else { "--listener, or in a node with milena.amqp.listener" };
+            Failure::runtime(
                 if kind == std::io::ErrorKind::AddrInUse { "port-taken" } else { "listen-address" },
-                format!(
-                    "the AMQP server cannot listen at {}:{port}: {kind}\n  help: name another address with {}",
-                    self.host,
-                    if self.is_of_api {
-                        "api.listener"
-                    } else {
-                        "--listener, or in a node with milena.amqp.listener"
-                    }
-                ),
-            )),
-        }
+                format!("the AMQP server cannot listen at {host}:{port}: {kind}\n  help: name another address with {key}"),
+            )
+        })
     }
 }

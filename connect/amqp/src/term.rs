@@ -51,19 +51,25 @@ impl Term {
     pub(crate) async fn begin(settings: Arc<Settings>) -> Result<Self, Fault> {
         let topics = Arc::new(Topics::new(settings.clone()));
         // From here on, no predecessor can change the state.
-        let committer = writing::Committer::fencing(topics.clone()).await?;
+        let mut committer = writing::Committer::fencing(topics.clone()).await?;
         let mut readers = Readers::new();
         let log = Log::<State>::open(&topics.admin, &topics.for_state().await?, &mut readers).await?;
+        // Clients must not come while the state cannot be written, as in a mirror before its promotion.
+        committer.touch().await.map_err(writing::unstored)?;
         if log.table.borrow().0.is_empty() {
             warn_of_lost_state(&topics).await;
         }
         let new_word = Box::new(|| connection::secret().expect("the system had random numbers at the start"));
+        let cluster_id = topics.admin.client().metadata().cluster_id.unwrap_or_default();
         let server =
-            Server::load(settings.limits.clone(), new_word, &log.table.borrow().0).map_err(|reason| {
-                Fault::lasting(format!("{}: {reason}", log.topic), "start the release that has written it")
-            })?;
-        let ((hub, commits), mut tasks) =
-            (Hub::new(server, topics.admin.client().metadata().cluster_id), TaskSet::new());
+            Server::load(settings.limits.clone(), cluster_id.clone(), new_word, &log.table.borrow().0)
+                .map_err(|reason| {
+                    Fault::lasting(
+                        format!("{}: {reason}", log.topic),
+                        "start the release that has written it",
+                    )
+                })?;
+        let ((hub, commits), mut tasks) = (Hub::new(server, cluster_id), TaskSet::new());
         tasks.spawn(committer.run(hub.clone(), commits));
         tasks.spawn(writing::send(hub.clone(), settings.clone()));
         tasks.spawn(fetching::watch(hub.clone(), topics.clone()));
@@ -99,7 +105,7 @@ impl Term {
                     if !is_full {
                         self.connections.spawn(connection_driver::serve(self.hub.clone(), self.topics.clone(), socket, peer));
                     } else if !was_full {
-                        tracing::warn!(connections_max, "further clients are refused: raise connections.max");
+                        tracing::warn!(connections_max, "further clients are refused: raise connections.max, and the limit on open files");
                     }
                 }
             }

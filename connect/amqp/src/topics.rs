@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use amqp_model::{Condition, Error, Opening, Right, TopicFacts, colliding_topic};
 use client::admin::acls::AclOperation;
-use client::admin::{Admin, ConfigResource, Effect, FencedBrokers, NewTopic, OffsetSpec, ResourceType};
+use client::admin::{Admin, Effect, FencedBrokers, NewTopic, OffsetSpec};
 use client::consumer::IsolationLevel;
 use client::{AutoCreate, ClientError, ErrorCode, NetworkClient, TopicMetadata, TopicPartition};
+use connection::retention::{self, Deleting};
 use tokio::time::{sleep, timeout};
 
 use crate::settings::Settings;
@@ -141,21 +142,14 @@ impl Topics {
     }
 
     async fn warn_of_retention(&self, topic: &str) {
-        let described = self.admin.describe_configs(&[ConfigResource::new(ResourceType::Topic, topic)]).await;
-        let entries = described.into_iter().flat_map(|it| it.into_values()).flatten().flatten();
-        let harmless = [("retention.ms", "-1"), ("retention.bytes", "-1"), ("cleanup.policy", "delete")];
-        for entry in entries {
-            let value = entry.value.unwrap_or_default();
-            if let Some((key, kept)) =
-                harmless.iter().find(|(key, kept)| *key == entry.name && *kept != value)
-            {
-                let help = format!("milena topic alter {topic} --config {key}={kept}");
-                tracing::warn!(
-                    topic,
-                    help,
-                    "this topic has {key}={value}, which also deletes messages that nobody has received"
-                );
-            }
+        for Deleting { setting, remedy: help, .. } in
+            retention::deleting(&self.admin, &[topic]).await.unwrap_or_default()
+        {
+            tracing::warn!(
+                topic,
+                help,
+                "this topic has {setting}, which also deletes messages that nobody has received"
+            );
         }
     }
 

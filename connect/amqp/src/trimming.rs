@@ -6,9 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use amqp_model::Server;
+use client::admin::acls::AclOperation;
 use client::admin::{Admin, OffsetSpec};
 use client::consumer::IsolationLevel;
-use client::{ClientError, Offset, PartitionIndex, TopicPartition};
+use client::{ClientError, ErrorCode, Offset, PartitionIndex, TopicPartition};
 use connector::Fault;
 use io::Clock;
 use tokio::time::sleep;
@@ -18,6 +19,8 @@ use crate::topics::Topics;
 
 /// For each partition, its start and the offset before which records may go.
 type Floors = BTreeMap<TopicPartition, (i64, i64)>;
+/// Offsets that have to stay.
+type Needed = Vec<(TopicPartition, Offset)>;
 
 pub(crate) async fn trim(hub: Arc<Hub>, topics: Arc<Topics>) -> Fault {
     let Some(age_ms) = topics.settings.trim_age_ms else { return std::future::pending().await };
@@ -47,7 +50,7 @@ fn finished(hub: &Hub, admin: &Admin) -> Floors {
 }
 
 /// Returns whether something is left to delete.
-fn lower(floors: &mut Floors, needed: &mut dyn Iterator<Item = (TopicPartition, Offset)>) -> bool {
+fn lower(floors: &mut Floors, needed: Needed) -> bool {
     for (partition, offset) in needed {
         floors.entry(partition).and_modify(|(_, floor)| *floor = offset.0.min(*floor));
     }
@@ -55,55 +58,70 @@ fn lower(floors: &mut Floors, needed: &mut dyn Iterator<Item = (TopicPartition, 
     !floors.is_empty()
 }
 
-async fn trim_once(hub: &Hub, Topics { admin, settings }: &Topics, age_ms: i64) -> Result<(), ClientError> {
-    let (mut floors, young) =
-        (finished(hub, admin), OffsetSpec::Timestamp((Clock::System.now_ms() - age_ms).max(0)));
+/// The first record of each of these partitions that is not old enough.
+async fn young(admin: &Admin, floors: &Floors, age_ms: i64) -> Result<Needed, ClientError> {
+    let young = OffsetSpec::Timestamp((Clock::System.now_ms() - age_ms).max(0));
     let asked = floors.keys().map(|partition| (partition.clone(), young)).collect();
-    let listed = if floors.is_empty() {
-        return Ok(());
-    } else {
-        admin.list_offsets(&asked, IsolationLevel::ReadUncommitted).await?
-    };
-    if !lower(
-        &mut floors,
-        &mut listed
-            .into_iter()
-            .filter_map(|(at, it)| Some((at, it.map_or(Some(Offset(0)), |it| it.offset)?))),
-    ) {
-        return Ok(());
+    let listed = admin.list_offsets(&asked, IsolationLevel::ReadUncommitted).await?.into_iter();
+    Ok(listed.filter_map(|(at, it)| Some((at, it.map_or(Some(Offset(0)), |it| it.offset)?))).collect())
+}
+
+/// The positions of all groups, except those that begin with `own`.
+async fn of_groups(admin: &Admin, own: &str) -> Result<Needed, ClientError> {
+    // Without this right, brokers leave groups out of their lists, and do not say so.
+    if admin.authorized_cluster_operations().await?.unwrap_or(0) >> AclOperation::Describe.code() & 1 == 0 {
+        let message =
+            Some("the server's user needs the right Describe on the cluster to see all groups".to_owned());
+        return Err(ClientError::Topic {
+            subject: "the cluster".to_owned(),
+            code: ErrorCode::ClusterAuthorizationFailed,
+            message,
+        });
     }
-    let own = format!("{}.", settings.member.group_id);
-    let others = admin.list_groups().await?.into_iter().filter(|it| !it.group.starts_with(&own));
+    let others = admin.list_groups().await?.into_iter().filter(|it| !it.group.starts_with(own));
     let (share, plain): (Vec<_>, Vec<_>) = others.partition(|it| it.protocol_type == "share");
     let [share, plain] = [share, plain].map(|groups| Vec::from_iter(groups.into_iter().map(|it| it.group)));
+    let mut needed = Needed::new();
     for offsets in admin.list_offsets_of_groups(&plain).await?.into_values() {
-        lower(&mut floors, &mut offsets?.into_iter().map(|(partition, it)| (partition, it.offset)));
+        needed.extend(offsets?.into_iter().map(|(partition, it)| (partition, it.offset)));
     }
     for offsets in admin.list_offsets_of_share_groups(&share).await.into_values() {
-        lower(
-            &mut floors,
-            &mut offsets?
+        needed.extend(
+            offsets?
                 .into_iter()
                 .map(|(at, it)| (at, it.ok().and_then(|it| it.start_offset).unwrap_or(Offset(0)))),
         );
     }
-    match admin.backup_status().await {
-        Ok(status) => {
-            if let Some(error) = status.failures.into_values().find(ClientError::is_retriable) {
-                return Err(error);
-            }
-            let saved = status.partitions.into_iter().filter(|(_, it)| it.unsaved_ms.is_some());
-            lower(&mut floors, &mut saved.map(|(partition, it)| (partition, it.saved_end)));
-        }
-        Err(error) if error.is_retriable() => return Err(error),
-        // The cluster has no backup.
-        Err(_) => {}
+    Ok(needed)
+}
+
+/// The first records that the backup lacks. Only two answers mean that there is no backup: Apache Kafka's, and that a broker has no store.
+async fn unsaved(admin: &Admin) -> Result<Needed, ClientError> {
+    let status = admin.backup_status().await?;
+    let has_none = |it: &ClientError| {
+        matches!(it, ClientError::NotMilena { .. }) || it.code() == Some(ErrorCode::InvalidConfig)
+    };
+    if let Some(error) = status.failures.into_values().find(|it| !has_none(it)) {
+        return Err(error);
     }
+    let behind = status.partitions.into_iter().filter(|(_, it)| it.unsaved_ms.is_some());
+    Ok(behind.map(|(partition, it)| (partition, it.saved_end)).collect())
+}
+
+async fn trim_once(hub: &Hub, Topics { admin, settings }: &Topics, age_ms: i64) -> Result<(), ClientError> {
+    let mut floors = finished(hub, admin);
+    if floors.is_empty() {
+        return Ok(());
+    }
+    let young = young(admin, &floors, age_ms).await?;
+    let is_left = lower(&mut floors, young)
+        && lower(&mut floors, of_groups(admin, &format!("{}.", settings.member.group_id)).await?)
+        && lower(&mut floors, unsaved(admin).await?);
     // A queue that was first used in the meantime begins with the oldest record.
     let now = finished(hub, admin);
     let still =
         Vec::from_iter(floors.keys().map(|at| (at.clone(), Offset(now.get(at).map_or(0, |it| it.1)))));
-    if lower(&mut floors, &mut still.into_iter()) {
+    if is_left && lower(&mut floors, still) {
         let before =
             floors.into_iter().map(|(partition, (_, floor))| (partition, Some(Offset(floor)))).collect();
         admin.delete_records(&before).await?.into_values().try_for_each(|deleted| deleted.map(drop))?;

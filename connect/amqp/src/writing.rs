@@ -130,7 +130,13 @@ impl Committer {
 
     pub(crate) async fn run(mut self, hub: Arc<Hub>, mut queue: UnboundedReceiver<Commit>) -> Fault {
         let Err(cause) = self.commit_all(&hub, &mut queue).await;
-        Fault::temporary(format!("its state cannot be stored: {cause}"))
+        unstored(cause)
+    }
+
+    /// Commits a record that changes nothing.
+    pub(crate) async fn touch(&mut self) -> Result<(), String> {
+        let alive = Commit { sends: Vec::new(), records: vec![("alive".to_owned(), None)] };
+        self.commit(&alive).await.map(drop).map_err(|error| error.to_string())
     }
 
     async fn commit_all(
@@ -145,11 +151,14 @@ impl Committer {
                 looked_at = Some(Instant::now());
             }
             if used_at.elapsed() > IDLE_MAX {
-                let alive = Commit { sends: Vec::new(), records: vec![("alive".to_owned(), None)] };
-                self.commit(&alive).await.map_err(|error| error.to_string())?;
+                self.touch().await?;
                 used_at = Instant::now();
             }
-            let Ok(Some(commit)) = timeout(LOOK_TIME, queue.recv()).await else { continue };
+            let patience = hub.with(|server| server.gathering_ms()).map_or(LOOK_TIME, Duration::from_millis);
+            let Ok(Some(commit)) = timeout(patience, queue.recv()).await else { continue };
+            if !commit.sends.is_empty() || !commit.records.is_empty() {
+                used_at = Instant::now();
+            }
             let result = match self.commit(&commit).await {
                 Ok(written) => Ok(written),
                 Err(TransactionError::Abortable(error)) => {
@@ -215,6 +224,10 @@ impl Committer {
         }
         Ok(written)
     }
+}
+
+pub(crate) fn unstored(cause: String) -> Fault {
+    Fault::temporary(format!("its state cannot be stored: {cause}"))
 }
 
 /// Returns if a topic of a commit is missing. The producer would wait two minutes for it, and all other commits behind it.

@@ -4,24 +4,24 @@ mod amqp_server;
 mod check;
 #[cfg(test)]
 mod reference_test;
+mod service;
 mod variables;
 
-use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Parser;
-use config::Properties;
-use connect_model::settings::{Config, Level, Remark};
+use connect_model::settings::{Level, Remark};
 use connect_model::transforms::Chain;
 use connect_worker::{COMMON_KEYS, NewConnector, SINK_KEYS, SOURCE_KEYS, WorkerSettings};
 use connector::Catalog;
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use terminal::failure::Failure;
-use terminal::logging::{self, LogArguments};
-use terminal::parent::Parent;
-use terminal::stop_signals::StopSignals;
+use terminal::logging;
 
+use crate::service::{Dialect, ServiceArguments, parse_file};
+
+const DIALECT: Dialect =
+    Dialect { listener_key: "listeners", tls_scheme: "https://", apply_variables: variables::apply };
 const ICEBERG: &str = "org.apache.iceberg.connect.IcebergSinkConnector";
 const ICEBERG_ADVICE: &str = "this worker was built without the sink for Iceberg: build it with \
     `cargo build --release --package milena-connect --features iceberg`";
@@ -30,22 +30,9 @@ const ICEBERG_ADVICE: &str = "this worker was built without the sink for Iceberg
 #[derive(Parser)]
 #[command(version)]
 struct Arguments {
-    /// Brokers of the cluster [default: bootstrap.servers of the file, else localhost:9092].
-    #[arg(short, long, value_name = "HOST:PORT", value_delimiter = ',', value_parser = connection::broker_address::parse)]
-    bootstrap_server: Vec<String>,
-    /// Where the REST API listens: PORT, HOST:PORT or a URL [default: listeners of the file, else 127.0.0.1:8083].
-    #[arg(long, value_name = "ADDRESS")]
-    listener: Option<String>,
-    /// The settings of the worker, such as Kafka's connect-distributed.properties.
-    #[arg(long, value_name = "FILE")]
-    config: Option<PathBuf>,
-    /// Set a key, and override the file of --config; may be repeated.
-    #[arg(long = "override", value_name = "KEY=VALUE", value_parser = Properties::parse_assignment)]
-    overrides: Vec<(String, String)>,
-    /// For the child of a node: take defaults from standard input, print the URL when listening and when ready, and end with the parent.
-    #[arg(long, hide = true)]
-    of_node: bool,
-    /// A file or directory of that node, which connectors may not use.
+    #[command(flatten)]
+    service: ServiceArguments,
+    /// A file or directory of the node of --of-node, which connectors may not use.
     #[arg(long, hide = true)]
     withhold: Vec<PathBuf>,
     /// For `milena connector check`: judge the settings on standard input, and end.
@@ -54,8 +41,6 @@ struct Arguments {
     /// Connectors to create or to update, as JSON or as properties.
     #[arg(value_name = "CONNECTOR-FILE")]
     connectors: Vec<PathBuf>,
-    #[command(flatten)]
-    log: LogArguments,
 }
 
 fn catalog() -> Catalog {
@@ -95,14 +80,12 @@ pub fn main() -> ExitCode {
 }
 
 fn run(arguments: &Arguments) -> Result<(), Failure> {
-    let log = logging::start(&arguments.log, "info")?;
-    raise_limit_on_files();
+    let service = &arguments.service;
+    let (log, parent) = (logging::start(&service.log, "info")?, service.begin()?);
     let own_files =
-        Vec::from_iter(arguments.config.iter().chain(&arguments.connectors).chain(&arguments.withhold));
-    let parent =
-        arguments.of_node.then(Parent::of_this_process).transpose().map_err(connection::no_threads)?;
+        Vec::from_iter(service.config.iter().chain(&arguments.connectors).chain(&arguments.withhold));
     let mut remarks = Vec::new();
-    let settings = WorkerSettings::read(&config(arguments)?, &own_files, &mut remarks);
+    let settings = WorkerSettings::read(&service.settings(&DIALECT)?, &own_files, &mut remarks);
     for Remark { level, key, message } in remarks {
         match level {
             Level::Note => tracing::info!(key, "{message}"),
@@ -111,12 +94,10 @@ fn run(arguments: &Arguments) -> Result<(), Failure> {
     }
     let mut settings = settings.map_err(|problems| Failure::usage("setting", problems))?;
     if arguments.check {
-        return check::run(&settings, arguments.config.is_some());
+        return check::run(&settings, service.config.is_some());
     }
     let mut own_trail = settings.start_trail()?;
-    if arguments.of_node {
-        settings.on_progress = print_url;
-    }
+    settings.on_progress = service.on_progress();
     let connectors = arguments
         .connectors
         .iter()
@@ -129,9 +110,7 @@ fn run(arguments: &Arguments) -> Result<(), Failure> {
         .map_err(connection::no_threads)?;
     let ended = connection::block_on(&runtime, async {
         let catalog = with_plug_ins(&settings).await;
-        let mut signals = StopSignals::listen().map_err(connection::no_threads)?;
-        parent.into_iter().for_each(|parent| signals.stop_with(parent));
-        let stop = Box::pin(async move { signals.stop().await });
+        let stop = service::stop(parent)?;
         tokio::select! {
             biased;
             ended = connect_worker::run(settings, catalog, connectors, log, stop) => ended,
@@ -141,46 +120,4 @@ fn run(arguments: &Arguments) -> Result<(), Failure> {
     // A connector can hang in a call that blocks.
     runtime.shutdown_background();
     ended
-}
-
-fn print_url(url: &str) {
-    // A node that is gone ends the worker anyway.
-    _ = writeln!(std::io::stdout(), "{url}");
-}
-
-/// As a JVM does, because the usual soft limit is only 1,024. If the system refuses, the worker runs with the limit that it has.
-fn raise_limit_on_files() {
-    let limit = getrlimit(Resource::Nofile);
-    _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
-}
-
-fn config(arguments: &Arguments) -> Result<Config, Failure> {
-    let mut file = Properties::default();
-    if arguments.of_node {
-        file = parse_file(Path::new("/dev/stdin"), Properties::parse)?;
-    }
-    if let Some(path) = &arguments.config {
-        file.overlay(parse_file(path, Properties::parse_unicode)?);
-    }
-    let mut config = Config::from_iter(file.iter().map(|(key, value)| (key.to_owned(), value.to_owned())));
-    if let Some(variables) = terminal::service_variables() {
-        variables::apply(&variables, &mut config);
-    }
-    config.extend(arguments.overrides.iter().cloned());
-    if !arguments.bootstrap_server.is_empty() {
-        config.insert("bootstrap.servers".into(), arguments.bootstrap_server.join(","));
-    }
-    if let Some(address) = &arguments.listener {
-        // Another address must not switch TLS off.
-        let keeps_tls = !address.contains("://")
-            && config.get("listeners").is_some_and(|urls| urls.to_ascii_lowercase().contains("https://"));
-        config.insert("listeners".into(), format!("{}{address}", if keeps_tls { "https://" } else { "" }));
-    }
-    Ok(config)
-}
-
-fn parse_file<T, E: std::fmt::Display>(path: &Path, parse: fn(&[u8]) -> Result<T, E>) -> Result<T, Failure> {
-    let content = std::fs::read(path)
-        .map_err(|error| Failure::unreadable("config-file", &error).about(path.display()))?;
-    parse(&content).map_err(|error| Failure::usage("config-syntax", error).about(path.display()))
 }

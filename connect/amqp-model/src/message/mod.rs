@@ -239,9 +239,12 @@ fn is_about_schedule(name: &str) -> bool {
     ["AMQ_SCHEDULED_", "_AMQ_SCHED_", "x-opt-delivery-"].iter().any(|it| name.starts_with(it))
 }
 
+fn hex(bytes: &[u8]) -> String {
+    String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}")))
+}
+
 /// A message id or a correlation id as Qpid JMS shows it, except that a string stays as it is.
 pub(crate) fn id_text(id: Value<'_>) -> Option<std::borrow::Cow<'_, str>> {
-    let hex = |bytes: &[u8]| String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}")));
     Some(match id {
         Value::Text(text) => text.into(),
         Value::Unsigned(number) => format!("ID:AMQP_ULONG:{number}").into(),

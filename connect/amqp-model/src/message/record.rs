@@ -13,7 +13,7 @@
 
 use std::borrow::Cow;
 
-use super::{Message, field, id_text, is_about_schedule};
+use super::{Message, field, hex, id_text, is_about_schedule};
 use crate::address::{self, Kind};
 use crate::codec::{Value, Writer, codes};
 
@@ -33,6 +33,10 @@ const JMS_HEADERS: [(&str, usize); 4] = [
 ];
 /// Headers beyond these bytes are left out of a message, whose properties have a limit.
 const HEADERS_BYTES_MAX: usize = 192 << 10;
+/// A longer key is left out, too.
+const KEY_BYTES_MAX: usize = 4096;
+/// The property that counts the key and the headers of a record that its message lacks.
+const LEFT_OUT: &str = "recordPartsLeftOut";
 
 /// The name and the value of a record's header.
 pub type Header<'a> = (&'a [u8], Option<Cow<'a, [u8]>>);
@@ -137,9 +141,11 @@ impl Message {
 
     fn of_plain_record(record: &Record<'_>, at: Stored<'_>, prefers_text: bool) -> Self {
         let utf8 = |bytes| std::str::from_utf8(bytes).ok();
+        // Nobody could be told that a schedule is refused.
+        let is_property = |name: &&str| ![ENVELOPE, LEFT_OUT].contains(name) && !is_about_schedule(name);
         let (mut headers, mut room) = (types::SortedMap::new(), HEADERS_BYTES_MAX);
         for (name, value) in &record.headers {
-            let (Some(name), value) = (utf8(name).filter(|it| *it != ENVELOPE), value.as_deref()) else {
+            let (Some(name), value) = (utf8(name).filter(is_property), value.as_deref()) else {
                 continue;
             };
             let Some(left) = room.checked_sub(name.len() + value.map_or(0, <[u8]>::len) + 10) else {
@@ -147,7 +153,12 @@ impl Message {
             };
             (room, _) = (left, headers.insert(name, value));
         }
-        let [id, subject, reply_to, correlation] = JMS_HEADERS.map(|(name, _)| utf8(headers.remove(name)??));
+        let fields = JMS_HEADERS.map(|(name, _)| utf8(headers.remove(name)??));
+        let group = record.key.filter(|key| key.len() <= KEY_BYTES_MAX);
+        let group = group.map(|key| utf8(key).map_or_else(|| Cow::Owned(hex(key)), Cow::Borrowed));
+        let kept = headers.len() + fields.iter().flatten().count() + group.iter().count();
+        let (left_out, [id, subject, reply_to, correlation]) =
+            (record.headers.len() + record.key.iter().count() - kept, fields);
         let text = record.value.filter(|_| prefers_text).and_then(utf8);
         let mut bytes = Vec::with_capacity(record.value.map_or(0, <[u8]>::len) + 200);
         Self { is_durable: true, priority: 4, ..Self::default() }.write_header(0, &mut bytes);
@@ -159,12 +170,13 @@ impl Message {
         sections.composite(codes::PROPERTIES, &|it| {
             it.text(id.unwrap_or(&format!("ID:{}-{}-{}", at.topic, at.partition, at.offset))).nulls(2);
             it.optional_text(subject).optional_text(reply_to).optional_text(correlation).nulls(3);
-            it.timestamp(record.timestamp_ms)
-                .optional_text(record.key.filter(|key| key.len() <= 4096).and_then(utf8));
+            it.timestamp(record.timestamp_ms).optional_text(group.as_deref());
         });
         sections.descriptor(codes::APPLICATION_PROPERTIES).map(&|it| {
-            // Nobody could be told that such a value is refused.
-            for (name, value) in headers.iter().filter(|(name, _)| !is_about_schedule(name)) {
+            if left_out > 0 {
+                it.text(LEFT_OUT).text(&left_out.to_string());
+            }
+            for (name, value) in &headers {
                 match value.map(|bytes| utf8(bytes).ok_or(bytes)).transpose() {
                     Ok(text) => it.text(name).optional_text(text),
                     Err(bytes) => it.text(name).binary(bytes),

@@ -15,6 +15,9 @@ use crate::store::records::{Key, PositionRecord, StateRecord};
 use crate::store::{Progress, SubscriptionId};
 
 const INTERVAL_MS: i64 = 200;
+/// After a commit of several clients, the next one waits for them as long as that one took, and at most so long. Otherwise they would
+/// take turns in small groups, and each commit costs the brokers five syncs.
+const GATHERING_MS_MAX: i64 = 5;
 /// Further units wait for the next commit.
 const COMMIT_BYTES_MAX: usize = 16 << 20;
 /// How long a message waits after its queue of dead letters has refused it.
@@ -48,6 +51,8 @@ pub(super) struct Commits {
     begun: u64,
     pub(super) stored: u64,
     began_ms: i64,
+    /// The number of units for which the next commit waits, and until when.
+    gathering: Option<(usize, i64)>,
 }
 
 struct Running {
@@ -89,7 +94,12 @@ impl Server {
             !commits.changed.is_empty() && !(0..INTERVAL_MS).contains(&(self.now_ms - commits.began_ms));
         let is_due =
             is_time || commits.is_urgent || !commits.waiting.is_empty() || !commits.records.is_empty();
-        if commits.running.is_some() || !is_due {
+        commits.gathering.take_if(|(count, end_ms)| {
+            commits.is_urgent
+                || commits.waiting.len() >= *count
+                || !(1..=GATHERING_MS_MAX).contains(&(*end_ms - self.now_ms))
+        });
+        if commits.running.is_some() || commits.gathering.is_some() || !is_due {
             return None;
         }
         (commits.is_urgent, commits.begun, commits.began_ms) = (false, commits.begun + 1, self.now_ms);
@@ -110,6 +120,11 @@ impl Server {
         );
         self.commits.running = Some(Running { units, records: records.clone() });
         Some(Commit { sends, records })
+    }
+
+    /// The milliseconds for which [`Self::next_commit`] may still wait for further clients. It should be asked again then.
+    pub fn gathering_ms(&self) -> Option<u64> {
+        self.commits.gathering.map(|(_, end_ms)| (end_ms - self.now_ms).max(1) as u64)
     }
 
     fn change_finished(&mut self, units: &[Unit], change: fn(&mut Progress, std::ops::Range<i64>)) {
@@ -155,6 +170,10 @@ impl Server {
         let error = match result {
             Ok(written) => {
                 self.confirm();
+                let clients =
+                    units.iter().chain(&self.commits.waiting).filter(|it| it.ticket.is_some()).count();
+                let end_ms = self.now_ms + (self.now_ms - self.commits.began_ms).min(GATHERING_MS_MAX);
+                self.commits.gathering = (clients > 1).then_some((clients, end_ms));
                 let mut written = written.into_iter();
                 units.into_iter().for_each(|unit| self.complete(unit, &mut written));
                 return Ok(());

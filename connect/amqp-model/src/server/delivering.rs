@@ -20,6 +20,8 @@ const UNSETTLED_MAX: usize = 500_000;
 const FRAME_OVERHEAD_BYTES: usize = 96;
 /// A drain is answered if its view has read nothing for so long.
 const STALL_MS: i64 = 5000;
+/// A consumer may wait for a whole batch before it acknowledges.
+const TRIAL_MS: i64 = 30_000;
 
 pub(super) struct Consumer {
     pub(super) channel: Channel,
@@ -34,6 +36,8 @@ pub(super) struct Consumer {
     pub(super) unsettled: usize,
     /// The messages that it has called undeliverable here.
     pub(super) refused: SortedSet<(usize, i64)>,
+    /// A message in its last delivery, and until when no other one follows it. So a bad message takes no good one of its batch to the dead letters.
+    pub(super) trial: Option<(Span, i64)>,
 }
 
 impl Consumer {
@@ -49,6 +53,7 @@ impl Consumer {
             drain: None,
             unsettled: 0,
             refused,
+            trial: None,
         }
     }
 
@@ -59,6 +64,14 @@ impl Consumer {
             credit: self.credit,
             is_drained: false,
         }
+    }
+
+    /// Whether it can take a message now.
+    fn is_ready(&self, connections: &mut SortedMap<ConnectionId, Box<Connection>>) -> bool {
+        self.credit > 0
+            && self.unsettled < UNSETTLED_MAX
+            && self.trial.is_none()
+            && self.has_room(connections)
     }
 
     /// Whether its session can take a frame now.
@@ -75,6 +88,8 @@ enum Turn {
     Of(LinkId),
     /// Its consumer is busy, and others are not.
     Later,
+    /// Earlier messages are aside for the consumer of its group.
+    Behind(LinkId),
     /// All consumers are busy.
     Nobody,
     /// All consumers have refused it.
@@ -92,7 +107,7 @@ impl Server {
         let window_weight_max =
             WINDOW_BYTES_MAX.min(WINDOWS_BYTES_MAX / self.upkeep.views.max(self.consumers.len()).max(1));
         for at in 0..if self.is_paused { 0 } else { subscription.views.len() } {
-            while self.fill(id, at, window_weight_max) && self.empty_window(id, at) {}
+            while self.fill(id, at, window_weight_max) && self.empty_window(id, at, window_weight_max) {}
             self.answer_drains(id, at, window_weight_max);
         }
     }
@@ -121,30 +136,28 @@ impl Server {
         true
     }
 
-    /// Returns whether a message has left the window.
-    fn empty_window(&mut self, id: SubscriptionId, at: usize) -> bool {
+    /// Returns whether the view should read again.
+    fn empty_window(&mut self, id: SubscriptionId, at: usize, window_weight_max: usize) -> bool {
         let (mut after, mut has_changed) = (Bound::Unbounded, false);
         loop {
             let Some(subscription) = self.subscriptions.get_mut(&id) else { return false };
+            let (is_browser, buries) = (subscription.role == Role::Browser, subscription.buries());
             let view = &mut subscription.views[at];
             let Some((&rank, &Candidate { span, ref message })) =
                 view.window.range((after, Bound::Unbounded)).next()
             else {
-                return has_changed;
+                let has_room = &mut |link| self.consumers[&link].is_ready(&mut self.connections);
+                return view.make_way(window_weight_max, has_room) || has_changed;
             };
             after = Bound::Excluded(rank);
             let (progress, group) = (&mut subscription.partitions[span.partition], message.group);
-            let is_browser = subscription.role == Role::Browser;
             if progress.end_of_unavailable(span.start).is_some() {
                 view.remove(rank);
             } else if message.is_expired(self.now_ms) {
                 view.remove(rank);
                 progress.finish(span.offsets());
                 subscription.counts.expired += 1;
-            } else if progress.failures(span.start) >= self.limits.deliveries
-                && !is_browser
-                && !subscription.definition.destination.starts_with(crate::address::DEAD_LETTERS)
-            {
+            } else if buries && progress.failures(span.start) >= self.limits.deliveries {
                 let message = view.remove(rank).message;
                 self.bury(id, at, span, &message);
             } else {
@@ -157,6 +170,10 @@ impl Server {
                 ) {
                     Turn::Nobody => return has_changed,
                     Turn::Later => continue,
+                    Turn::Behind(owner) => {
+                        view.remove(rank);
+                        view.groups.put_aside(owner, span);
+                    }
                     Turn::Never => {
                         view.remove(rank);
                         view.parked.push(span);
@@ -175,10 +192,15 @@ impl Server {
         let Some(consumer) = self.consumers.get_mut(&link) else { return };
         let Some(subscription) = self.subscriptions.get_mut(&consumer.subscription) else { return };
         let Some(connection) = self.connections.get_mut(&consumer.channel.connection) else { return };
+        let buries = subscription.buries();
         let (progress, Channel { number, .. }) =
             (&mut subscription.partitions[span.partition], consumer.channel);
         let mut header = Vec::with_capacity(32);
         message.write_header(progress.delivery_count(span.start), &mut header);
+        let failures = progress.failures(span.start);
+        if failures > 0 && failures == self.limits.deliveries - 1 && !consumer.is_settled && buries {
+            consumer.trial = Some((span, self.now_ms + TRIAL_MS));
+        }
         if progress.take(span.offsets()) && subscription.is_stored {
             self.commits.hold(consumer.channel.connection, &mut connection.output);
         }
@@ -262,13 +284,15 @@ fn choose(
     consumers: &SortedMap<LinkId, Consumer>,
     connections: &mut SortedMap<ConnectionId, Box<Connection>>,
 ) -> Turn {
-    let owner = group.and_then(|(hash, _)| view.groups.get(&hash).copied());
+    let owner = view.groups.owner(group);
     let is_unwanted = |link: &LinkId| consumers[link].refused.contains(&(span.partition, span.start));
     let (mut turn, owner) = (Turn::Nobody, owner.filter(|it| !is_unwanted(it)));
     for (at, link) in view.consumers.iter().enumerate() {
-        let consumer = &consumers[link];
-        if consumer.credit == 0 || consumer.unsettled >= UNSETTLED_MAX || !consumer.has_room(connections) {
+        if !consumers[link].is_ready(connections) {
             continue;
+        }
+        if let Some(owner) = owner.filter(|owner| view.groups.is_behind(*owner, span)) {
+            return Turn::Behind(owner);
         }
         if is_unwanted(link) || owner.is_some_and(|owner| owner != *link) {
             turn = Turn::Later;
@@ -279,11 +303,7 @@ fn choose(
         if owner.is_none() {
             view.consumers.rotate_left(at + 1);
         }
-        group.map(
-            |(hash, is_last)| {
-                if is_last { view.groups.remove(&hash) } else { view.groups.insert(hash, link) }
-            },
-        );
+        group.into_iter().for_each(|group| view.groups.assign(group, link));
         return Turn::Of(link);
     }
     if matches!(turn, Turn::Later) && view.consumers.iter().all(is_unwanted) { Turn::Never } else { turn }

@@ -131,7 +131,15 @@ impl Server {
     fn learn_topic(&mut self, name: &Arc<str>, facts: TopicFacts) -> DestinationId {
         let id = self.names.get(name).copied().unwrap_or_else(|| self.add_destination(name.clone(), None));
         let known = self.destinations[&id].record.clone();
-        let is_other = !known.topic.is_empty() && known.topic_id != facts.id;
+        let is_mirror =
+            !known.cluster_id.is_empty() && known.cluster_id != self.cluster_id && !facts.is_created;
+        let is_other = !known.topic.is_empty() && known.topic_id != facts.id && !is_mirror;
+        if is_mirror && known.topic_id != facts.id {
+            self.notices.push(format!(
+                "{name} continues at its offsets of the cluster {}, as after a link",
+                known.cluster_id
+            ));
+        }
         if is_other {
             self.miss(name, "was created again");
             for subscription in Vec::from_iter(self.destinations[&id].subscriptions.iter().copied()) {
@@ -140,7 +148,11 @@ impl Server {
             }
         }
         let is_own = facts.is_created || known.is_own && !is_other;
-        self.set_record(id, DestinationRecord { topic: facts.topic, topic_id: facts.id, is_own, ..known });
+        let cluster_id = self.cluster_id.clone();
+        self.set_record(
+            id,
+            DestinationRecord { topic: facts.topic, topic_id: facts.id, cluster_id, is_own, ..known },
+        );
         let destination = self.destinations.get_mut(&id).expect("it was added above");
         let was_open = std::mem::replace(&mut destination.is_open, true);
         destination.logs.resize_with(destination.logs.len().max(facts.partitions.len()), Log::default);
@@ -192,8 +204,16 @@ impl Server {
 
     /// [`Self::miss`], for a topic that has been deleted.
     pub fn miss_topic(&mut self, topic: &str) {
-        let name = self.destinations.values().find(|it| *it.record.topic == *topic).map(|it| it.name.clone());
-        name.into_iter().for_each(|name| self.miss(&name, "has been deleted"));
+        let Some((&id, found)) = self.destinations.iter().find(|(_, it)| *it.record.topic == *topic) else {
+            return;
+        };
+        // A topic that appears from now on is no mirror.
+        let (name, record) = (
+            found.name.clone(),
+            DestinationRecord { cluster_id: self.cluster_id.clone(), ..found.record.clone() },
+        );
+        self.set_record(id, record);
+        self.miss(&name, "has been deleted");
     }
 
     fn fail_links_of(

@@ -63,7 +63,7 @@ impl Server {
             None => self.end_consumer(link, ending),
             Some(producer) => match producer.target {
                 Target::Fixed(destination, _) => Some(destination),
-                Target::Any => None,
+                Target::Any => return self.end_waiting(producer.waiting, ending),
                 Target::Coordinator => return self.roll_back_all(producer.channel.connection, link, ending),
             },
         };
@@ -93,7 +93,7 @@ impl Server {
         let subscription = self.subscriptions.get_mut(&consumer.subscription)?;
         for view in subscription.views.iter_mut().filter(|view| view.consumers.contains(&link)) {
             view.consumers.retain(|other| *other != link);
-            view.groups.retain(|_, owner| *owner != link);
+            view.groups.release(link).into_iter().for_each(|span| view.read_again(span));
             view.used_ms = self.now_ms;
         }
         let destination = subscription.destination;

@@ -14,10 +14,11 @@ impl Server {
     /// Names a record that cannot be read. Skipping it could repeat or lose messages.
     pub fn load(
         limits: Limits,
+        cluster_id: String,
         new_word: Box<dyn FnMut() -> String + Send>,
         records: &SortedMap<String, Vec<u8>>,
     ) -> Result<Self, String> {
-        let mut server = Self::new(limits, new_word);
+        let mut server = Self::new(limits, cluster_id, new_word);
         let is_of = |kinds: [&'static str; 2]| {
             records.iter().filter(move |(key, _)| kinds.iter().any(|it| key.starts_with(it)))
         };

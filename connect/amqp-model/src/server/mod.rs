@@ -6,7 +6,7 @@
 //! | `connection`, `handshake`, `sessions` | the bytes of a client; headers, logins and `open`; `begin`, `flow` and `end` |
 //! | `attaching`, `subscribing`, `detaching` | links |
 //! | `destinations` | names, rights, and what the brokers say about topics |
-//! | `receiving` | from a producer to the brokers |
+//! | `receiving`, `admitting` | from a producer to the brokers; the wait at a full queue |
 //! | `reading`, `delivering`, `settling` | from the brokers to a consumer, and its verdict |
 //! | `transactions`, `commits`, `loading` | transactions of clients; those of Kafka, which also store the state; that state at a start |
 //! | `upkeep`, `report` | what time brings; what operators see and do |
@@ -14,6 +14,7 @@
 //! A driver calls [`Server::set_time`], passes on an event, and calls [`Server::advance`]. Then it asks for what is to be done:
 //! [`Server::take_woken`], [`Server::take_sendings`], [`Server::next_read`], [`Server::next_commit`], [`Server::take_notices`].
 
+mod admitting;
 mod attaching;
 mod budget;
 mod commits;
@@ -70,6 +71,7 @@ pub struct Limits {
 /// See the module.
 pub struct Server {
     limits: Limits,
+    cluster_id: String,
     /// Makes the names of temporary destinations, which nobody may be able to guess.
     new_word: Box<dyn FnMut() -> String + Send>,
     now_ms: i64,
@@ -99,10 +101,11 @@ pub struct Server {
 }
 
 impl Server {
-    fn new(limits: Limits, new_word: Box<dyn FnMut() -> String + Send>) -> Self {
+    fn new(limits: Limits, cluster_id: String, new_word: Box<dyn FnMut() -> String + Send>) -> Self {
         Self {
             budget: budget::Budget::new(limits.held_bytes),
             limits,
+            cluster_id,
             new_word,
             now_ms: 0,
             last_id: 0,

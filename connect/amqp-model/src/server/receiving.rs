@@ -1,8 +1,10 @@
 //! Messages from producers: their frames, their way to the brokers, and the credit for more.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use super::Server;
+use super::admitting::Waiting;
 use super::budget::Charge;
 use super::parts::{Channel, LinkFlow, Outgoing, Right, Stop, Target, Ticket, accepted, id_in};
 use crate::address::{self, Kind};
@@ -27,6 +29,7 @@ pub(super) struct Producer {
     /// Above 0 if one of its last messages came before the answer to the one before.
     pipelining: u8,
     incoming: Option<Incoming>,
+    pub(super) waiting: VecDeque<Waiting>,
 }
 
 /// A message of which frames are missing.
@@ -69,6 +72,7 @@ impl Producer {
             under_way: 0,
             pipelining: 0,
             incoming: None,
+            waiting: VecDeque::new(),
         }
     }
 
@@ -97,6 +101,13 @@ impl Server {
         }
         self.session(channel).into_iter().for_each(|it| it.next_incoming = it.next_incoming.wrapping_add(1));
         Ok(())
+    }
+
+    /// Whether the producer of this frame sends without waiting for each answer.
+    pub(super) fn is_pipelined(&mut self, channel: Channel, transfer: &Fields<'_>) -> Result<bool, Error> {
+        let producer =
+            self.link(channel, transfer.required_number(0)?)?.and_then(|link| self.producers.get(&link));
+        Ok(producer.is_some_and(|it| it.pipelining > 0 && it.target != Target::Coordinator))
     }
 
     /// An error ends the link. If the frame has to wait, all is as before.
@@ -167,8 +178,13 @@ impl Server {
             (Some(Ok(command)), _) if target == Target::Coordinator => {
                 self.coordinate(channel, ticket, &command.message)
             }
-            (Some(outgoing), Some(transaction)) => self.send_within(channel, transaction, ticket, outgoing),
+            (Some(outgoing), Some(transaction)) => {
+                let outgoing =
+                    outgoing.and_then(|it| if target == Target::Any { self.admitted(it) } else { Ok(it) });
+                self.send_within(channel, transaction, ticket, outgoing);
+            }
             (Some(Err(error)), None) => self.answer(ticket, Err(error)),
+            (Some(Ok(outgoing)), None) if target == Target::Any => self.send_or_wait(ticket, outgoing),
             (Some(Ok(outgoing)), None) => self.send(ticket, outgoing),
         }
         Ok(())
@@ -205,10 +221,6 @@ impl Server {
                     id,
                     said.map(|it| if it % 2 == 0 { Kind::Queue } else { Kind::Topic }).or(prefixed),
                 );
-                if self.room(id, kind) == 0 {
-                    let text = format!("{name} has as many messages as queue.messages.max allows");
-                    return Err(Condition::ResourceLimitExceeded.because(text).into());
-                }
                 (id, kind)
             }
         };
@@ -228,7 +240,7 @@ impl Server {
         Outgoing { topic, partition, message: Arc::new(message), destination: id, topic_id }
     }
 
-    fn send(&mut self, ticket: Ticket, outgoing: Outgoing) {
+    pub(super) fn send(&mut self, ticket: Ticket, outgoing: Outgoing) {
         match self.destinations.get_mut(&outgoing.destination).filter(|it| it.owner.is_none()) {
             None => {
                 let kept =

@@ -199,6 +199,10 @@ impl Server {
                 return (cause, "their acknowledgements; a smaller prefetch leaves more for other consumers");
             }
             Some(_) if is_all_taken => ("all its messages are in open transactions", "their commits"),
+            Some(_) if subscription.consumers().all(|link| self.consumers[&link].trial.is_some()) => (
+                "each consumer has a message in its last delivery, which no other one follows",
+                "the acknowledgement of that message, or half a minute",
+            ),
             Some(_) if consumers.iter().all(|it| it.credit == 0) => {
                 ("its consumers ask for no more", "their work, a call of receive, or Connection.start")
             }
@@ -206,7 +210,7 @@ impl Server {
                 "its topic cannot be read further",
                 "its broker, or the end of a Kafka producer's transaction: milena txn list",
             ),
-            Some(_) if views().any(|view| !view.window.is_empty()) => (
+            Some(_) if views().any(|view| !view.window.is_empty() || view.groups.has_aside()) => (
                 "the next messages wait for busy consumers, which have their group or their selector",
                 "the work or the end of those",
             ),
@@ -244,9 +248,17 @@ impl Server {
     /// Finishes all messages of a subscription that no consumer has. Its records stay for other readers. Returns the number of offsets.
     ///
     /// # Errors
-    /// If no stored subscription has this [`SubscriptionReport::id`].
+    /// If no stored subscription has this [`SubscriptionReport::id`], or if the ends of its topic are not known.
     pub fn purge(&mut self, id: &str) -> Result<i64, Error> {
         let id = self.find(id)?;
+        let destination = &self.destinations[&self.subscriptions[&id].destination];
+        if !destination.is_open {
+            let text = format!(
+                "nothing is purged: the topic {} is missing, or its brokers do not answer",
+                destination.record.topic
+            );
+            return Err(Condition::IllegalState.because(text));
+        }
         let before = self.backlog(id);
         let Some(subscription) = self.subscriptions.get_mut(&id) else { return Ok(0) };
         for (progress, log) in

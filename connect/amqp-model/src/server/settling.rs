@@ -65,6 +65,11 @@ impl Server {
 
     pub(super) fn settle(&mut self, id: SubscriptionId, span: Span, outcome: Outcome) {
         let Some(subscription) = self.subscriptions.get_mut(&id) else { return };
+        if subscription.partitions[span.partition].failures(span.start) > 0 {
+            for link in subscription.consumers() {
+                self.consumers.get_mut(&link).map(|it| it.trial.take_if(|(tried, _)| *tried == span));
+            }
+        }
         let progress = &mut subscription.partitions[span.partition];
         self.stirred.insert(id);
         match outcome {

@@ -12,6 +12,8 @@ const ROUND_MS: i64 = 1000;
 const VIEW_IDLE_MS: i64 = 10_000;
 /// How often the oldest messages of a queue without consumers are read, so that expired ones leave.
 const SWEEP_MS: i64 = 60_000;
+/// A backlog up to this size is also read after each change, so that it counts only messages.
+const EXACT_BACKLOG_MAX: i64 = 1000;
 
 #[derive(Default)]
 pub(super) struct Upkeep {
@@ -53,10 +55,16 @@ impl Server {
                 }
             }
         }
-        let starved = self.producers.iter().filter(|(_, producer)| producer.credit == 0);
-        Vec::from_iter(starved.map(|(link, _)| *link)).into_iter().for_each(|link| self.grant(link));
+        let starved = self.producers.iter().filter(|(_, it)| it.credit == 0 || !it.waiting.is_empty());
+        for link in Vec::from_iter(starved.map(|(link, _)| *link)) {
+            self.admit_waiting(link);
+            self.grant(link);
+        }
         if !(0..ROUND_MS).contains(&(self.now_ms - self.upkeep.round_ms)) {
             self.upkeep.round_ms = self.now_ms;
+            self.consumers
+                .values_mut()
+                .for_each(|it| _ = it.trial.take_if(|(_, end_ms)| *end_ms < self.now_ms));
             self.tend_views();
             self.free_temporaries();
         }
@@ -72,10 +80,11 @@ impl Server {
                 subscription.partitions.iter_mut().for_each(|it| it.clear_bound());
                 let is_swept = subscription.role == Role::Queue || subscription.definition.selector.is_none();
                 let backlog = subscription.backlog(&destination.logs);
-                let is_due =
-                    self.now_ms - subscription.used_ms > SWEEP_MS || backlog >= self.limits.queue_messages;
+                let is_due = self.now_ms - subscription.used_ms > SWEEP_MS
+                    || backlog >= self.limits.queue_messages
+                    || backlog <= EXACT_BACKLOG_MAX && backlog != subscription.swept_backlog;
                 if is_swept && is_due && backlog > 0 {
-                    subscription.used_ms = self.now_ms;
+                    (subscription.used_ms, subscription.swept_backlog) = (self.now_ms, backlog);
                     subscription.view(None, self.now_ms - VIEW_IDLE_MS + 2 * ROUND_MS);
                 }
             }

@@ -3,6 +3,7 @@
 //! A [`Destination`] has a [`Log`] for each partition. A [`Subscription`] has its [`Progress`] in each of them, and a [`View`] for each
 //! selector of its consumers. Only views keep messages; all else is ranges of offsets.
 
+mod groups;
 mod log;
 mod progress;
 mod ranges;

@@ -24,6 +24,9 @@ pub(crate) struct DestinationRecord {
     #[serde(with = "shared_text")]
     pub(crate) topic: Arc<str>,
     pub(crate) topic_id: [u8; 16],
+    /// Where the topic has that id. A link copies the state and the offsets to another cluster, but not the ids.
+    #[serde(default)]
+    pub(crate) cluster_id: String,
     /// Whether the server has created the topic, and so deletes its finished records.
     pub(crate) is_own: bool,
     /// Whether a client has used it as a topic.

@@ -31,6 +31,8 @@ pub(crate) struct Subscription {
     pub(crate) burial_failure: Option<String>,
     /// When a consumer was last attached.
     pub(crate) used_ms: i64,
+    /// Its backlog when it was last read without a consumer.
+    pub(crate) swept_backlog: i64,
 }
 
 /// Messages since the server became active.
@@ -62,6 +64,11 @@ impl Subscription {
         });
         self.views[at].used_ms = now_ms;
         &mut self.views[at]
+    }
+
+    /// Whether messages that fail too often move to a queue of dead letters.
+    pub(crate) fn buries(&self) -> bool {
+        self.role != Role::Browser && !self.definition.destination.starts_with(crate::address::DEAD_LETTERS)
     }
 
     /// Offers a message again.

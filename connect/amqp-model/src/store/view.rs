@@ -1,13 +1,15 @@
 //! The consumers of a subscription that have one selector. A view reads the log by itself, so messages that it skips block nobody.
 //!
-//! *Invariant:* each open message that the selector wants is unread, in the window, delayed, parked, or taken.
+//! *Invariant:* each open message that the selector wants is unread, in the window, delayed, parked, aside for its group, or taken.
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;
+use std::ops::Bound;
 use std::sync::Arc;
 
 use types::SortedMap;
 
+use super::groups::Groups;
 use super::ranges::Ranges;
 use super::{LinkId, Log, Progress, Role, Span};
 use crate::address::Kind;
@@ -37,8 +39,7 @@ pub(crate) struct View {
     pub(crate) selector: Option<Selector>,
     /// The one whose turn it is comes first.
     pub(crate) consumers: VecDeque<LinkId>,
-    /// The consumer of each group, by the group's hash.
-    pub(crate) groups: SortedMap<u16, LinkId>,
+    pub(crate) groups: Groups,
     /// The next messages. Some may have been taken through another view since.
     pub(crate) window: SortedMap<Rank, Candidate>,
     window_weight: usize,
@@ -124,7 +125,7 @@ impl View {
 
     fn examine(
         &mut self,
-        span: Span,
+        mut span: Span,
         message: Option<Arc<Message>>,
         progress: &mut Progress,
         reading: &Reading<'_>,
@@ -136,6 +137,12 @@ impl View {
             progress.finish(span.offsets());
             return Ok(());
         };
+        // So the backlog of a queue without consumers, such as one of dead letters, counts no markers.
+        let markers = span.start + 1..span.end;
+        if !markers.is_empty() && (self.consumers.is_empty() || progress.done.contains(markers.start)) {
+            span.end = markers.start;
+            progress.finish(markers);
+        }
         let matches = |it: &Selector| it.matches(&message, progress.delivery_count(span.start));
         let (is_wanted, steps) = self.selector.as_ref().map_or(Ok((true, 0)), matches)?;
         self.steps += steps;
@@ -157,6 +164,28 @@ impl View {
         let candidate = self.window.remove(&rank).expect("the rank was found in the window");
         self.window_weight -= candidate.message.weight();
         candidate
+    }
+
+    /// For a window whose messages all wait for busy consumers: fetches what is aside for the others, and makes room for it and for
+    /// further groups. Returns whether there is something new to read.
+    pub(crate) fn make_way(
+        &mut self,
+        window_weight_max: usize,
+        has_room: &mut dyn FnMut(LinkId) -> bool,
+    ) -> bool {
+        let has_returned = self.groups.bring_back(&mut self.unread, has_room);
+        let (before, mut end) = (self.window_weight, Bound::Unbounded);
+        while before > window_weight_max / 2
+            && self.window_weight > window_weight_max / 4
+            && let Some((&rank, last)) = self.window.range((Bound::Unbounded, end)).next_back()
+        {
+            end = Bound::Excluded(rank);
+            if let Some(owner) = self.groups.owner(last.message.group).filter(|it| !has_room(*it)) {
+                let span = self.remove(rank).span;
+                self.groups.put_aside(owner, span);
+            }
+        }
+        has_returned || self.window_weight < before
     }
 
     /// Empties the window, too, so that nothing overtakes the message while it is read.

@@ -39,6 +39,7 @@ struct Url {
     /// Empty for every interface.
     host: String,
     port: u16,
+    /// They decide whether users log in, so the name is not looked up again.
     addresses: BTreeSet<SocketAddr>,
     /// For the port 0, which is taken at once, because the worker's id has the port.
     socket: Option<TcpListener>,
@@ -190,30 +191,21 @@ impl Listener {
     /// Listens at each address of the host that belongs to this machine.
     pub(crate) fn bind(&self) -> Result<Vec<TcpListener>, Failure> {
         let Url { host, port, addresses, socket, .. } = &self.url;
-        socket.as_ref().map_or_else(|| bind_each(addresses), |taken| Ok(vec![taken.try_clone()?])).map_err(
-            |error| {
+        socket
+            .as_ref()
+            .map_or_else(
+                || web_api::bind_each(&Vec::from_iter(addresses.clone()), *port),
+                |taken| Ok(vec![taken.try_clone()?]),
+            )
+            .map_err(|error| {
                 let code = if error.kind() == ErrorKind::AddrInUse { "port-taken" } else { "listen-address" };
                 let help = "name another address with --listener, or in a node with milena.connect.listener";
                 Failure::runtime(
                     code,
                     format!("the worker cannot listen at {host}:{port}: {error}\n  help: {help}"),
                 )
-            },
-        )
+            })
     }
-}
-
-/// These addresses have decided whether users log in, so the name is not looked up again.
-fn bind_each(addresses: &BTreeSet<SocketAddr>) -> Result<Vec<TcpListener>, Error> {
-    let (mut sockets, mut last) = (Vec::new(), ErrorKind::AddrNotAvailable.into());
-    for address in addresses {
-        match TcpListener::bind(address) {
-            Ok(socket) => sockets.push(socket),
-            Err(error) if error.kind() == ErrorKind::AddrInUse => return Err(error),
-            Err(error) => last = error,
-        }
-    }
-    if sockets.is_empty() { Err(last) } else { Ok(sockets) }
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@
 //! | [`audited`], [`own_trail`] | an HTTP request as an event of the audit trail, and the trail of a server that runs alone |
 //! | `runtime`, `randomness` | the threads and the random numbers that a client needs |
 //! | [`hanging`] | the search for hanging transactions, for `milena txn` and `kafka-transactions` |
+//! | [`retention`] | the settings with which a topic deletes unread records, for the AMQP server and `milena doctor` |
 //! | [`worker_refusals`] | the messages of Connect's workers by which commands decide |
 //!
 //! *Boundary:* this crate parses no command line, and knows no command.
@@ -25,6 +26,7 @@ pub mod librdkafka;
 pub mod logins;
 pub mod own_trail;
 mod randomness;
+pub mod retention;
 mod runtime;
 pub mod services;
 pub mod source_settings;

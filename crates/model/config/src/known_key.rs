@@ -96,6 +96,21 @@ impl KnownKey {
         types::spelling::nearest(name, Self::all().map(|key| key.name()))
     }
 
+    /// Whether topics have a key of this name.
+    ///
+    /// # Errors
+    /// A sentence that names the nearest one.
+    pub fn check_of_topics(name: &str) -> Result<(), String> {
+        let known = || TopicKey::accepted().map(|it| it.key.name);
+        match known().any(|key| key == name) {
+            true => Ok(()),
+            false => Err(format!(
+                "there is no key {name}{}",
+                types::spelling::or_nearest(types::spelling::nearest(name, known()))
+            )),
+        }
+    }
+
     /// As it stands in a properties file.
     pub fn name(&self) -> &'static str {
         self.key.name

@@ -1,7 +1,7 @@
 //! The sockets for a host name.
 
 use std::io::{self, ErrorKind};
-use std::net::{TcpListener, ToSocketAddrs};
+use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 
 use types::SortedSet;
 
@@ -9,10 +9,19 @@ use types::SortedSet;
 ///
 /// # Errors
 /// The name is unknown, the port is taken at one of the addresses, or no address can be used.
-pub fn bind_all(host: &str, mut port: u16) -> io::Result<Vec<TcpListener>> {
+pub fn bind_all(host: &str, port: u16) -> io::Result<Vec<TcpListener>> {
+    bind_each(&Vec::from_iter((host, 0).to_socket_addrs()?.collect::<SortedSet<_>>()), port)
+}
+
+/// [`bind_all`], for a name that has been looked up already. The ports of the addresses do not count.
+///
+/// # Errors
+/// The port is taken at one of the addresses, or no address can be used.
+pub fn bind_each(addresses: &[SocketAddr], mut port: u16) -> io::Result<Vec<TcpListener>> {
     let (mut sockets, mut last) = (Vec::new(), io::Error::from(ErrorKind::AddrNotAvailable));
-    for address in (host, 0).to_socket_addrs()?.collect::<SortedSet<_>>() {
-        match TcpListener::bind((address.ip(), port)) {
+    for mut address in addresses.iter().copied() {
+        address.set_port(port);
+        match TcpListener::bind(address) {
             Ok(socket) => {
                 port = socket.local_addr()?.port();
                 sockets.push(socket);

@@ -24,7 +24,7 @@ const START_TIME: Duration = Duration::from_secs(5);
 const STOP_TIME: Duration = Duration::from_secs(15);
 
 pub(super) struct Launch {
-    /// For the log: `worker` or `AMQP server`.
+    /// For the log: `the worker` or `the AMQP server`.
     pub title: &'static str,
     /// The key of its address.
     pub listener_key: &'static str,
@@ -148,7 +148,7 @@ fn keep_running(mut launch: Launch, control: &Control, state: &watch::Sender<Sta
         pause = if began.elapsed() > PAUSE_MAX { PAUSE_MIN } else { PAUSE_MAX.min(pause * 2) };
         let help = matches!(*state.borrow(), State::Restarting(_))
             .then_some("if the brokers refuse the logins of the services, run milena security grant");
-        tracing::warn!(reason, help, pause_ms = pause.as_millis(), "the {} is started again", launch.title);
+        tracing::warn!(reason, help, pause_ms = pause.as_millis(), "{} is started again", launch.title);
         drop(
             control.stopped.wait_timeout_while(control.process.lock(), pause, |process| !process.is_stopping),
         );

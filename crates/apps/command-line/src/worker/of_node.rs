@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::ValueEnum;
-use config::{NodeConfig, Properties};
+use config::{HttpServiceConfig, NodeConfig, Properties};
 use node::ServedNode;
 use terminal::failure::Failure;
 use terminal::log_format::LogFormat;
@@ -15,9 +15,44 @@ use crate::http::way_in::{self, Proof, WayIn};
 use crate::start_arguments::StartArguments;
 use crate::written_settings::{CONFIG_VARIABLE, MOUNT_VARIABLE};
 
-/// A worker that waits for its node.
+/// What tells the two apart.
+struct Kind {
+    /// In the keys of the node.
+    name: &'static str,
+    title: &'static str,
+    first_arguments: &'static [&'static str],
+    /// The keys of its address, and of the host under which others know it.
+    listener_key: &'static str,
+    host_key: &'static str,
+    /// The node's own first lines must stay readable.
+    log_level: &'static str,
+    /// Whether the variables of an image are expected to have its login.
+    takes_variables: bool,
+}
+
+const WORKER: Kind = Kind {
+    name: "connect",
+    title: "the worker",
+    first_arguments: &["--of-node"],
+    listener_key: "listeners",
+    host_key: "rest.advertised.host.name",
+    log_level: "warn,connect_worker::rest=info",
+    takes_variables: true,
+};
+
+const AMQP: Kind = Kind {
+    name: "amqp",
+    title: "the AMQP server",
+    first_arguments: &[super::AMQP_OPTION, "--of-node"],
+    listener_key: "listener",
+    host_key: "advertised.host.name",
+    log_level: "warn",
+    takes_variables: false,
+};
+
+/// A worker or an AMQP server that waits for its node.
 pub(crate) struct NodeWorker {
-    is_amqp: bool,
+    kind: &'static Kind,
     /// `None` if the program is not there.
     program: Option<PathBuf>,
     arguments: Vec<OsString>,
@@ -39,32 +74,13 @@ impl NodeWorker {
         start: &StartArguments,
         format: LogFormat,
     ) -> Result<Option<Self>, Failure> {
-        let own = &config.connect;
-        if !start.all && own.listener.is_none() {
+        let Some(mut worker) = Self::of_kind(&WORKER, &config.connect, config, start, format)? else {
             return Ok(None);
-        }
-        let way_in = WayIn::choose(config, "connect", "the worker", Proof::PasswordOrToken)?;
-        let (mut arguments, mut defaults) = (vec![OsString::from("--of-node")], Properties::default());
-        let mut add = |option: &str, value: OsString| arguments.extend([option.into(), value]);
-        way_in.client.iter().for_each(|(key, value)| defaults.set(key, value));
-        if config.protocol(&way_in.listener).uses_sasl() {
-            if own.file.is_none() && terminal::service_variables().is_none() {
-                let reason = "the brokers require a login, so the worker needs a user of its own in the file of milena.connect.config";
-                return Err(Failure::usage("config-conflict", reason).with(
-                    "milena security create writes such files: put NAME.services beside NAME.properties",
-                ));
-            }
-            add("--override", "milena.logins=always".into());
+        };
+        if config.protocol(&worker.way_in.listener).uses_sasl() {
             // The working directory of such a node may have keys.
-            defaults.set("milena.files.directories", "");
+            worker.defaults.set("milena.files.directories", "");
         }
-        pass_on_audit(config, &mut defaults);
-        own.file.iter().for_each(|file| add("--config", file.into()));
-        own.listener.iter().for_each(|listener| add("--listener", sockets::written(listener).into()));
-        start
-            .free_listener()
-            .iter()
-            .for_each(|listener| defaults.set("listeners", sockets::written(listener)));
         let named = [CONFIG_VARIABLE, MOUNT_VARIABLE]
             .map(|name| std::env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from));
         let files = [
@@ -73,49 +89,52 @@ impl NodeWorker {
             &config.rest.file,
             &config.console.file,
             &config.amqp.file,
-        ]
-        .into_iter()
-        .chain(&named)
-        .flatten();
-        for path in files.chain(&config.log_dirs).chain([&config.metadata_log_dir]) {
-            add("--withhold", path.into());
+        ];
+        for path in files
+            .into_iter()
+            .chain(&named)
+            .flatten()
+            .chain(&config.log_dirs)
+            .chain([&config.metadata_log_dir])
+        {
+            worker.arguments.extend(["--withhold".into(), path.into()]);
         }
-        // The node's own first lines must stay readable.
-        add("--log-level", start.log.log_level.as_deref().unwrap_or("warn,connect_worker::rest=info").into());
-        format.to_possible_value().iter().for_each(|format| add("--log-format", format.get_name().into()));
-        Ok(Some(Self {
-            is_amqp: false,
-            program: super::program().ok(),
-            arguments,
-            way_in,
-            defaults,
-            host_names: own.host_names.clone(),
-            is_on_every_interface: own.listener.as_ref().is_some_and(|it| it.host.is_none()),
-        }))
+        Ok(Some(worker))
     }
 
-    /// The AMQP server; `None` unless the command line has `--all`, or the settings name its listener.
-    ///
-    /// # Errors
-    /// If the server could not log in at the node.
+    /// [`Self::prepare`], for the AMQP server.
     pub(crate) fn prepare_amqp(
         config: &NodeConfig,
         start: &StartArguments,
         format: LogFormat,
     ) -> Result<Option<Self>, Failure> {
-        let own = &config.amqp;
+        Self::of_kind(&AMQP, &config.amqp, config, start, format)
+    }
+
+    fn of_kind(
+        kind: &'static Kind,
+        own: &HttpServiceConfig,
+        config: &NodeConfig,
+        start: &StartArguments,
+        format: LogFormat,
+    ) -> Result<Option<Self>, Failure> {
         if !start.all && own.listener.is_none() {
             return Ok(None);
         }
-        let way_in = WayIn::choose(config, "amqp", "the AMQP server", Proof::PasswordOrToken)?;
+        let Kind { name, title, .. } = kind;
+        let way_in = WayIn::choose(config, name, title, Proof::PasswordOrToken)?;
         let (mut arguments, mut defaults) =
-            (vec![super::AMQP_OPTION.into(), OsString::from("--of-node")], Properties::default());
+            (Vec::from_iter(kind.first_arguments.iter().map(OsString::from)), Properties::default());
         let mut add = |option: &str, value: OsString| arguments.extend([option.into(), value]);
         way_in.client.iter().for_each(|(key, value)| defaults.set(key, value));
         if config.protocol(&way_in.listener).uses_sasl() {
-            if own.file.is_none() {
-                let reason = "it needs a user of its own in the file of milena.amqp.config, which milena security create writes";
-                return Err(Failure::usage("config-conflict", reason));
+            if own.file.is_none() && !(kind.takes_variables && terminal::service_variables().is_some()) {
+                let reason = format!(
+                    "the brokers require a login, so {title} needs a user of its own in the file of milena.{name}.config"
+                );
+                return Err(Failure::usage("config-conflict", reason).with(
+                    "milena security create writes such files: put NAME.services beside NAME.properties",
+                ));
             }
             add("--override", "milena.logins=always".into());
         }
@@ -125,11 +144,11 @@ impl NodeWorker {
         start
             .free_listener()
             .iter()
-            .for_each(|listener| defaults.set("listener", sockets::written(listener)));
-        add("--log-level", start.log.log_level.as_deref().unwrap_or("warn").into());
+            .for_each(|listener| defaults.set(kind.listener_key, sockets::written(listener)));
+        add("--log-level", start.log.log_level.as_deref().unwrap_or(kind.log_level).into());
         format.to_possible_value().iter().for_each(|format| add("--log-format", format.get_name().into()));
         Ok(Some(Self {
-            is_amqp: true,
+            kind,
             program: super::program().ok(),
             arguments,
             way_in,
@@ -144,13 +163,9 @@ impl NodeWorker {
     /// # Errors
     /// If the system has no threads.
     pub(crate) fn start(self, node: &ServedNode) -> std::io::Result<Option<ChildWorker>> {
-        let Self { is_amqp, program, arguments, way_in, mut defaults, host_names, is_on_every_interface } =
-            self;
+        let Self { kind, program, arguments, way_in, mut defaults, host_names, is_on_every_interface } = self;
         let address = way_in.address(node);
-        let [title, listener_key, host_key] = match is_amqp {
-            true => ["AMQP server", "listener", "advertised.host.name"],
-            false => ["worker", "listeners", "rest.advertised.host.name"],
-        };
+        let Kind { title, listener_key, host_key, .. } = *kind;
         if is_on_every_interface {
             defaults.set(host_key, address.rsplit_once(':').unwrap_or_default().0);
         }

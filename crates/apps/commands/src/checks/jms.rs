@@ -1,12 +1,13 @@
-//! Queues of JMS that are full, that have lost messages, or that have dead letters.
+//! Queues of JMS that are full, that have lost messages or will, or that have dead letters.
 
 use client::admin::Admin;
+use connection::retention;
 use terminal::output::words;
 
 use super::{Finding, State, named};
 use crate::bus::json::{count, is};
 use crate::jms::servers::{self, Entry};
-use crate::workers::Worker;
+use crate::workers::{Worker, text};
 
 const CHECK: &str = "jms";
 
@@ -42,9 +43,29 @@ pub(super) async fn check(servers: &[Worker], admin: &Admin) -> Vec<Finding> {
             findings.push(Finding::new(CHECK, state, text).seen(named(&names)).help("milena why jms NAME"));
         }
     }
+    findings.extend(retention(&entries, admin).await);
     if findings.is_empty() {
         let count = words::counted(entries.iter().filter(|it| it.kind == "queue").count(), "queue");
         findings.push(Finding::new(CHECK, State::Fine, format!("JMS has {count}, and no trouble")));
     }
     findings
+}
+
+/// Of the topics that others have created, those in which messages wait, or to which producers of JMS send.
+async fn retention(entries: &[Entry], admin: &Admin) -> Option<Finding> {
+    let is_at_risk = |it: &&Entry| {
+        !is(&it.destination, "is_trimmed")
+            && (count(&it.subscription, "backlog") > 0
+                || it.kind != "topic" && count(&it.destination, "accepted") > 0)
+    };
+    let mut topics =
+        Vec::from_iter(entries.iter().filter(is_at_risk).map(|it| text(&it.destination, "topic")));
+    topics.dedup();
+    let deleting = match retention::deleting(admin, &topics).await {
+        Ok(deleting) => deleting,
+        Err(error) => return Some(Finding::unasked(CHECK, "the retention of JMS's topics", &error.into())),
+    };
+    let seen = Vec::from_iter(deleting.iter().map(|it| format!("{} ({})", it.topic, it.setting)));
+    let text = "JMS uses topics whose retention also deletes messages that nobody has received";
+    Some(Finding::new(CHECK, State::Warning, text).seen(named(&seen)).help(&deleting.first()?.remedy))
 }

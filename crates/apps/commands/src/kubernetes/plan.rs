@@ -5,14 +5,13 @@ use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
-use config::{ConfigWarning, KeyFamily, KnownKey, NodeConfig, Properties};
+use config::{ConfigWarning, KnownKey, NodeConfig, Properties};
 use record_formats::duration;
 use serde::{Deserialize, Serialize};
 use terminal::failure::Failure;
 
 use super::stopped;
 use crate::config::value;
-use terminal::output::suggest::{nearest, or_nearest};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -225,12 +224,8 @@ impl Topic {
         if self.replication_factor > Some(nodes) {
             return Err(format!("replicationFactor is more than the number of nodes, {nodes}"));
         }
-        let known = || KnownKey::all().filter(|key| key.family == KeyFamily::Topic).map(|key| key.name());
         for setting in self.settings() {
-            let (key, _) = value::parse_setting(&setting)?;
-            if known().all(|name| name != key) {
-                return Err(format!("there is no key {key}{}", or_nearest(nearest(&key, known()))));
-            }
+            KnownKey::check_of_topics(&value::parse_setting(&setting)?.0)?;
         }
         Ok(())
     }

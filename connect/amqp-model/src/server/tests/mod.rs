@@ -1,5 +1,7 @@
 //! Seeded runs of the machine with clients and brokers in memory. Commits fail, connections break, and the server crashes.
 
+mod groups;
+
 use std::sync::Arc;
 
 use types::{SortedMap, SortedSet};
@@ -102,7 +104,7 @@ fn server(brokers: &Brokers) -> Server {
         deliveries: 4,
         destinations: 9,
     };
-    Server::load(limits, Box::new(String::new), &brokers.state).unwrap()
+    Server::load(limits, String::new(), Box::new(String::new), &brokers.state).unwrap()
 }
 
 impl Client {
@@ -191,7 +193,9 @@ impl Client {
             let state = |it: &mut Writer<'_>| match number {
                 POISON => _ = it.composite(codes::MODIFIED, &|it| _ = it.flag(true)),
                 _ => {
-                    _ = it.composite(codes::TRANSACTIONAL_STATE, &|it| super::parts::accepted(it.binary(&id)))
+                    _ = it.composite(codes::TRANSACTIONAL_STATE, &|it| {
+                        crate::server::parts::accepted(it.binary(&id))
+                    })
                 }
             };
             self.input

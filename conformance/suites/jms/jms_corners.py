@@ -1,0 +1,112 @@
+"""JMS where it meets other features: moves, topics in a store, mirrors, and a server without descriptors."""
+
+import contextlib
+import itertools
+import socket
+
+from harness import processes, scenes
+from harness.checks import equal, guaranteed, true
+from harness.jms.remote import TRANSACTED, WAIT_MS, Jvm, browsed, rest, send, thrown
+from harness.jms.servers import Server, served, until
+from harness.nodes import brokers
+from harness.nodes.clusters import Cluster
+from harness.nodes.diskless import DisklessCluster
+from harness.nodes.links import Link
+from harness.nodes.tiers import TIERED, local_segments
+from suites.jms.jms_faults import Application
+
+MILENA_ONLY = "needs Milena's commands, diskless topics and links"
+
+
+def run(world):
+    with Jvm() as jvm:
+        scenes.play([moved, stored, mirrored, descriptors], jvm)
+
+
+def moved(jvm):
+    """while its topics move from broker to broker, a transacted relay loses and repeats nothing"""
+    with Cluster(["milena"] * 3, ()) as cluster, Server(cluster.bootstrap, {"topic.replication.factor": 1}) as server:
+        producer, relay = (Application(server.scratch, server.url, *words) for words in (("count", "in"), ("relay", "in", "out")))
+        until(lambda: server.subscription("queue.out"), "messages pass")
+        for topic, node in itertools.product(("in", "out", "_amqp_state"), server.milena("node", "list", "-o", "name").split()):
+            server.milena("partition", "reassign", f"{topic}-0={node}")
+            goal = len(producer.lines()) + 50
+            until(lambda goal=goal: len(producer.lines()) > goal, "messages pass")
+        processes.kill(producer.process)
+        relayed = lambda: [it["payload"] for it in server.records("out")]
+        until(lambda: {*producer.lines()} <= {*relayed()}, "all messages arrive")
+        processes.kill(relay.process)
+        guaranteed(relayed()[: len(producer.lines())], producer.lines(), "the relayed messages")
+        true(not server.said("is refused"), "no client has had an error")
+
+
+def stored(jvm):
+    """a backlog that is only in the store arrives in its order, from a tiered topic and from a diskless one"""
+    texts = [f"{at}{'.' * 1000}" for at in range(30)]
+    with DisklessCluster(1) as cluster, Server(cluster.bootstrap) as server, jvm.session(server.url, TRANSACTED) as session:
+        for mode in ("tiered", "diskless"):
+            queue = session.createQueue(mode)
+            browsed(session, queue)
+            server.milena("topic", "storage", mode, mode)
+            cluster.configure(mode, **TIERED | {"internal_segment_bytes": 20_000})
+            for at in range(0, len(texts), 5):
+                send(session, queue, *texts[at : at + 5]), session.commit()
+            until(lambda mode=mode: 0 not in local_segments(cluster.broker(1), mode), "the first segment leaves the disk")
+        with server.away():
+            pass
+        with jvm.session(server.url) as reading:
+            for mode in ("tiered", "diskless"):
+                consumer = reading.createConsumer(reading.createQueue(mode))
+                guaranteed([consumer.receive(WAIT_MS).getText() for _ in texts], texts, f"the messages of the {mode} topic")
+                equal(server.subscription(f"queue.{mode}")["lost"], 0, "the lost messages")
+
+
+def mirrored(jvm):
+    """behind a link, the server waits for the promotion of its state; then queues and subscriptions continue where they were"""
+    with served(brokers.Milena) as (source, old), brokers.Milena() as target:
+        with jvm.session(old.url, client_id="shop") as session:
+            queue, topic, left = session.createQueue("orders"), session.createTopic("news"), session.createQueue("left")
+            archive = session.createDurableConsumer(topic, "archive")
+            for destination in (queue, topic, left):
+                send(session, destination, 1, 2, 3)
+            for consumer in (session.createConsumer(queue), archive, session.createConsumer(left)):
+                consumer.receive(WAIT_MS)
+        old.stop()
+        link = Link(target).create(source, "--topics", "orders,news,_amqp_state")
+        until(lambda: "_amqp_state" in link.do("describe"), "the mirrors exist")
+        with Waiting(target.bootstrap) as new:
+            true(new.state() == "starting" and not new.said("is active"), "it takes no clients")
+            link.do("promote", "_amqp_state", "news")
+            until(lambda: new.state() == "active", "it becomes active")
+            with jvm.session(new.url, client_id="shop") as session:
+                consumer = session.createConsumer(queue)
+                guaranteed((rest(consumer), rest(session.createDurableConsumer(topic, "archive"))), (["2", "3"],) * 2, "the rest")
+                refusal = thrown(send, session, queue, "early")
+                true("read-only mirror" in refusal, f"the refusal: {refusal}")
+                link.do("promote", "orders")
+                send(session, queue, 4), send(session, left, "new")
+                guaranteed((rest(consumer), browsed(session, left)), (["4"], ["new"]), "the messages after the promotion")
+
+
+class Waiting(Server):
+    def is_ready(self):
+        return self.said("until `milena link promote`")
+
+
+class Limited(Server):
+    def command(self):
+        return ["prlimit", "--nofile=128", *super().command()]
+
+
+def descriptors(jvm):
+    """more connections than the server has descriptors hold up no client that is connected"""
+    with brokers.Milena() as node, Limited(node.bootstrap) as server, jvm.session(server.url, TRANSACTED) as session:
+        with contextlib.ExitStack() as others:
+            for _ in range(200):
+                others.enter_context(socket.create_connection(("127.0.0.1", server.port)))
+            until(lambda: server.said("further clients are refused"), "the log says so")
+            queue = session.createQueue("crowded")
+            send(session, queue, "one"), session.commit()
+            equal(session.createConsumer(queue).receive(WAIT_MS).getText(), "one", "the message")
+        with jvm.session(f"failover:({server.url})") as later:
+            send(later, queue, "two")
