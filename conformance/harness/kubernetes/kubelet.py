@@ -13,7 +13,7 @@ import traceback
 from collections.abc import Callable
 
 from harness.kubernetes.api import ADDRESS, KUBELET_PORT, Api
-from harness.kubernetes.pods import Pod
+from harness.kubernetes.pods import DEAD, Pod
 from harness.kubernetes.services import Services
 
 
@@ -28,6 +28,8 @@ class Kubelet:
             if uid not in self.pods and exists and item["spec"].get("nodeName"):
                 self.pods[uid] = Pod(self.api, self.scratch, item, len(self.pods) + 2)
                 start(self.pods[uid].run)
+            if uid in self.pods and DEAD in item["metadata"].get("annotations", {}):
+                self.pods[uid].die()
             if uid in self.pods and (not exists or item["metadata"].get("deletionTimestamp")):
                 self.pods[uid].delete(item["metadata"].get("deletionGracePeriodSeconds", 0) if exists else 0)
 

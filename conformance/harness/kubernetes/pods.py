@@ -25,6 +25,8 @@ OF_POD = """containers initContainers volumes securityContext restartPolicy serv
     schedulerName serviceAccount subdomain terminationGracePeriodSeconds tolerations topologySpreadConstraints"""
 OF_CONTAINER = """name image command args env envFrom workingDir volumeMounts securityContext readinessProbe livenessProbe
     imagePullPolicy ports resources terminationMessagePath terminationMessagePolicy"""
+# The annotation with which a scene ends the machine of a pod.
+DEAD = "example.org/dead"
 TICK, BACK_OFF, PROJECTION_INTERVAL = 0.1, 2, 2
 
 
@@ -45,7 +47,7 @@ class Pod:
         self.name, self.namespace, self.uid = (item["metadata"][key] for key in ("name", "namespace", "uid"))
         self.address, self.directory = f"10.197.{number // 250}.{number % 250 + 2}", scratch / "pods" / self.uid
         self.is_deleted, self.has_ended, self.killed_at = threading.Event(), threading.Event(), float("inf")
-        self.phase, self.projected, self.told = "Pending", dict[str, dict[str, bytes]](), ""
+        self.phase, self.projected, self.told, self.is_dead = "Pending", dict[str, dict[str, bytes]](), "", False
         self.containers = {it["name"]: it for it in [*self.spec.get("initContainers", []), *self.spec["containers"]]}
         waiting = {"ready": False, "restartCount": 0, "imageID": "", "state": {"waiting": {"reason": "PodInitializing"}}}
         self.states = {name: {"name": name, "image": it["image"], **waiting} for name, it in self.containers.items()}
@@ -56,6 +58,11 @@ class Pod:
     def delete(self, grace: float) -> None:
         self.killed_at = min(self.killed_at, time.monotonic() + grace)
         self.is_deleted.set()
+
+    def die(self) -> None:
+        """As with its machine: the process ends, and the control plane hears nothing of the pod any more."""
+        self.is_dead = True
+        self.delete(0)
 
     def run(self) -> None:
         expect_known(self.spec, OF_POD)
@@ -73,7 +80,8 @@ class Pod:
         self.has_ended.set()
         self.report()
         self.is_deleted.wait()
-        self.api.send("DELETE", self.path("pods", self.name), {"gracePeriodSeconds": 0, "preconditions": {"uid": self.uid}})
+        if not self.is_dead:
+            self.api.send("DELETE", self.path("pods", self.name), {"gracePeriodSeconds": 0, "preconditions": {"uid": self.uid}})
 
     def keep_running(self, container: Any) -> bool:
         """Runs a container as the restart policy says; returns whether it has succeeded."""
@@ -146,7 +154,7 @@ class Pod:
         ready = str(states("containers")[0]["ready"])
         status = {"phase": self.phase, "podIP": self.address, "podIPs": [{"ip": self.address}], "hostIP": ADDRESS}
         status |= {"containerStatuses": states("containers"), "initContainerStatuses": states("initContainers")}
-        if json.dumps(status) != self.told:
+        if json.dumps(status) != self.told and not self.is_dead:
             self.told, now = json.dumps(status), time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
             conditions = [{"type": "Ready", "status": ready, "lastTransitionTime": now}]
             found = self.api.send("GET", self.path("pods", self.name))

@@ -7,6 +7,8 @@ import re
 from harness import processes, scenes
 from harness.checks import equal, guaranteed, true
 from harness.kubernetes import load
+from harness.kubernetes.api import ADDRESS
+from harness.kubernetes.pods import DEAD
 from harness.kubernetes.releases import NAME, WITHOUT_SERVICES, Release, is_ready, kubernetes, namespace
 
 MILENA_ONLY = "tests Milena's chart"
@@ -14,7 +16,7 @@ MILENA_ONLY = "tests Milena's chart"
 
 def run(world):
     with kubernetes() as plane:
-        scenes.play([upgraded, bad_image, disturbed, refused, untidy], plane)
+        scenes.play([upgraded, bad_image, disturbed, refused, untidy, dead_machine, copying], plane)
 
 
 @contextlib.contextmanager
@@ -92,10 +94,13 @@ def refused(plane):
         release.refused("did you mean log.retention.hours", config={"log.retention.hour": 1})
         release.refused("num.partitions", config={"num.partitions": "many"})
         release.refused("there is no Secret nowhere", security={"existingSecret": "nowhere"})
+        release.refused("patience", upgrade={"patience": "soon"})
         release.refused("clusterId cannot change", clusterId="4L6g3nShT-eMCtK--X86sw")
         release.refused("would interrupt lonely-0", image={"tag": "next"})
         release.refused("an empty cluster would replace its nodes", fullnameOverride="kafka")
         release.refused("Is --values missing?", topics=[])
+        release.refused("num.partitions", users=[{"name": "early"}], config={"num.partitions": "many"})
+        true(plane.finish(f"kubectl get secret {NAME}-user-early").returncode != 0, "a refused upgrade has made no Secret")
         other = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=other -keyout tls.key -out tls.crt; cp tls.crt ca.crt"
         plane.run(f"{other}; kubectl create secret generic other --from-file tls.key --from-file tls.crt --from-file ca.crt")
         login = release.secret("user-admin")
@@ -133,3 +138,47 @@ def untidy(plane):
         release.refused("would get the id", pools={"new": {"replicaCount": 1, "firstId": 100}})
         release.upgrade(pools={"new": {"replicaCount": 1, "firstId": 200}})
         equal(sorted(release.milena("node list -o name").split()), ["0", "1", "2", "200"], "the nodes")
+
+
+def dead_machine(plane):
+    """while a machine is dead, an upgrade takes no further node and says why; it ends once that pod has been removed"""
+    with loaded(plane, "dead-machine", upgrade={"patience": "30s"}) as release:
+        pod, before = f"{NAME}-1", release.uids("pods")
+        plane.run(f"kubectl annotate pod {pod} {DEAD}=true")
+        # All that Kubernetes does in the first five minutes.
+        unready = json.dumps({"status": {"conditions": [{"type": "Ready", "status": "False"}]}})
+        plane.run(f"kubectl patch pod {pod} --subresource status --patch '{unready}'")
+        release.refused("its machine does not answer", image={"tag": "next"})
+        guaranteed(release.uids("pods"), before, "the pods")
+        plane.run(f"kubectl delete pod {pod} --force")
+        release.upgrade(image={"tag": "next"}, upgrade={"patience": "5m"})
+        equal(images(release), ["milena:next"] * 3, "the images")
+
+
+def copying(plane):
+    """a link and a connector copy all that another cluster gets during an upgrade"""
+    old = f"{ADDRESS}:19092"
+    listeners = f"--override listeners=PLAINTEXT://{old},CONTROLLER://127.0.0.1:19093"
+    with namespace(plane, "copying"), contextlib.ExitStack() as stack:
+        release = Release(plane, WITHOUT_SERVICES | {"connect": {"enabled": True}, "security": {"enabled": False}})
+        release.upgrade("--wait")
+        start = f"exec milena start --data-dir old {listeners} --override advertised.listeners=PLAINTEXT://{old} 2>old.log"
+        stack.callback(processes.kill, processes.start(plane.command(start)))
+        at_new = lambda words: plane.run(f"milena {words} -b {release.bootstrap}")
+        plane.run(f"milena topic create orders --partitions 3 -b {old}")
+        at_new(f"link create old --from {old} --topics orders")
+        source = f"source.cluster.alias=old source.cluster.bootstrap.servers={old}"
+        at_new(f"connector create old connector.class=MirrorSource topics=orders {source}")
+        helm, sent = release.begin("--wait", image={"tag": "next"}), []
+
+        def sends():
+            sent.append(str(len(sent)))
+            plane.run(f"milena produce orders -b {old}", f"{sent[-1]}\n".encode())
+            return helm.poll() is not None
+
+        processes.wait_until(sends, 600, "Helm ends", pause=0.1)
+        equal((helm.returncode, images(release)), (0, ["milena:next"] * 3), "the upgrade")
+        read = lambda topic: at_new(f"consume {topic} --from-beginning --exit-at-end").split()
+        for topic in ("orders", "old.orders"):
+            processes.wait_until(lambda topic=topic: {*read(topic)} == {*sent}, 120, f"{topic} has all records", pause=1)
+        guaranteed(sorted(read("orders")), sorted(sent), "the records of the link")

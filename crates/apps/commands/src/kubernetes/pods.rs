@@ -179,7 +179,7 @@ impl Pod {
             fault
         } else if self.is_running() {
             unreadiness(api, &self.object, "/readyz?replicas")
-                .unwrap_or_else(|| "its program starts".to_owned())
+                .unwrap_or_else(|| "its program starts, or its machine does not answer".to_owned())
         } else {
             let message = unmet.map(|it| text(it, "/message")).filter(|it| !it.is_empty());
             message.unwrap_or("its containers start").to_owned()
