@@ -19,6 +19,8 @@ from harness.checks import case, equal, true
 from harness.clients import by_hand, kcat, streams, wire
 from harness.clients.libraries import CLIENTS
 from harness.commands import sample_files
+from harness.jms.remote import Jvm, send
+from harness.jms.servers import served
 from harness.nodes import brokers, kafka, moves
 from harness.nodes.clusters import Cluster
 from harness.nodes.diskless import DisklessCluster
@@ -63,7 +65,7 @@ def run(world):
                 with case("a collector gets the numbers of the page"):
                     collected(collector)
                 fired = faults(server, cluster, disks, crowded)
-    fired |= diskless_faults() | backup_faults() | service_faults() | link_faults()
+    fired |= diskless_faults() | backup_faults() | service_faults() | link_faults() | jms_faults()
     with case("each alert has fired, except those of buses"):
         equal(sorted(fired), sorted(name for name in prometheus.alerts() if not name.startswith("Bus")), "alerts")
 
@@ -172,6 +174,27 @@ def service_faults() -> set[str]:
                 old.start()
                 server.await_alert("CertificateExpires")
             return names & server.fired
+
+
+def jms_faults() -> set[str]:
+    """A full queue, a loss and a dead letter; the alerts that have fired."""
+    names = ("JmsQueueFull", "JmsDeadLetters", "JmsLostMessages")
+    with served(brokers.Milena, {"queue.messages.max": 2}) as (_, amqp), Jvm() as jvm, jvm.session(amqp.url) as session:
+        send(session, session.createQueue("orders"), 1)
+        with prometheus.Prometheus({"milena": [f"127.0.0.1:{amqp.api_port}"]}) as server:
+            with case("no alert of JMS fires while all is well"):
+                processes.wait_until(lambda: server.series("milena_amqp_backlog == 1"), 90, "a scrape", pause=0.3)
+                equal(server.firing() & {*names}, set(), "the alerts")
+            causes = (
+                lambda: send(session, session.createQueue("orders"), 2),
+                lambda: send(session, session.createQueue("dlq.orders"), 1),
+                lambda: amqp.milena("partition", "delete-records", "orders-0=1"),
+            )
+            for name, cause in zip(names, causes, strict=True):
+                with case(f"alert {name}"):
+                    cause()
+                    server.await_alert(name)
+            return {*names} & server.fired
 
 
 def link_faults() -> set[str]:
@@ -350,7 +373,8 @@ class Disks(brokers.Milena):
     def lose(self):
         """Each directory gets partitions; then the one without the metadata log is removed."""
         kafka.tool("kafka-topics", SERVER, self.bootstrap, "--create", "--topic", "t", "--partitions", 4)
-        shutil.rmtree(self.directories[1])
+        # The node writes there, so a removal file by file could find new ones.
+        shutil.rmtree(self.directories[1].rename(self.scratch / "removed"))
 
 
 class Crowded(Small):

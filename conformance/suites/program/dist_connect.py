@@ -10,7 +10,7 @@ from harness.connect import rest, workers
 from harness.nodes import brokers
 from suites.connect.parts import plain
 
-UNIT = "milena-connect.service"
+UNIT, AMQP_UNIT = "milena-connect.service", "milena-amqp.service"
 HOME = "/var/lib/milena-connect"
 # The worker of the suite `dist-shell` has rights only for these names, which docs/connect-java.md has.
 SOURCE, SINK, TOPIC = "lines-in", "lines-out", "lines"
@@ -49,7 +49,7 @@ def of_archive(archive: pathlib.Path) -> None:
     with case("`milena connect` of the archive copies a file"), brokers.Milena() as node:
         processes.run(["tar", "-xzf", archive, "-C", node.scratch], seconds=120)
         folder = node.scratch / archive.name.removesuffix(".tar.gz")
-        for path in (UNIT, "share/doc/milena/licenses-connect.txt", "share/man/man1/milena-connect.1"):
+        for path in (UNIT, AMQP_UNIT, "share/doc/milena/licenses-connect.txt", "share/man/man1/milena-connect.1"):
             true((folder / path).is_file(), f"{path} is missing")
         file = folder / "worker.properties"
         words = ["env", "-i", str(folder / "milena"), "connect", "--config", file.name, "-b", node.bootstrap]
@@ -88,13 +88,19 @@ def of_package(command: Callable[..., list[str]]) -> None:
         for path in ("/var/lib/milena/meta.properties", "/etc/milena/server.properties"):
             root = f"/proc/{shown('MainPID')}/root"
             shell(f"test -e {path}; test -e {root}{HOME}/out.txt; test ! -e {root}{path}")
+    with case("the AMQP server of the package becomes active, with all protections of its unit"):
+        equal(shell(f"systemctl show --value --property=UnitFileState {AMQP_UNIT}"), "disabled", "its first state")
+        shell(f"systemctl enable --now {AMQP_UNIT}")
+        until("/usr/bin/milena jms list")
     with case("an upgrade restarts the worker, a removal stops it, and a purge disables it and keeps its files"):
         first = shown("MainPID")
         shell("dpkg --install /milena.deb")
         true(shown("MainPID") not in (first, "0"), "it is another process")
         shell("dpkg --remove milena")
         equal(shown("MainPID"), "0", "its process after the removal")
+        shell(f"if systemctl is-active {AMQP_UNIT}; then exit 1; fi")
         shell("dpkg --install /milena.deb")
         equal(shown("ActiveState"), "active", "its state after the next installation")
+        shell(f"systemctl is-active {AMQP_UNIT}")
         shell(f"dpkg --purge milena; test -e {HOME}/out.txt")
-        equal(shell("find /etc -name 'milena-connect*'"), "", "files that are left")
+        equal(shell("find /etc -name 'milena-connect*' -o -name 'milena-amqp*'"), "", "files that are left")

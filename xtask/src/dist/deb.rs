@@ -42,8 +42,10 @@ pub fn package(release: &Release) -> anyhow::Result<Vec<u8>> {
     let of_worker = release.worker.iter().flat_map(|worker| {
         [
             ("./etc/default/milena-connect", 0o600, worker.variables.as_slice()),
+            ("./etc/milena-amqp/amqp.properties", 0o644, &worker.amqp_settings),
             ("./etc/milena-connect/worker.properties", 0o644, &worker.settings),
             ("./usr/bin/milena-connect", 0o755, &worker.program),
+            ("./usr/lib/systemd/system/milena-amqp.service", 0o644, &worker.amqp_unit),
             ("./usr/lib/systemd/system/milena-connect.service", 0o644, &worker.unit),
         ]
     });

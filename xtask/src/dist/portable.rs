@@ -6,6 +6,7 @@
 //! | `milena` | the static program |
 //! | `milena.service`, `server.properties` | the unit for systemd, and its settings |
 //! | `milena-connect`, `milena-connect.service`, `worker.properties` | the worker of Connect, its unit and its settings |
+//! | `milena-amqp.service`, `amqp.properties` | the unit and the settings of the AMQP server |
 //! | `share/` | man pages, completions and documents, in the layout of `/usr/local/share` |
 
 use super::Release;
@@ -33,6 +34,8 @@ pub fn archive(release: &Release) -> anyhow::Result<Vec<u8>> {
     let of_worker = release.worker.iter().flat_map(|worker| {
         [
             ("milena-connect", 0o755, worker.program.as_slice()),
+            ("amqp.properties", 0o644, &worker.amqp_settings),
+            ("milena-amqp.service", 0o644, &worker.amqp_unit),
             ("milena-connect.service", 0o644, &worker.unit),
             ("worker.properties", 0o644, &worker.settings),
         ]

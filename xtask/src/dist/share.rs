@@ -188,6 +188,7 @@ fn each_unit_leads_to_a_page_that_is_installed() {
     for unit in [
         include_str!("../../../packaging/milena.service"),
         include_str!("../../../packaging/connect/milena-connect.service"),
+        include_str!("../../../packaging/connect/milena-amqp.service"),
     ] {
         let (_, page) = unit.split_once("file:/usr/share/doc/milena/").expect("it names a page");
         let page = page.split_whitespace().next().unwrap_or_default();

@@ -14,6 +14,9 @@ pub struct Worker {
     /// The environment of the unit.
     pub variables: Vec<u8>,
     pub settings: Vec<u8>,
+    /// The unit and the settings with which the same program is the AMQP server.
+    pub amqp_unit: Vec<u8>,
+    pub amqp_settings: Vec<u8>,
     /// The licences of its libraries.
     pub licences: Vec<u8>,
 }
@@ -30,6 +33,8 @@ impl Worker {
             unit: packaging("connect/milena-connect.service")?,
             variables: packaging("connect/default")?,
             settings: packaging("connect/worker.properties")?,
+            amqp_unit: packaging("connect/milena-amqp.service")?,
+            amqp_settings: packaging("connect/amqp.properties")?,
             licences: packaging(Program::Worker.licences())?,
         })
     }

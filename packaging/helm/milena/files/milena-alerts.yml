@@ -292,3 +292,35 @@ groups:
           summary: "The bus {{ $labels.bus }} has dead letters"
           description: "They expire after 14 days, unless they are sent back."
           action: milena explain BusDeadLetters
+      - alert: JmsQueueFull
+        expr: 'max by (job, destination) (milena_amqp_queue_full{job=~"milena.*"}) > 0'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The queue {{ $labels.destination }} is full"
+          description: "Its producers wait."
+          action: milena explain JmsQueueFull
+      - alert: JmsLostMessages
+        # A server often finds the loss before its first scrape, so increase() would miss it.
+        expr: |-
+          max by (job, subscription) (milena_amqp_lost_total{job=~"milena.*"}) > 0
+          unless (
+            max by (job, subscription) (milena_amqp_lost_total{job=~"milena.*"})
+            == max by (job, subscription) (milena_amqp_lost_total{job=~"milena.*"} offset 1h)
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.subscription }} has lost messages"
+          description: "They were deleted from their topic before anybody received them."
+          action: milena explain JmsLostMessages
+      - alert: JmsDeadLetters
+        expr: 'max by (job, destination) (milena_amqp_backlog{job=~"milena.*", destination=~"dlq[.].*"}) > 0'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The queue {{ $labels.destination }} has dead letters"
+          description: "They stay until somebody receives or purges them."
+          action: milena explain JmsDeadLetters
