@@ -24,9 +24,12 @@ def run(world):
 
 
 def moved(jvm):
-    """while its topics move from broker to broker, a transacted relay loses and repeats nothing"""
+    """new topics work at once, and while they move from broker to broker, a transacted relay loses and repeats nothing"""
     with Cluster(["milena"] * 3, ()) as cluster, Server(cluster.bootstrap, {"topic.replication.factor": 1}) as server:
         producer, relay = (Application(server.scratch, server.url, *words) for words in (("count", "in"), ("relay", "in", "out")))
+        with jvm.session(server.url) as session:
+            for at in range(30):
+                send(session, session.createQueue(f"new{at}"), "at once")
         until(lambda: server.subscription("queue.out"), "messages pass")
         for topic, node in itertools.product(("in", "out", "_amqp_state"), server.milena("node", "list", "-o", "name").split()):
             server.milena("partition", "reassign", f"{topic}-0={node}")

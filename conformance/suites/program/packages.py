@@ -26,7 +26,10 @@ PAGES = {
     "milena-streams": "streams.md",
 }
 # What a page tells its reader to add, besides its library and Tokio.
-ALSO_NEEDED = {"milena-registry-client": ['milena-client = "*"', 'serde = { version = "1", features = ["derive"] }']}
+ALSO_NEEDED = {
+    "milena-registry-client": ['milena-client = "*"', 'serde = { version = "1", features = ["derive"] }'],
+    "milena-streams": ['tracing-subscriber = "0.3"'],
+}
 PREFIX = "milena-internal-"
 TARGET = pathlib.Path(os.environ.get("CARGO_TARGET_DIR") or brokers.ROOT / "target").resolve()
 PLACE = TARGET / "packages-suite"

@@ -69,7 +69,7 @@ def run(world) -> None:
 
 def count_words(world: Any, package: pathlib.Path) -> None:
     with (
-        case("the word count runs after `cargo add --git`, and continues after Ctrl-C"),
+        case("the word count runs after `cargo add --path`, and continues after Ctrl-C"),
         world.Node(overrides=TIMES) as node,
     ):
         command = [build(package, node.bootstrap)]
@@ -93,7 +93,7 @@ def build(package: pathlib.Path, bootstrap: str) -> str:
     equal(source.count(ADDRESS), 1, "the addresses in the program")
     processes.run(["cargo", "new", "--quiet", "--vcs=none", str(package)])
     (package / "src/main.rs").write_text(source.replace(ADDRESS, bootstrap))
-    for line in commands.replace("URL", brokers.ROOT.as_uri()).splitlines():
+    for line in commands.replace("../milena", shlex.quote(str(brokers.ROOT))).splitlines():
         cargo(processes.run, package, line)
     # The versions of other libraries that this checkout uses.
     shutil.copy(brokers.ROOT / "Cargo.lock", package)

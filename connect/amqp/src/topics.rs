@@ -69,11 +69,11 @@ impl Topics {
             return Ok(facts);
         }
         let is_created = self.look_up(topic).await?.is_none() && self.create(topic, user).await?;
-        let metadata = self.await_topic(topic).await?;
+        let facts = self.await_facts(topic).await?;
         if !is_created && opening.is_new {
             self.warn_of_retention(topic).await;
         }
-        Ok(TopicFacts { is_created, ..self.facts_of(metadata, true).await? })
+        Ok(TopicFacts { is_created, ..facts })
     }
 
     /// Asks a broker. The client's cache also keeps topics that have been deleted.
@@ -85,13 +85,16 @@ impl Topics {
         }
     }
 
-    /// Not every broker knows a new topic at once.
-    async fn await_topic(&self, topic: &str) -> Result<Arc<TopicMetadata>, ClientError> {
+    /// Not every broker knows a new topic at once, not even its leader.
+    async fn await_facts(&self, topic: &str) -> Result<TopicFacts, ClientError> {
         loop {
-            match self.look_up(topic).await? {
-                Some(found) => return Ok(found),
-                None => sleep(Duration::from_millis(10)).await,
+            if let Some(found) = self.look_up(topic).await? {
+                match self.facts_of(found, true).await {
+                    Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => {}
+                    facts => return facts,
+                }
             }
+            sleep(Duration::from_millis(10)).await;
         }
     }
 

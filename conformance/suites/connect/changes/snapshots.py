@@ -45,7 +45,9 @@ def while_rows_change(stage: AnyStage) -> None:
             for _ in range(3):
                 stage.rest.change("late", "stop")
                 stage.rest.change("late", "resume")
-            stage.await_notice("late", "is complete")
+            # A restart forgets the notice of a snapshot that has ended before it.
+            stage.rest.wait_until("late", lambda: any(it["op"] == "r" for it in stage.events("late")), "the snapshot begins")
+            stage.rest.wait_until("late", lambda: "milena_snapshots" not in str(stage.rest.offsets("late")), "it ends")
         finally:
             is_done = True
         changing.result()
