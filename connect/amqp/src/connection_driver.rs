@@ -21,8 +21,6 @@ const HANDSHAKE_TIME: Duration = Duration::from_secs(20);
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 /// A socket that is closed with unread bytes would lose the last frames.
 const LINGER_TIME: Duration = Duration::from_secs(1);
-/// Qpid JMS writes each frame by itself, and a wake-up costs more than a frame. The timer adds up to a millisecond.
-const GATHERING_TIME: Duration = Duration::from_micros(500);
 const HEARTBEAT: [u8; 8] = [0, 0, 0, 8, 2, 0, 0, 0];
 const READ_BYTES_MIN: usize = 4 << 10;
 const READ_BYTES_MAX: usize = 128 << 10;
@@ -96,8 +94,7 @@ impl Client {
                 continue;
             }
             bytes.reserve(room);
-            let asked_at = Instant::now();
-            let deadline = if is_open { asked_at + SILENCE_MAX } else { handshake_end };
+            let deadline = if is_open { Instant::now() + SILENCE_MAX } else { handshake_end };
             match timeout_at(deadline, input.read_buf(&mut bytes)).await {
                 Ok(Ok(0) | Err(_)) => return,
                 Ok(Ok(count)) => room = (count * 2).clamp(READ_BYTES_MIN, READ_BYTES_MAX),
@@ -116,12 +113,6 @@ impl Client {
             }
             if bytes.is_empty() && bytes.capacity() > 4 * room {
                 bytes = Vec::new();
-            }
-            let is_trickle =
-                room < READ_BYTES_MAX / 2 && bytes.is_empty() && asked_at.elapsed() < GATHERING_TIME;
-            if is_trickle && self.hub.look(|server| server.is_streaming(self.id)) {
-                bytes.reserve(READ_BYTES_MAX / 4);
-                sleep(GATHERING_TIME).await;
             }
         }
     }

@@ -8,8 +8,6 @@ use crate::frames::{FRAME_BYTES_MAX, Frame};
 
 /// Before `open`, a stranger can make the server hold no more than this.
 const EARLY_FRAME_BYTES_MAX: usize = 16 << 10;
-const STREAMING_FRAMES: u32 = 64;
-const STREAMING_CREDIT: u32 = 200;
 
 impl Server {
     /// A client has connected from this address.
@@ -60,17 +58,6 @@ impl Server {
     }
 
     fn of_session(&mut self, channel: Channel, fields: &Fields<'_>, payload: &[u8]) -> Result<(), Stop> {
-        let is_awaited = match fields.descriptor {
-            codes::TRANSFER => !self.is_pipelined(channel, fields)?,
-            codes::DISPOSITION => !fields.flag(3)?,
-            // A drain, or credit that is soon used up.
-            codes::FLOW => fields.flag(8)? || fields.number(6)? < Some(STREAMING_CREDIT),
-            _ => true,
-        };
-        if let Some(connection) = self.connections.get_mut(&channel.connection) {
-            connection.unawaited_frames =
-                if is_awaited { 0 } else { connection.unawaited_frames.saturating_add(1) };
-        }
         match fields.descriptor {
             codes::TRANSFER => self.transfer(channel, fields, payload)?,
             codes::DISPOSITION => self.disposition(channel, fields)?,
@@ -97,11 +84,6 @@ impl Server {
             }
         }
         (bytes, is_last)
-    }
-
-    /// Whether a client has waited for the answer to none of its last frames, so that its next ones can be read in larger portions.
-    pub fn is_streaming(&self, id: ConnectionId) -> bool {
-        self.connections.get(&id).is_some_and(|it| it.unawaited_frames >= STREAMING_FRAMES)
     }
 
     /// Whether a client does not fetch its answers, so that no more of its frames should be read.

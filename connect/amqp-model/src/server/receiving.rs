@@ -103,13 +103,6 @@ impl Server {
         Ok(())
     }
 
-    /// Whether the producer of this frame sends without waiting for each answer.
-    pub(super) fn is_pipelined(&mut self, channel: Channel, transfer: &Fields<'_>) -> Result<bool, Error> {
-        let producer =
-            self.link(channel, transfer.required_number(0)?)?.and_then(|link| self.producers.get(&link));
-        Ok(producer.is_some_and(|it| it.pipelining > 0 && it.target != Target::Coordinator))
-    }
-
     /// An error ends the link. If the frame has to wait, all is as before.
     fn take_frame(&mut self, link: LinkId, transfer: &Fields<'_>, payload: &[u8]) -> Result<(), Stop> {
         let producer = self

@@ -77,8 +77,6 @@ pub(crate) struct Connection {
     pub(crate) output: Output,
     /// Whether a delivery waits for room in the output.
     pub(crate) is_congested: bool,
-    /// The number of its last frames for whose answers it has not waited.
-    pub(crate) unawaited_frames: u32,
     /// Whether it has changed a stored subscription.
     pub(crate) has_settled: bool,
     pub(crate) sessions: SortedMap<u16, Session>,
