@@ -68,6 +68,8 @@ def while_rows_change(stage: AnyStage) -> None:
             set(stage.sql("select id, version from late")),
             "the table",
         )
+        ask(stage, "late", f"{stage.schema}.late")
+        stage.await_notice("late", "is complete")
         metrics = stage.rest.ask("GET", "/metrics").body.decode()
         for name in ("lag_seconds", "log_unread_bytes", "log_retained_bytes", "snapshot_tables"):
             true(re.search(rf'^milena_connect_source_{name}{{connector="late"', metrics, re.MULTILINE), f"the metric {name}")

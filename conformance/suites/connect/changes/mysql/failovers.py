@@ -5,7 +5,8 @@ from harness.checks import equal, true
 from harness.services.mariadb import USER, MariaDb
 from suites.connect.changes.mysql.stage import Stage
 
-ROWS = 2000
+# So many that the connector is stopped before their end, also on a fast machine.
+ROWS = 20_000
 
 
 def play(stage: Stage) -> None:
