@@ -165,7 +165,8 @@ def copying(plane):
         start = f"exec milena start --data-dir old {listeners} --override advertised.listeners=PLAINTEXT://{old} 2>old.log"
         stack.callback(processes.kill, processes.start(plane.command(start)))
         at_new = lambda words: plane.run(f"milena {words} -b {release.bootstrap}")
-        plane.run(f"milena topic create orders --partitions 3 -b {old}")
+        creates = lambda: plane.finish(f"milena topic create orders --partitions 3 -b {old}").returncode == 0
+        processes.wait_until(creates, 60, "the other cluster starts", pause=0.2)
         at_new(f"link create old --from {old} --topics orders")
         source = f"source.cluster.alias=old source.cluster.bootstrap.servers={old}"
         at_new(f"connector create old connector.class=MirrorSource topics=orders {source}")

@@ -32,13 +32,8 @@ def killed() -> None:
         link = Link(target).create(source)
         producer = kcat.start(
             source,
-            "-P",
-            "-t",
-            "t",
-            "-X",
-            "enable.idempotence=true",
-            "-X",
-            "sticky.partitioning.linger.ms=0",
+            # Without -E, kcat ends when it takes all brokers for down, which it does after quick kills of one after the other.
+            *("-P", "-E", "-t", "t", "-X", "enable.idempotence=true", "-X", "sticky.partitioning.linger.ms=0"),
             stdin=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
         )
@@ -54,7 +49,7 @@ def killed() -> None:
             before = sum(target.end_offsets("t", PARTITIONS))
             with cluster.down(chance.choice(cluster.brokers)):
                 moves = lambda: min(ends := target.end_offsets("t", PARTITIONS)) >= 0 and sum(ends) > before + 20_000
-                processes.wait_until(moves, SECONDS, "the copy goes on", pause=0.1)
+                processes.wait_until(moves, SECONDS, "the copy goes on", producer, pause=0.1)
             cluster.await_replicas()
         is_done.set()
         producer.wait(SECONDS)
