@@ -24,8 +24,6 @@ use crate::{ephemeral, ready_file, same_node};
 
 /// How long the current requests may take after the signal.
 const GRACE: Duration = Duration::from_secs(5);
-/// Services create their topics and join their groups after the node is ready, and so map much of its program again.
-const SETTLING_TIME: Duration = Duration::from_secs(5);
 
 /// The variable with a text that is also printed when the node is ready. The image with a shell sets it to lines of Kafka's log, for
 /// which other programs wait.
@@ -77,7 +75,6 @@ pub(crate) async fn run(
         served.inspect_err(|failure| tracing::warn!(%failure, "there is no console")).ok()
     });
     let (link, console) = console.unzip();
-    let has_services = !service_urls.is_empty();
     let announcement = Announcement {
         cluster_id: node.cluster_id().to_owned(),
         is_cluster_new: node.is_cluster_new(),
@@ -117,12 +114,6 @@ pub(crate) async fn run(
     }
     let names = io::spawn(node::warn_of_unknown_names(node.listeners().to_vec()));
     drop(Blocking::Threads.spawn(io::release_program_pages));
-    let settling = has_services.then(|| {
-        io::spawn(async {
-            tokio::time::sleep(SETTLING_TIME).await;
-            drop(Blocking::Threads.spawn(io::release_program_pages));
-        })
-    });
     let failure = tokio::select! {
         biased;
         () = signals.stop() => None,
@@ -137,7 +128,6 @@ pub(crate) async fn run(
     }
     tracing::info!("stopping; another signal, a second from now or later, ends the node at once");
     names.abort();
-    settling.inspect(|it| it.abort());
     // The console and the services need the node for their last requests.
     drop(console);
     let stop = async {
