@@ -283,6 +283,18 @@ def full(server, jvm):
         equal(browsed(session, second), ["0", "1", "2"], "the queue while it waits")
         consumer = session.createConsumer(second)
         equal([consumer.receive(WAIT_MS).getText() for _ in range(4)], ["0", "1", "2", "3"], "the queue with room")
+        third = session.createQueue("full.as.well")
+        send(session, third, *range(3))
+        hasty = jvm.own.factory(f"{own.url}?jms.requestTimeout=3000").createConnection().createSession(TRANSACTED)
+        hasty.createProducer(None).send(third, text("3"))
+        true("discharge" in thrown(hasty.commit), "in a transaction, its commit waits")
+        consumer = session.createConsumer(third)
+        equal([consumer.receive(WAIT_MS).getText() for _ in range(4)], ["0", "1", "2", "3"], "the queue with room")
+        consumer.close()
+        send(session, third, *range(3))
+        with jvm.session(own.url, TRANSACTED) as moving:
+            moving.createProducer(None).send(third, moving.createConsumer(third).receive(WAIT_MS))
+            equal(thrown(moving.commit), "nothing", "a commit that also takes a message from the full queue")
         producer = session.createProducer(session.createQueue("expiring"))
         producer.setTimeToLive(1)
         for _ in range(12):

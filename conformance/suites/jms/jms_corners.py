@@ -20,7 +20,7 @@ MILENA_ONLY = "needs Milena's commands, diskless topics and links"
 
 def run(world):
     with Jvm() as jvm:
-        scenes.play([moved, stored, mirrored, descriptors], jvm)
+        scenes.play([moved, stored, mirrored, hidden_group, descriptors], jvm)
 
 
 def moved(jvm):
@@ -69,12 +69,13 @@ def mirrored(jvm):
     with served(brokers.Milena) as (source, old), brokers.Milena() as target:
         with jvm.session(old.url, client_id="shop") as session:
             queue, topic, left = session.createQueue("orders"), session.createTopic("news"), session.createQueue("left")
-            archive = session.createDurableConsumer(topic, "archive")
-            for destination in (queue, topic, left):
+            namesake, archive = session.createQueue("namesake"), session.createDurableConsumer(topic, "archive")
+            for destination in (queue, topic, left, namesake):
                 send(session, destination, 1, 2, 3)
-            for consumer in (session.createConsumer(queue), archive, session.createConsumer(left)):
+            for consumer in (archive, *map(session.createConsumer, (queue, left, namesake))):
                 consumer.receive(WAIT_MS)
         old.stop()
+        processes.run([brokers.Milena.binary(), "produce", "namesake", "-b", target.bootstrap], b"a\nb\n")
         link = Link(target).create(source, "--topics", "orders,news,_amqp_state")
         until(lambda: "_amqp_state" in link.do("describe"), "the mirrors exist")
         with Waiting(target.bootstrap) as new:
@@ -84,11 +85,33 @@ def mirrored(jvm):
             with jvm.session(new.url, client_id="shop") as session:
                 consumer = session.createConsumer(queue)
                 guaranteed((rest(consumer), rest(session.createDurableConsumer(topic, "archive"))), (["2", "3"],) * 2, "the rest")
+                whole = session.createConsumer(namesake)
+                guaranteed(sum(bool(whole.receive(WAIT_MS)) for _ in "ab"), 2, "the messages of a topic that is no mirror")
                 refusal = thrown(send, session, queue, "early")
                 true("read-only mirror" in refusal, f"the refusal: {refusal}")
                 link.do("promote", "orders")
                 send(session, queue, 4), send(session, left, "new")
                 guaranteed((rest(consumer), browsed(session, left)), (["4"], ["new"]), "the messages after the promotion")
+
+
+def hidden_group(jvm):
+    """finished records stay for a group of Kafka whose coordinator is down, which no broker lists"""
+    overrides = {"offsets.topic.replication.factor": 1, "offsets.topic.num.partitions": 2, "broker.session.timeout.ms": 3000}
+    with Cluster(["milena"] * 2, ("milena",), overrides=overrides | {"broker.heartbeat.interval.ms": 300}) as cluster:
+        cluster.create_topic("__consumer_offsets", [[1], [2]], cleanup_policy="compact")
+        for topic in ("_a_state", "__transaction_state"):
+            cluster.create_topic(topic, [[2]], cleanup_policy="compact")
+        # By their hash codes, the group b belongs to the first partition, and the group a to the second.
+        settings = {"group.id": "a", "trim.age.ms": 0, "topic.replication.factor": 2}
+        with Server(cluster.broker(2).bootstrap, settings) as server, jvm.session(server.url) as session:
+            send(session, queue := session.createQueue("read.twice"), *range(4))
+            server.milena("group", "reset", "b", "--topic", "read.twice", "--to-offset", 2, "--execute")
+            first = lambda: [it["offset"] for it in server.records("read.twice")][:1]
+            with cluster.down(cluster.broker(1)):
+                rest(session.createConsumer(queue))
+                until(lambda: server.said("some groups have no coordinator") or first() == [], "the server has looked")
+                guaranteed(first(), [0], "the first record")
+            until(lambda: first() == [2], "the group holds the rest")
 
 
 class Waiting(Server):

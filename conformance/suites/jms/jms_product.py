@@ -20,7 +20,7 @@ MILENA_ONLY = "tests Milena's services together"
 
 def run(world):
     with Jvm() as jvm:
-        scenes.play([spring, found, beside_another, secured, disconnected, restored, kept], world, jvm)
+        scenes.play([spring, found, beside_another, secured, disconnected, restored, blind, kept], world, jvm)
 
 
 def moved_application(scratch, url):
@@ -152,6 +152,30 @@ def disconnected(world, jvm):
             node.milena("user", "disconnect", "ann", *ADMIN)
             until(lambda: thrown(session.createTemporaryQueue) != "nothing", "the connection ends")
         true("JMSSecurity" in thrown(jvm.connection, url, None, ("ann", password)), "the old password is refused")
+
+
+def blind(world, jvm):
+    """without the rights to describe, the server deletes nothing, and an unknown retention does not pass for harmless"""
+    with Secured() as node:
+        node.add("localhost.services/amqp", {"trim.age.ms": 0})
+        url, password = with_user(node)
+        node.milena("topic", "create", "shop.theirs", *ADMIN)
+        for user in ("ann", "amqp"):
+            node.milena("acl", "allow", user, "all", "--topic", "shop.", "--prefix", *ADMIN)
+        node.milena("acl", "deny", "amqp", "describe", "--cluster", *ADMIN)
+        node.milena("acl", "deny", "*", "describe-configs", "--topic", "shop.theirs", *ADMIN)
+        node.milena("acl", "allow", "ann", "describe", "--cluster", *ADMIN)
+        with jvm.session(url, login=("ann", password)) as session:
+            send(session, session.createQueue("shop.theirs"), "one")
+            send(session, queue := session.createQueue("shop.own"), "one")
+            rest(session.createConsumer(queue))
+        until(lambda: "needs the right Describe on the cluster" in node.said(), "the log says why nothing is deleted")
+        true("the retention of this topic is unknown" in node.said(), "the log has the doubt")
+        guaranteed(node.milena("consume", "shop.own", "--from-beginning", "--exit-at-end", *ADMIN), "one\n", "the topic")
+        login = f'org.apache.kafka.common.security.scram.ScramLoginModule required username="ann" password="{password}";'
+        shutil.copy(node.scratch / ADMIN[1], node.scratch / "security/ann.properties")
+        node.add("ann", {"sasl.mechanism": "SCRAM-SHA-512", "sasl.jaas.config": login})
+        node.until("the retention of JMS's topics", "doctor", "--command-config", "security/ann.properties")
 
 
 def kept(world, jvm):

@@ -90,7 +90,7 @@ impl Api {
                 .authorized_cluster_operations()
                 .await
                 .map_err(|_| web_api::LoginError::Unavailable)?;
-            if !matches!(route, Route::Metrics) && allowed.unwrap_or(0) >> needed.code() & 1 == 0 {
+            if !matches!(route, Route::Metrics) && !needed.is_in(allowed.unwrap_or(0)) {
                 audited.route(request.method.as_str(), pattern);
                 return Ok(failure(
                     StatusCode::FORBIDDEN,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use amqp_model::Server;
+use client::ErrorCode;
 use client::consumer::RecordView;
 use client::group::Membership;
 use connect_model::DataError;
@@ -61,7 +62,7 @@ impl Term {
         }
         let new_word = Box::new(|| connection::secret().expect("the system had random numbers at the start"));
         let cluster_id = topics.admin.client().metadata().cluster_id.unwrap_or_default();
-        let server =
+        let mut server =
             Server::load(settings.limits.clone(), cluster_id.clone(), new_word, &log.table.borrow().0)
                 .map_err(|reason| {
                     Fault::lasting(
@@ -69,6 +70,9 @@ impl Term {
                         "start the release that has written it",
                     )
                 })?;
+        if server.has_copies() {
+            ask_links(&topics, &mut server).await?;
+        }
         let ((hub, commits), mut tasks) = (Hub::new(server, cluster_id), TaskSet::new());
         tasks.spawn(committer.run(hub.clone(), commits));
         tasks.spawn(writing::send(hub.clone(), settings.clone()));
@@ -135,4 +139,20 @@ async fn warn_of_lost_state(Topics { admin, settings }: &Topics) {
             "the state is empty, but a group shows an earlier one: durable subscriptions are gone, and queues begin with their oldest record"
         );
     }
+}
+
+/// After a restore, or once the link is deleted, nobody knows more than the names of the topics.
+async fn ask_links(Topics { admin, settings }: &Topics, server: &mut Server) -> Result<(), Fault> {
+    let links = match admin.list_links().await {
+        Err(error) if error.code() == Some(ErrorCode::ClusterAuthorizationFailed) => {
+            let cause = "the state is a copy, and the server's user may not ask which topics are mirrors";
+            return Err(Fault::lasting(cause, "milena acl allow amqp describe --cluster"));
+        }
+        links => links?,
+    };
+    let mirrors = Vec::from_iter(links.into_iter().flat_map(|it| it.mirrors).map(|it| it.topic));
+    if mirrors.contains(&settings.state_topic()) {
+        server.know_mirrors(&mirrors);
+    }
+    Ok(())
 }

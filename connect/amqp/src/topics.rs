@@ -145,14 +145,19 @@ impl Topics {
     }
 
     async fn warn_of_retention(&self, topic: &str) {
-        for Deleting { setting, remedy: help, .. } in
-            retention::deleting(&self.admin, &[topic]).await.unwrap_or_default()
-        {
-            tracing::warn!(
-                topic,
-                help,
-                "this topic has {setting}, which also deletes messages that nobody has received"
-            );
+        for found in retention::deleting(&self.admin, &[topic]).await {
+            match found {
+                Ok(Deleting { settings, remedy: help, .. }) => tracing::warn!(
+                    topic,
+                    help,
+                    "this topic has {settings}, which also deletes messages that nobody has received"
+                ),
+                Err(error) => tracing::warn!(
+                    topic,
+                    %error,
+                    "the retention of this topic is unknown, and may delete messages that nobody has received"
+                ),
+            }
         }
     }
 
@@ -225,7 +230,7 @@ pub(crate) fn own_client(settings: &Settings) -> NetworkClient {
 
 pub(crate) fn has_right(operations: Option<&u32>, right: Right) -> bool {
     let needed = if right == Right::Read { AclOperation::Read } else { AclOperation::Write };
-    operations.is_some_and(|bits| bits >> needed.code() & 1 == 1)
+    operations.is_some_and(|bits| needed.is_in(*bits))
 }
 
 pub(crate) fn denied(operation: &str, topic: &str) -> Error {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use amqp_model::Server;
 use client::admin::acls::AclOperation;
-use client::admin::{Admin, OffsetSpec};
+use client::admin::{Admin, FencedBrokers, OffsetSpec};
 use client::consumer::IsolationLevel;
 use client::{ClientError, ErrorCode, Offset, PartitionIndex, TopicPartition};
 use connector::Fault;
@@ -66,18 +66,29 @@ async fn young(admin: &Admin, floors: &Floors, age_ms: i64) -> Result<Needed, Cl
     Ok(listed.filter_map(|(at, it)| Some((at, it.map_or(Some(Offset(0)), |it| it.offset)?))).collect())
 }
 
-/// The positions of all groups, except those that begin with `own`.
-async fn of_groups(admin: &Admin, own: &str) -> Result<Needed, ClientError> {
-    // Without this right, brokers leave groups out of their lists, and do not say so.
-    if admin.authorized_cluster_operations().await?.unwrap_or(0) >> AclOperation::Describe.code() & 1 == 0 {
-        let message =
-            Some("the server's user needs the right Describe on the cluster to see all groups".to_owned());
-        return Err(ClientError::Topic {
-            subject: "the cluster".to_owned(),
-            code: ErrorCode::ClusterAuthorizationFailed,
-            message,
-        });
+/// Brokers leave groups out of their lists without saying so: for a user without rights, and while a coordinator is offline.
+async fn check_that_groups_are_listed(admin: &Admin) -> Result<(), Fault> {
+    if !AclOperation::Describe.is_in(admin.authorized_cluster_operations().await?.unwrap_or(0)) {
+        let cause = "the server's user needs the right Describe on the cluster to see all groups";
+        return Err(Fault::temporary(cause));
     }
+    let nodes = admin.describe_cluster(FencedBrokers::Included).await?.nodes;
+    let fenced = nodes.iter().find(|it| it.is_fenced);
+    let described = admin.describe_topics(&["__consumer_offsets".to_owned()]).await?.into_values().next();
+    match (described, fenced) {
+        (Some(Ok(topic)), _) if topic.partitions.iter().any(|it| it.leader.is_none()) => {
+            Err(Fault::temporary("some groups have no coordinator"))
+        }
+        (Some(Err(error)), Some(node)) => {
+            Err(Fault::temporary(format!("broker {} is away, and may have groups: {error}", node.id)))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The positions of all groups, except those that begin with `own`.
+async fn of_groups(admin: &Admin, own: &str) -> Result<Needed, Fault> {
+    check_that_groups_are_listed(admin).await?;
     let others = admin.list_groups().await?.into_iter().filter(|it| !it.group.starts_with(own));
     let (share, plain): (Vec<_>, Vec<_>) = others.partition(|it| it.protocol_type == "share");
     let [share, plain] = [share, plain].map(|groups| Vec::from_iter(groups.into_iter().map(|it| it.group)));
@@ -108,7 +119,7 @@ async fn unsaved(admin: &Admin) -> Result<Needed, ClientError> {
     Ok(behind.map(|(partition, it)| (partition, it.saved_end)).collect())
 }
 
-async fn trim_once(hub: &Hub, Topics { admin, settings }: &Topics, age_ms: i64) -> Result<(), ClientError> {
+async fn trim_once(hub: &Hub, Topics { admin, settings }: &Topics, age_ms: i64) -> Result<(), Fault> {
     let mut floors = finished(hub, admin);
     if floors.is_empty() {
         return Ok(());

@@ -1,16 +1,22 @@
-//! Full queues, and producers without a destination of their own. Credit cannot hold such a producer back, so its messages wait here.
+//! Full queues, and producers without a destination of their own. Credit cannot hold such a producer back, so its messages wait here,
+//! and its transactions wait at their commit.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use types::SortedMap;
+
 use super::Server;
 use super::budget::Charge;
-use super::parts::{Ending, Outgoing, Ticket};
+use super::parts::{Ending, Outgoing, Ticket, Transaction};
 use crate::address::Kind;
-use crate::error::{Condition, Error};
-use crate::store::LinkId;
+use crate::error::Condition;
+use crate::store::{DestinationId, LinkId};
 
-/// A message for a full queue, or one that its producer has sent after such a message.
+/// The messages of a producer that wait, in their order. No list is empty.
+pub(super) type WaitingRoom = SortedMap<DestinationId, VecDeque<Waiting>>;
+
+/// A message for a full queue, or one that its producer has sent there after such a message.
 pub(super) struct Waiting {
     ticket: Ticket,
     outgoing: Outgoing,
@@ -18,48 +24,68 @@ pub(super) struct Waiting {
 }
 
 impl Server {
-    fn has_room_for(&self, outgoing: &Outgoing) -> bool {
-        self.room(outgoing.destination, outgoing.message.kind.unwrap_or(Kind::Queue)) > 0
+    /// How many more messages a queue takes, beyond those that are on their way to the brokers.
+    fn free(&self, id: DestinationId) -> i64 {
+        let Some((destination, queue)) = self.destinations.get(&id).and_then(|it| Some((it, it.queue?)))
+        else {
+            return i64::MAX;
+        };
+        self.limits.queue_messages - self.backlog(queue) - (destination.sent - destination.answered) as i64
     }
 
-    /// For a message of a transaction, whose commit could overtake it if it waited.
-    pub(super) fn admitted(&self, outgoing: Outgoing) -> Result<Outgoing, Error> {
-        if self.has_room_for(&outgoing) {
-            return Ok(outgoing);
-        }
-        let name = &self.destinations[&outgoing.destination].name;
-        Err(Condition::ResourceLimitExceeded
-            .because(format!("{name} has as many messages as queue.messages.max allows")))
+    pub(super) fn has_room_for(&self, outgoing: &Outgoing) -> bool {
+        outgoing.message.kind == Some(Kind::Topic) || self.free(outgoing.destination) > 0
+    }
+
+    /// A transaction that also takes messages from a full queue does not wait for it, because it may be the one to make room.
+    pub(super) fn waits_for_room(&self, Transaction { unit, full_queues, .. }: &Transaction) -> bool {
+        let is_taken_from = |id: DestinationId| {
+            let queue = self.destinations.get(&id).and_then(|it| it.queue);
+            unit.settlements.iter().any(|it| Some(it.subscription) == queue)
+        };
+        full_queues.iter().any(|id| self.free(*id) <= 0 && !is_taken_from(*id))
     }
 
     pub(super) fn send_or_wait(&mut self, ticket: Ticket, outgoing: Outgoing) {
-        let has_room = self.has_room_for(&outgoing);
-        let Some(producer) =
-            self.producers.get_mut(&ticket.link).filter(|it| !has_room || !it.waiting.is_empty())
+        let (has_room, destination) = (self.has_room_for(&outgoing), outgoing.destination);
+        let Some(producer) = self
+            .producers
+            .get_mut(&ticket.link)
+            .filter(|it| !has_room || it.waiting.contains_key(&destination))
         else {
             return self.send(ticket, outgoing);
         };
         let mut charge = self.budget.charge();
         match charge.add(outgoing.message.weight()) {
-            Ok(()) => producer.waiting.push_back(Waiting { ticket, outgoing, _charge: charge }),
+            Ok(()) => producer.waiting.entry(destination).or_default().push_back(Waiting {
+                ticket,
+                outgoing,
+                _charge: charge,
+            }),
             Err(error) => self.answer(ticket, Err(error)),
         }
     }
 
     /// Sends the first messages of a producer for which there is room now.
     pub(super) fn admit_waiting(&mut self, link: LinkId) {
-        while let Some(first) = self.producers.get(&link).and_then(|it| it.waiting.front())
-            && self.has_room_for(&first.outgoing)
-            && let Some(first) = self.producers.get_mut(&link).and_then(|it| it.waiting.pop_front())
-        {
-            self.send_late(first);
+        let Some(producer) = self.producers.get_mut(&link) else { return };
+        let mut room = std::mem::take(&mut producer.waiting);
+        room.retain(|_, waiting| {
+            while let Some(first) = waiting.pop_front_if(|it| self.has_room_for(&it.outgoing)) {
+                self.send_late(first);
+            }
+            !waiting.is_empty()
+        });
+        match self.producers.get_mut(&link) {
+            Some(producer) => producer.waiting = room,
+            None => self.end_waiting(room, Ending::Orderly),
         }
     }
 
     /// A producer has ended. What it takes for sent exceeds the limit; after a lost connection, it repeats the rest itself.
-    pub(super) fn end_waiting(&mut self, waiting: VecDeque<Waiting>, ending: Ending) {
+    pub(super) fn end_waiting(&mut self, room: WaitingRoom, ending: Ending) {
         let is_sent = |it: &Waiting| it.ticket.delivery.is_none() || ending == Ending::Orderly;
-        waiting.into_iter().filter(is_sent).for_each(|it| self.send_late(it));
+        room.into_values().flatten().filter(is_sent).for_each(|it| self.send_late(it));
     }
 
     /// The topic may have changed in the meantime.

@@ -221,7 +221,7 @@ impl Server {
         unit.ticket.into_iter().for_each(|ticket| self.answer(ticket, Ok(())));
     }
 
-    fn fail(&mut self, unit: &Unit, error: &Error) {
+    pub(super) fn fail(&mut self, unit: &Unit, error: &Error) {
         if let Some(ticket) = unit.ticket {
             self.roll_back(unit, Outcome::Failed);
             return self.answer(ticket, Err(rolled_back(error)));

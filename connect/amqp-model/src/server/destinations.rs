@@ -131,16 +131,19 @@ impl Server {
     fn learn_topic(&mut self, name: &Arc<str>, facts: TopicFacts) -> DestinationId {
         let id = self.names.get(name).copied().unwrap_or_else(|| self.add_destination(name.clone(), None));
         let known = self.destinations[&id].record.clone();
-        let is_mirror =
-            !known.cluster_id.is_empty() && known.cluster_id != self.cluster_id && !facts.is_created;
+        let is_mirror = self.is_copied(&known) && !facts.is_created;
         let is_other = !known.topic.is_empty() && known.topic_id != facts.id && !is_mirror;
         if is_mirror && known.topic_id != facts.id {
             self.notices.push(format!(
-                "{name} continues at its offsets of the cluster {}, as after a link",
+                "{name} continues at its offsets of the cluster {}, as after a link or a restore",
                 known.cluster_id
             ));
         }
         if is_other {
+            if !self.destinations[&id].is_open {
+                self.notices
+                    .push(format!("{name} has another topic than before, which is read from its start"));
+            }
             self.miss(name, "was created again");
             for subscription in Vec::from_iter(self.destinations[&id].subscriptions.iter().copied()) {
                 let Some(old) = self.remove_subscription(subscription) else { continue };
@@ -207,13 +210,33 @@ impl Server {
         let Some((&id, found)) = self.destinations.iter().find(|(_, it)| *it.record.topic == *topic) else {
             return;
         };
-        // A topic that appears from now on is no mirror.
-        let (name, record) = (
-            found.name.clone(),
-            DestinationRecord { cluster_id: self.cluster_id.clone(), ..found.record.clone() },
-        );
-        self.set_record(id, record);
+        let name = found.name.clone();
+        self.rule_out_mirror(id);
         self.miss(&name, "has been deleted");
+    }
+
+    /// Whether the offsets are those of another cluster.
+    fn is_copied(&self, record: &DestinationRecord) -> bool {
+        !record.cluster_id.is_empty() && record.cluster_id != self.cluster_id
+    }
+
+    /// Whether a part of the state comes from another cluster, and waits for its topic here.
+    pub fn has_copies(&self) -> bool {
+        self.destinations.values().any(|it| self.is_copied(&it.record))
+    }
+
+    /// Links have copied the state, and these topics. Other topics with the names of destinations have other records.
+    pub fn know_mirrors(&mut self, mirrors: &[String]) {
+        let others = self.destinations.iter().filter(|(_, it)| {
+            self.is_copied(&it.record) && mirrors.iter().all(|mirror| **mirror != *it.record.topic)
+        });
+        Vec::from_iter(others.map(|it| *it.0)).into_iter().for_each(|id| self.rule_out_mirror(id));
+    }
+
+    /// From now on, only the id tells whether a topic is the one of the stored offsets.
+    fn rule_out_mirror(&mut self, id: DestinationId) {
+        let record = self.destinations[&id].record.clone();
+        self.set_record(id, DestinationRecord { cluster_id: self.cluster_id.clone(), ..record });
     }
 
     fn fail_links_of(

@@ -1,10 +1,9 @@
 //! Messages from producers: their frames, their way to the brokers, and the credit for more.
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 
 use super::Server;
-use super::admitting::Waiting;
+use super::admitting::WaitingRoom;
 use super::budget::Charge;
 use super::parts::{Channel, LinkFlow, Outgoing, Right, Stop, Target, Ticket, accepted, id_in};
 use crate::address::{self, Kind};
@@ -29,7 +28,7 @@ pub(super) struct Producer {
     /// Above 0 if one of its last messages came before the answer to the one before.
     pipelining: u8,
     incoming: Option<Incoming>,
-    pub(super) waiting: VecDeque<Waiting>,
+    pub(super) waiting: WaitingRoom,
 }
 
 /// A message of which frames are missing.
@@ -72,7 +71,7 @@ impl Producer {
             under_way: 0,
             pipelining: 0,
             incoming: None,
-            waiting: VecDeque::new(),
+            waiting: WaitingRoom::new(),
         }
     }
 
@@ -172,9 +171,9 @@ impl Server {
                 self.coordinate(channel, ticket, &command.message)
             }
             (Some(outgoing), Some(transaction)) => {
-                let outgoing =
-                    outgoing.and_then(|it| if target == Target::Any { self.admitted(it) } else { Ok(it) });
-                self.send_within(channel, transaction, ticket, outgoing);
+                let must_wait =
+                    target == Target::Any && outgoing.as_ref().is_ok_and(|it| !self.has_room_for(it));
+                self.send_within(channel, transaction, ticket, outgoing, must_wait);
             }
             (Some(Err(error)), None) => self.answer(ticket, Err(error)),
             (Some(Ok(outgoing)), None) if target == Target::Any => self.send_or_wait(ticket, outgoing),
@@ -329,6 +328,9 @@ impl Server {
     pub(super) fn answer(&mut self, ticket: Ticket, result: Result<(), Error>) {
         match result {
             Ok(()) => self.answer_with(ticket, 1, &accepted),
+            Err(error) if !self.producers.contains_key(&ticket.link) => {
+                self.notice_once(format!("a message is refused after its producer has ended: {error}"));
+            }
             // Nothing else would tell a client that waits for no answers.
             Err(error) if ticket.delivery.is_none() => self.fail_link(ticket.link, &error),
             Err(error) => {

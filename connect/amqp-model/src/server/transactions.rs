@@ -1,9 +1,11 @@
 //! The transactions of clients (AMQP 1.0, part 4). One is only in memory until its commit, so an open one holds up no reader.
 
+use types::SortedSet;
+
 use super::Server;
 use super::parts::{
     Channel, ConnectionId, Ending, Outcome, Outgoing, Settlement, Ticket, Transaction, Unit, accepted, id_in,
-    no_xa, rolled_back, unknown,
+    no_xa, unknown,
 };
 use crate::codec::{Fields, Value, codes};
 use crate::error::{Error, malformed};
@@ -32,9 +34,10 @@ impl Server {
         let (id, mut charge) = (self.new_id(), self.budget.charge());
         charge.add(TRANSACTION_BYTES)?;
         let unit = Unit { sends: Vec::new(), settlements: Vec::new(), ticket: None, is_alone: false, charge };
-        self.connection(connection)
-            .transactions
-            .insert(id, Transaction { coordinator: ticket.link, unit, failure: None });
+        self.connection(connection).transactions.insert(
+            id,
+            Transaction { coordinator: ticket.link, unit, failure: None, full_queues: SortedSet::new() },
+        );
         self.answer_with(ticket, 1, &|state| {
             _ = state.composite(codes::DECLARED, &|it| _ = it.binary(&id.to_be_bytes()))
         });
@@ -48,31 +51,59 @@ impl Server {
         discharge: &Fields<'_>,
     ) -> Result<(), Error> {
         let (id, is_rollback) = (id_in(discharge)?, discharge.flag(1)?);
-        let Transaction { unit, failure, .. } =
-            self.connection(connection).transactions.remove(&id).ok_or_else(unknown)?;
-        let in_memory =
-            unit.sends.iter().filter(|it| it.topic.is_empty()).map(|it| it.message.weight()).sum();
-        let failure = failure.or_else(|| self.room_in_memory(in_memory).err()).filter(|_| !is_rollback);
-        if is_rollback || failure.is_some() {
-            self.roll_back(&unit, Outcome::Failed);
-            self.answer(ticket, failure.map_or(Ok(()), |it| Err(rolled_back(&it))));
+        let transactions = &mut self.connection(connection).transactions;
+        let open = transactions.get(&id).is_some_and(|it| it.unit.ticket.is_none());
+        let mut transaction = open.then(|| transactions.remove(&id)).flatten().ok_or_else(unknown)?;
+        transaction.unit.ticket = Some(ticket);
+        if is_rollback {
+            self.roll_back(&transaction.unit, Outcome::Failed);
+            self.answer(ticket, Ok(()));
+        } else if transaction.failure.is_none() && self.waits_for_room(&transaction) {
+            self.connection(connection).transactions.insert(id, transaction);
         } else {
-            self.commit(Unit { ticket: Some(ticket), ..unit });
+            self.commit_or_fail(transaction);
         }
         Ok(())
     }
 
+    /// Continues the commits for which there is room now. Until then, they end with their connection, as open transactions do.
+    pub(super) fn admit_commits(&mut self) {
+        let mut ready = Vec::new();
+        for (connection, its) in &self.connections {
+            let waiting = its.transactions.iter().filter(|(_, it)| it.unit.ticket.is_some());
+            ready
+                .extend(waiting.filter(|(_, it)| !self.waits_for_room(it)).map(|(id, _)| (*connection, *id)));
+        }
+        for (connection, id) in ready {
+            if let Some(transaction) = self.connection(connection).transactions.remove(&id) {
+                self.commit_or_fail(transaction);
+            }
+        }
+    }
+
+    fn commit_or_fail(&mut self, Transaction { unit, failure, .. }: Transaction) {
+        let in_memory =
+            unit.sends.iter().filter(|it| it.topic.is_empty()).map(|it| it.message.weight()).sum();
+        match failure.or_else(|| self.room_in_memory(in_memory).err()) {
+            Some(error) => self.fail(&unit, &error),
+            None => self.commit(unit),
+        }
+    }
+
+    /// With `must_wait`, the commit waits for room in the queue of this message.
     pub(super) fn send_within(
         &mut self,
         channel: Channel,
         id: u64,
         ticket: Ticket,
         outgoing: Result<Outgoing, Error>,
+        must_wait: bool,
     ) {
         let added =
             self.connection(channel.connection).transactions.get_mut(&id).ok_or_else(unknown).and_then(
                 |transaction| {
-                    let Transaction { unit, failure, .. } = transaction;
+                    let Transaction { unit, failure, full_queues, .. } = transaction;
+                    full_queues.extend(outgoing.iter().filter(|_| must_wait).map(|it| it.destination));
                     let added = outgoing
                         .and_then(|it| unit.charge.add(it.message.weight()).map(|()| unit.sends.push(it)));
                     // A client may have sent without waiting, and must not commit only a part.

@@ -60,6 +60,7 @@ impl Server {
             self.admit_waiting(link);
             self.grant(link);
         }
+        self.admit_commits();
         if !(0..ROUND_MS).contains(&(self.now_ms - self.upkeep.round_ms)) {
             self.upkeep.round_ms = self.now_ms;
             self.consumers

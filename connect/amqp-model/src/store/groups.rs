@@ -45,6 +45,11 @@ impl Groups {
         !self.aside.is_empty()
     }
 
+    /// The memory of the ranges that are aside.
+    pub(crate) fn weight(&self) -> usize {
+        self.aside.values().map(Ranges::weight).sum()
+    }
+
     /// Moves the first offsets that are aside to `unread`, for each consumer that has room and has read those before. Returns whether any moved.
     pub(crate) fn bring_back(
         &mut self,

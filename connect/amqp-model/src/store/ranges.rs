@@ -17,6 +17,11 @@ impl Ranges {
         self.count
     }
 
+    /// Its memory, in bytes.
+    pub(crate) fn weight(&self) -> usize {
+        self.starts.len() * size_of::<Range<i64>>()
+    }
+
     /// The first range that has this offset or a later one.
     pub(crate) fn from(&self, offset: i64) -> Option<Range<i64>> {
         self.starts.range(offset.saturating_add(1)..).next().map(|(end, start)| *start..*end)

@@ -88,12 +88,16 @@ impl View {
         }
         let (first, before) = (self.offsets_read as usize, self.offsets_read);
         let mut turns = VecDeque::from_iter((0..logs.len()).map(|at| (first + at) % logs.len()));
+        let is_crowded = self.is_crowded(reading.window_weight_max);
         'turns: while let Some(partition) = turns.pop_front() {
             for _ in 0..TURN_MESSAGES {
                 if self.window_weight >= reading.window_weight_max || self.steps > TICK_STEPS_MAX {
                     break 'turns;
                 }
                 let start = self.next_unread(partition, &partitions[partition]);
+                if is_crowded && self.unread[partition].end_of(start) == Some(i64::MAX) {
+                    continue 'turns;
+                }
                 let Some(slot) = logs[partition].at(start) else {
                     if self.window_weight <= reading.window_weight_max / 2 {
                         (reading.miss)(partition, start);
@@ -111,6 +115,11 @@ impl View {
             self.advanced_ms = reading.now_ms;
         }
         Ok(())
+    }
+
+    /// Whether what is aside weighs as much as a window. The view then reads only what returns, and no further in the log.
+    fn is_crowded(&self, window_weight_max: usize) -> bool {
+        self.groups.weight() >= window_weight_max
     }
 
     fn next_unread(&mut self, partition: usize, progress: &Progress) -> i64 {
@@ -231,7 +240,10 @@ impl View {
 
     /// Whether the view has read all that it can: up to the known ends, or until its window is no longer half empty.
     pub(crate) fn has_caught_up(&self, logs: &[Log], window_weight_max: usize) -> bool {
-        let is_at_end = |(unread, log): (&Ranges, &Log)| unread.from(0).is_none_or(|it| it.start >= log.end);
+        let is_crowded = self.is_crowded(window_weight_max);
+        let is_at_end = |(unread, log): (&Ranges, &Log)| {
+            unread.from(0).is_none_or(|it| it.start >= log.end || is_crowded && it.end == i64::MAX)
+        };
         self.window_weight > window_weight_max / 2 || self.unread.iter().zip(logs).all(is_at_end)
     }
 }

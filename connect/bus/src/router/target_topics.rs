@@ -44,7 +44,7 @@ impl TargetTopics {
             return Ok(());
         }
         for (topic, bits) in admin.authorized_topic_operations(&unknown).await? {
-            if bits >> AclOperation::Write.code() & 1 == 1 {
+            if AclOperation::Write.is_in(bits) {
                 self.writable.insert(topic, Instant::now() + WRITABLE_TIME);
             }
         }

@@ -35,9 +35,7 @@ impl Session {
     #[io::boxed]
     pub async fn is_operator(&self) -> Outcome<bool> {
         let Some(login) = &self.login else { return Ok(true) };
-        Ok(login.admin().authorized_cluster_operations().await?.unwrap_or(0) >> AclOperation::Alter.code()
-            & 1
-            == 1)
+        Ok(AclOperation::Alter.is_in(login.admin().authorized_cluster_operations().await?.unwrap_or(0)))
     }
 
     pub(super) async fn require_operator(&self) -> Outcome {
@@ -50,10 +48,7 @@ impl Session {
         let Some(login) = &self.login else { return Ok(vec![true; needs.len()]) };
         let names = Vec::from_iter(BTreeSet::from_iter(needs.iter().map(|(_, topic)| topic.to_string())));
         let rights = login.admin().authorized_operations_on_names(&names).await?;
-        Ok(needs
-            .iter()
-            .map(|(it, topic)| rights.get(*topic).is_some_and(|bits| bits >> it.code() & 1 == 1))
-            .collect())
+        Ok(needs.iter().map(|(it, topic)| rights.get(*topic).is_some_and(|bits| it.is_in(*bits))).collect())
     }
 
     pub(super) async fn require(&self, needs: &[Need<'_>]) -> Outcome {

@@ -24,9 +24,8 @@ impl Reach {
     /// Fails if the user may not send requests to this path at all.
     pub(super) async fn of(user: &Admin, teams: &Teams, path: &str, only_reads: bool) -> Result<Self, Error> {
         let needed = if only_reads { AclOperation::Describe } else { AclOperation::Alter };
-        let has = |operations: u32, operation: AclOperation| operations >> operation.code() & 1 == 1;
         if path.trim_end_matches('/') == "/metrics"
-            || has(user.authorized_cluster_operations().await?.unwrap_or(0), needed)
+            || needed.is_in(user.authorized_cluster_operations().await?.unwrap_or(0))
         {
             return Ok(Self::All);
         }
@@ -34,7 +33,10 @@ impl Reach {
         if !teams.is_empty() && !path.starts_with("/admin") {
             let allowed = user.authorized_operations_on_names(&teams.guards()).await?;
             own.extend(
-                allowed.into_iter().filter(|(_, it)| has(*it, AclOperation::Alter)).map(|(prefix, _)| prefix),
+                allowed
+                    .into_iter()
+                    .filter(|(_, it)| AclOperation::Alter.is_in(*it))
+                    .map(|(prefix, _)| prefix),
             );
         }
         match own.is_empty() {

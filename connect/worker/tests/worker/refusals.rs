@@ -181,7 +181,6 @@ async fn with_hidden_settings(topic: &str, setting: (&str, &str)) -> Cluster {
     let rights = async || {
         admin.authorized_operations_on_names(&[topic.to_owned()]).await.expect("the node answers")[topic]
     };
-    awaited("the ACLs", async { while rights().await >> AclOperation::DescribeConfigs.code() & 1 == 1 {} })
-        .await;
+    awaited("the ACLs", async { while AclOperation::DescribeConfigs.is_in(rights().await) {} }).await;
     cluster
 }

@@ -1,39 +1,50 @@
 //! The settings with which a topic deletes records that nobody has read. They matter where the topic is a queue of JMS.
 
-use client::ClientError;
 use client::admin::{Admin, ConfigResource, ResourceType};
+use client::{ClientError, ErrorCode};
 
 /// The keys that can delete records, with the values that do not.
 pub const KEEPING: [(&str, &str); 3] =
     [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
 
-/// A setting that deletes records.
+/// A topic that deletes records.
 pub struct Deleting {
-    /// The topic that has it.
+    /// Its name.
     pub topic: String,
-    /// `KEY=VALUE`.
-    pub setting: String,
+    /// Those that delete, as `KEY=VALUE, KEY=VALUE`.
+    pub settings: String,
     /// The command that keeps the records.
     pub remedy: String,
 }
 
-/// The deleting settings of those of the topics that the user may describe.
-///
-/// # Errors
-/// If no broker answers.
+/// Those of the topics that delete records, and an error for each that exists and cannot be described.
 #[io::boxed]
-pub async fn deleting(admin: &Admin, topics: &[&str]) -> Result<Vec<Deleting>, ClientError> {
+pub async fn deleting(admin: &Admin, topics: &[&str]) -> Vec<Result<Deleting, ClientError>> {
+    if topics.is_empty() {
+        return Vec::new();
+    }
     let resources = Vec::from_iter(topics.iter().map(|it| ConfigResource::new(ResourceType::Topic, *it)));
+    let described = match admin.describe_configs(&resources).await {
+        Ok(described) => described,
+        Err(error) => return vec![Err(error)],
+    };
     let mut found = Vec::new();
-    for (ConfigResource { name: topic, .. }, entries) in admin.describe_configs(&resources).await? {
-        for entry in entries.unwrap_or_default() {
-            let value = entry.value.unwrap_or_default();
+    for (ConfigResource { name: topic, .. }, entries) in described {
+        let (mut settings, mut remedy) = (Vec::new(), format!("milena topic alter {topic}"));
+        for entry in entries.iter().flatten() {
+            let value = entry.value.as_deref().unwrap_or_default();
             if let Some((key, kept)) = KEEPING.iter().find(|(key, kept)| *key == entry.name && *kept != value)
             {
-                let remedy = format!("milena topic alter {topic} --config {key}={kept}");
-                found.push(Deleting { topic: topic.clone(), setting: format!("{key}={value}"), remedy });
+                settings.push(format!("{key}={value}"));
+                remedy += &format!(" --config {key}={kept}");
             }
         }
+        found.extend(
+            entries.err().filter(|it| it.code() != Some(ErrorCode::UnknownTopicOrPartition)).map(Err),
+        );
+        found.extend(
+            (!settings.is_empty()).then(|| Ok(Deleting { topic, settings: settings.join(", "), remedy })),
+        );
     }
-    Ok(found)
+    found
 }

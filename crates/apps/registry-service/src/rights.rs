@@ -75,7 +75,7 @@ impl Rights {
                 None => _ = asked.unknown.insert(topic.to_owned()),
             }
         }
-        asked.known.get(topic).is_some_and(|bits| bits >> operation.code() & 1 == 1)
+        asked.known.get(topic).is_some_and(|bits| operation.is_in(*bits))
     }
 
     pub(crate) fn require(&self, operation: AclOperation, subject: &Subject) -> Result<(), Error> {

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use types::SortedSet;
+
 use super::link::Ticket;
 use crate::codec::Fields;
 use crate::error::{Condition, Error};
@@ -59,6 +61,8 @@ pub(crate) struct Transaction {
     pub(crate) unit: Unit,
     /// Why it cannot be committed.
     pub(crate) failure: Option<Error>,
+    /// The queues that had no room for its messages. Its unit has a ticket while the commit waits for them.
+    pub(crate) full_queues: SortedSet<DestinationId>,
 }
 
 /// The id in a `transactional-state` or a `discharge`.

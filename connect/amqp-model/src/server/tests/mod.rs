@@ -1,5 +1,6 @@
 //! Seeded runs of the machine with clients and brokers in memory. Commits fail, connections break, and the server crashes.
 
+mod full_queues;
 mod groups;
 
 use std::sync::Arc;
@@ -18,24 +19,28 @@ type StoredRecord = (Option<Vec<u8>>, Vec<(Vec<u8>, Option<Vec<u8>>)>);
 /// `None` in a log is a marker, or an aborted record.
 #[derive(Default)]
 struct Brokers {
-    logs: SortedMap<Arc<str>, Vec<Option<StoredRecord>>>,
+    logs: SortedMap<(Arc<str>, usize), Vec<Option<StoredRecord>>>,
+    /// Of each topic, beyond the first.
+    further_partitions: usize,
     state: SortedMap<String, Vec<u8>>,
 }
 
 impl Brokers {
-    fn append(&mut self, Outgoing { topic, message, .. }: &Outgoing) -> Written {
+    fn append(&mut self, Outgoing { topic, message, partition, .. }: &Outgoing) -> Written {
         let Record { value, headers, .. } = message.record(topic);
         let headers =
             headers.into_iter().map(|(key, value)| (key.to_vec(), value.map(|it| it.into_owned()))).collect();
-        let log = self.logs.entry(topic.clone()).or_default();
+        let by_key = || usize::from(message.group.unwrap().0) % (1 + self.further_partitions);
+        let partition = partition.unwrap_or_else(by_key);
+        let log = self.logs.entry((topic.clone(), partition)).or_default();
         log.push(Some((value.map(<[u8]>::to_vec), headers)));
-        (0, log.len() as i64 - 1)
+        (partition, log.len() as i64 - 1)
     }
 
     fn commit(&mut self, commit: Commit) -> Vec<Written> {
         let written = commit.sends.iter().map(|it| self.append(it)).collect();
         for topic in SortedSet::from_iter(commit.sends.iter().map(|it| it.topic.clone())) {
-            self.logs.entry(topic).or_default().push(None);
+            self.logs.entry((topic, 0)).or_default().push(None);
         }
         for (key, value) in commit.records {
             match value {
@@ -47,17 +52,18 @@ impl Brokers {
     }
 
     fn facts(&mut self, topic: &Arc<str>) -> TopicFacts {
-        let end = self.logs.entry(topic.clone()).or_default().len() as i64;
+        let offsets = |at| 0..self.logs.entry((topic.clone(), at)).or_default().len() as i64;
         TopicFacts {
             topic: topic.clone(),
             id: [1; 16],
             is_created: false,
-            partitions: std::iter::once(0..end).collect(),
+            partitions: (0..=self.further_partitions).map(offsets).collect(),
         }
     }
 
     fn numbers(&self, topic: &str) -> Vec<u32> {
-        let values = self.logs.get(topic).into_iter().flatten().flatten().flat_map(|(value, _)| value);
+        let values =
+            self.logs.get(&(topic.into(), 0)).into_iter().flatten().flatten().flat_map(|(value, _)| value);
         values.map(|text| std::str::from_utf8(text).unwrap().parse().unwrap()).collect()
     }
 }
@@ -290,7 +296,11 @@ impl World {
     fn fetch(&mut self) {
         for place in self.server.next_read().into_iter().chain(self.server.watched()) {
             let count = 1 + self.below(9);
-            let log = self.brokers.logs[&place.topic].iter().zip(0..).skip(place.offset as usize).take(count);
+            let log = self.brokers.logs[&(place.topic.clone(), place.partition)]
+                .iter()
+                .zip(0..)
+                .skip(place.offset as usize)
+                .take(count);
             let message = |(record, offset): (&Option<StoredRecord>, i64)| {
                 let (value, headers) = record.as_ref()?;
                 let headers = headers
@@ -300,7 +310,11 @@ impl World {
                 let record = Record { timestamp_ms: 0, key: None, value: value.as_deref(), headers };
                 Some((
                     offset,
-                    Message::of_record(&record, Stored { topic: &place.topic, partition: 0, offset }, false),
+                    Message::of_record(
+                        &record,
+                        Stored { topic: &place.topic, partition: place.partition, offset },
+                        false,
+                    ),
                 ))
             };
             let end = place.offset + log.clone().count() as i64;

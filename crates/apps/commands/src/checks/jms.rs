@@ -52,7 +52,7 @@ pub(super) async fn check(servers: &[Worker], admin: &Admin) -> Vec<Finding> {
 }
 
 /// Of the topics that others have created, those in which messages wait, or to which producers of JMS send.
-async fn retention(entries: &[Entry], admin: &Admin) -> Option<Finding> {
+async fn retention(entries: &[Entry], admin: &Admin) -> Vec<Finding> {
     let is_at_risk = |it: &&Entry| {
         !is(&it.destination, "is_trimmed")
             && (count(&it.subscription, "backlog") > 0
@@ -61,11 +61,14 @@ async fn retention(entries: &[Entry], admin: &Admin) -> Option<Finding> {
     let mut topics =
         Vec::from_iter(entries.iter().filter(is_at_risk).map(|it| text(&it.destination, "topic")));
     topics.dedup();
-    let deleting = match retention::deleting(admin, &topics).await {
-        Ok(deleting) => deleting,
-        Err(error) => return Some(Finding::unasked(CHECK, "the retention of JMS's topics", &error.into())),
-    };
-    let seen = Vec::from_iter(deleting.iter().map(|it| format!("{} ({})", it.topic, it.setting)));
+    let found = retention::deleting(admin, &topics).await;
+    let seen = Vec::from_iter(found.iter().flatten().map(|it| format!("{} ({})", it.topic, it.settings)));
     let text = "JMS uses topics whose retention also deletes messages that nobody has received";
-    Some(Finding::new(CHECK, State::Warning, text).seen(named(&seen)).help(&deleting.first()?.remedy))
+    let deleting = found.iter().flatten().next();
+    let deleting =
+        deleting.map(|it| Finding::new(CHECK, State::Warning, text).seen(named(&seen)).help(&it.remedy));
+    let unknown = found.into_iter().find_map(Result::err);
+    let unknown =
+        unknown.map(|error| Finding::unasked(CHECK, "the retention of JMS's topics", &error.into()));
+    deleting.into_iter().chain(unknown).collect()
 }

@@ -87,7 +87,7 @@ async fn a_login_has_the_rights_of_its_user_also_on_names_without_a_topic() {
     let may = async |login: &Login, operation: AclOperation| {
         let names = ["orders", "orders/no topic", "wages"].map(str::to_owned);
         let rights = login.admin().authorized_operations_on_names(&names).await.unwrap();
-        names.map(|name| rights[&name] >> operation.code() & 1 == 1)
+        names.map(|name| operation.is_in(rights[&name]))
     };
     assert_eq!(may(&root, AclOperation::Delete).await, [true; 3]);
     for credentials in [cluster.user("ann"), token("ann")] {

@@ -121,7 +121,9 @@ async fn what_a_cluster_has_written_outlives_it() {
     let directory = tempfile::tempdir().expect("made");
     let disk = EphemeralDisk::new();
     for builder in [Milena::builder().data_dir(directory.path()), Milena::builder().on(&disk)] {
-        let builder = builder.nodes(2);
+        // The brokers of the second start wait for the sessions of the first to end.
+        let builder =
+            builder.nodes(2).set("broker.session.timeout.ms", 2000).set("broker.heartbeat.interval.ms", 200);
         let cluster = builder.clone().start().expect("started");
         let id = cluster.cluster_id().to_owned();
         create(&cluster, "t", 1).await;

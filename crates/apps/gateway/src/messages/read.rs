@@ -59,7 +59,7 @@ async fn readable_topic(call: &Call) -> Result<Arc<TopicMetadata>> {
     client.refresh(&[name.into()], AutoCreate::Forbidden).await?;
     // Brokers check each fetch. This question only makes their refusal a status.
     let rights = call.admin().authorized_topic_operations(&[name.to_owned()]).await?;
-    if rights.get(name).is_some_and(|rights| rights >> AclOperation::Read.code() & 1 == 0) {
+    if rights.get(name).is_some_and(|rights| !AclOperation::Read.is_in(*rights)) {
         return Err(
             Code::Denied.because(format!("this user does not have the right READ on the topic {name}"))
         );

@@ -123,7 +123,7 @@ async fn listing(call: &Call) -> Result<TopicListing> {
 /// `rights` has a bit for each operation that the answer names.
 fn resource(call: &Call, topic: &TopicListing, rights: u32) -> Json {
     let place = Place::of(call).topic(&topic.name);
-    let operations = AclOperation::ALL.iter().filter(|operation| rights >> operation.code() & 1 == 1);
+    let operations = AclOperation::ALL.iter().filter(|operation| operation.is_in(rights));
     let fields = object! {
         "is_internal": topic.is_internal,
         "replication_factor": topic.replication_factor,

@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
 /// Some commands wait for the cluster without end. Such a test has to fail, and not hold up all others.
 const COMMAND_TIME_MAX: Duration = Duration::from_secs(300);
@@ -162,9 +162,11 @@ impl Node {
         let _ = self.child.wait();
     }
 
-    /// Suspends the process.
+    /// Suspends the process. Its threads run on for a moment after the signal, so this waits for them.
     pub(crate) fn hang(&self) {
         signal(&self.child, Signal::STOP);
+        let options = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
+        waitid(WaitId::Pid(Pid::from_child(&self.child)), options).expect("it is ours");
     }
 
     /// Ends [`Node::hang`].

@@ -24,14 +24,23 @@ impl Admin {
     /// As [`Self::link`]. A cluster with links needs DESCRIBE on the cluster.
     #[io::boxed]
     pub async fn link_of_mirror(&self, topics: &[&str]) -> Result<Option<String>, ClientError> {
-        if !self.describe_features().await?.contains_key(LINKING_FEATURE) {
-            return Ok(None);
-        }
         let is_named = |it: &DescribedMirror| {
             it.state != LinkState::Stopped.code() && topics.contains(&it.topic.as_str())
         };
-        let links = self.link(LinkAction::List, LinkRequest::default()).await?.links;
+        let links = self.list_links().await?;
         Ok(links.into_iter().find(|link| link.mirrors.iter().any(is_named)).map(|link| link.name))
+    }
+
+    /// The links of this cluster with their mirrors, also the promoted ones. Apache Kafka has none.
+    ///
+    /// # Errors
+    /// As [`Self::link`]. A cluster with links needs DESCRIBE on the cluster.
+    #[io::boxed]
+    pub async fn list_links(&self) -> Result<Vec<DescribedLink>, ClientError> {
+        if !self.describe_features().await?.contains_key(LINKING_FEATURE) {
+            return Ok(Vec::new());
+        }
+        Ok(self.link(LinkAction::List, LinkRequest::default()).await?.links)
     }
 
     /// Sends a request to the coordinator of links. An answer with POLICY_VIOLATION is returned: its findings have the reasons.

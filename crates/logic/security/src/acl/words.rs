@@ -107,6 +107,13 @@ words! {
     }
 }
 
+impl AclOperation {
+    /// Whether the authorized operations of an answer have this one. They have a bit for each number (KIP-430).
+    pub const fn is_in(self, operations: u32) -> bool {
+        operations >> self.code() & 1 == 1
+    }
+}
+
 words! {
     /// What an ACL does with those to whom it applies.
     PermissionType {
