@@ -28,7 +28,8 @@ EVERYTHING = {
     "connect": {"extraEnv": [{"name": "A", "value": "b"}], "tolerations": [{"operator": "Exists"}]},
 }
 OF_OTHERS = {
-    "metrics": {"podMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}},
+    "users": [{"name": "prometheus"}],
+    "metrics": {"podMonitor": {"enabled": True, "user": "prometheus"}, "prometheusRule": {"enabled": True}},
     "external": {"enabled": True, "type": "TLSRoute", "host": "kafka-{id}.example.org", "parentRefs": [{"name": "gateway"}]},
 }
 NATIVE = [{}, EVERYTHING, {"development": True, "security": {"enabled": False}}]
@@ -42,6 +43,7 @@ MISTAKES = [
     ({"config": {"listeners": "PLAINTEXT://:1"}}, "the chart sets listeners itself"),
     ({"users": [{"name": "admin"}]}, "has the user admin already"),
     ({"pools": {"rest": {"replicaCount": 1, "firstId": 200}}}, "uses this name itself"),
+    ({"metrics": {"podMonitor": {"enabled": True}}}, "metrics.podMonitor.user"),
     ({"fullnameOverride": "1st"}, "begins with a letter"),
     ({"config": {"sasl.enabled.mechanisms": "SCRAM-SHA-512"}}, "needs PLAIN"),
     ({"topics": [{"name": "t", "storage": "tiered"}]}, "needs objectStore.bucket"),

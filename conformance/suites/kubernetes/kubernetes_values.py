@@ -23,6 +23,7 @@ SHOP = {
     "users": [{"name": "shop"}],
     "acls": [{"user": "shop", "operations": ["read", "write"], "topic": "ord", "prefix": True}],
 }
+WATCHED = {"users": [*SHOP["users"], {"name": "watcher"}]}
 
 
 def run(world):
@@ -44,11 +45,29 @@ def curl(release, service, path, options="", kind="json"):
     )
 
 
+def scraped(release):
+    """The pages that the monitors of the services name, read as Prometheus would, by a user without rights."""
+    monitors = "--set metrics.podMonitor.enabled=true,metrics.podMonitor.user=watcher --show-only templates/metrics.yaml"
+    rendering = release.script(monitors).replace("upgrade --install", "template --namespace " + release.bootstrap.split(".")[1])
+    text = release.plane.run(f"{rendering} | kubectl label --local --filename - seen=1 --output 'jsonpath={{.spec}}{{\"\\n\"}}'")
+    value = lambda source: release.secret(source["name"].removeprefix(f"{NAME}-"))[source["key"]]
+    for monitor in map(json.loads, text.splitlines()[1:]):
+        (end,), labels = monitor["podMetricsEndpoints"], ",".join(map("=".join, monitor["selector"]["matchLabels"].items()))
+        (release.plane.scratch / "ca.crt").write_text(value(end["tlsConfig"]["ca"]["secret"]))
+        login = shlex.quote(":".join(value(end["basicAuth"][part]) for part in ("username", "password")))
+        for pod in release.plane.get(f"pods --selector {labels}")["items"]:
+            (port,) = (it["containerPort"] for it in pod["spec"]["containers"][0]["ports"] if it["name"] == end["port"])
+            url = f"--connect-to ::{pod['status']['podIP']}: {end['scheme']}://{end['tlsConfig']['serverName']}:{port}/metrics"
+            yield release.plane.run(f"curl --silent --show-error --fail-with-body --cacert ca.crt --user {login} {url}")
+
+
 def services(plane):
     """by default, the four services have TLS and logins, know each other, and survive an upgrade; helm test passes"""
     with namespace(plane, "services"):
-        release = Release(plane, dict(SHOP))
+        release = Release(plane, SHOP | WATCHED)
         release.upgrade("--wait")
+        pages = "".join(scraped(release))
+        true(pages.count("\nmilena_registry_has_leader") == 2 and "kafka_connect_" in pages, f"the metrics: {pages[:500]}")
         for pod in (0, 1):
             schema = shlex.quote(json.dumps({"schema": '"string"'}))
             at_pod = f"--connect-to ::{NAME}-registry-{pod}.{NAME}-services:"
@@ -82,7 +101,7 @@ def services(plane):
 def jms(plane):
     """the server for JMS is added to a release that runs, with TLS and a user; its queues outlive an upgrade"""
     with namespace(plane, "jms"):
-        release = Release(plane, WITHOUT_SERVICES | SHOP)
+        release = Release(plane, WITHOUT_SERVICES | SHOP | WATCHED)
         release.upgrade()
         right = {"user": "amqp", "operations": ["all"], "topic": "ord", "prefix": True}
         release.upgrade("--wait", amqp={"enabled": True, "replicaCount": 2}, acls=[*SHOP["acls"], right])
@@ -96,6 +115,7 @@ def jms(plane):
             return plane.run(" || ".join(f"/usr/bin/python3 {SOURCES}/proton/program.py {url(pod)} {words}" for pod in pods))
 
         proton("send orders one")
+        equal(sorted("milena_amqp_backlog{" in page for page in scraped(release)), [False, True], "the pods with a backlog")
         release.upgrade("--wait", image={"tag": "next"})
         equal(proton("receive orders 1"), "proton 3 one\n", "the message")
         plane.run("helm test events --logs")

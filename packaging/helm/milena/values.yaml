@@ -191,6 +191,8 @@ metrics:
     enabled: false
     labels: {}
     interval: 30s
+    # One of users, with whose password Prometheus reads the metrics of the registry, Connect and JMS. That user needs no ACLs.
+    user: ""
   prometheusRule:
     enabled: false
     labels: {}

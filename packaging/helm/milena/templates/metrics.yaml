@@ -17,6 +17,41 @@ spec:
       relabelings:
         - {action: replace, targetLabel: job, replacement: {{ $job }}}
         - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+{{- $monitor := . }}
+{{- $users := list }}
+{{- range $.Values.users }}{{ $users = append $users .name }}{{ end }}
+{{- range $service, $port := dict "registry" "registry" "connect" "connect" "amqp" "amqp-api" }}
+{{- if (get $.Values $service).enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  {{- include "milena.metadata" (list $ (print $name "-" $service) $service $monitor.labels) | nindent 2 }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "milena.selector" (list $ $service) | nindent 6 }}
+  podMetricsEndpoints:
+    - port: {{ $port }}
+      interval: {{ $monitor.interval }}
+      {{- if $.Values.security.enabled }}
+      {{- if not (has $monitor.user $users) }}
+      {{- fail "Prometheus has to log in at the services: name one of users in metrics.podMonitor.user, who needs no ACLs" }}
+      {{- end }}
+      {{- $secret := include "milena.userSecret" (list $ $monitor.user) }}
+      scheme: https
+      tlsConfig:
+        serverName: {{ include "milena.host" (list $ (print "-" $service)) }}
+        ca: {secret: {name: {{ $secret }}, key: ca.crt}}
+      basicAuth:
+        username: {name: {{ $secret }}, key: username}
+        password: {name: {{ $secret }}, key: password}
+      {{- end }}
+      relabelings:
+        - {action: replace, targetLabel: job, replacement: {{ $job }}}
+        - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- with .Values.metrics.prometheusRule }}

@@ -121,6 +121,9 @@ spec:
           {{- end }}
           ports:
             - {name: {{ $service }}, containerPort: {{ $port }}}
+            {{- if eq $service "amqp" }}
+            - {name: amqp-api, containerPort: 15672}
+            {{- end }}
           readinessProbe:
             {{- $page := get (dict "console" "/readyz" "connect" "/health" "amqp" "/health") $service }}
             {{- if $page }}
