@@ -10,7 +10,7 @@ use client::group::MemberConfig;
 use client::settings::{ClientKind, ConfigKey};
 use config::{KnownKey, Properties};
 use connect_model::settings::{Config, Key, Problems};
-use connection::logins::{LoginLimits, Logins};
+use connection::logins::{LoginDemand, LoginLimits, Logins};
 use connection::own_trail::OwnTrail;
 use connection::retention::KEEPING;
 use connector::clients::{pairs, problem, topic_template};
@@ -27,9 +27,9 @@ pub const KEYS: &[Key] = &[
     Key::string("listener.ssl.", "TLS of both listeners. Without any such key, the keys `ssl.*` count."),
     Key::string("api.listener", "`HOST:PORT` for commands, probes and metrics. Without a value, 10,000 ports above `listener`, or a free port."),
     Key::string("advertised.host.name", "The host under which commands reach this server. Without a value, that of the listener or of the machine."),
-    Key::string("milena.logins", "When clients must log in. With `never`, everybody who can connect has the rights of the server.")
-        .one_of(&["beyond-loopback", "always", "never"])
-        .default("beyond-loopback"),
+    Key::string(LoginDemand::KEY, "When clients must log in. With `never`, everybody who can connect has the rights of the server.")
+        .one_of(LoginDemand::VALUES)
+        .default(LoginDemand::VALUES[0]),
     Key::string("milena.audit.", "The [audit trail](audit.md) of logins and changes: `kinds`, `topic`, `file` and `interval.ms`, as in a node."),
     Key::long("rights.interval.ms", "How often the passwords and the rights of users are checked again. An old one works for so long.").default("60000").range(100, DAY_MS),
     Key::string("group.id", "Of the servers with one id, one is active. It also names their transactions, their groups, and the topic `_ID_state`.")
@@ -129,14 +129,18 @@ impl Settings {
             .optional::<String>("api.listener")?
             .map(|it| Address::parse("api.listener", &it))
             .transpose()?;
-        let is_exposed = listener
-            .resolved
-            .iter()
-            .chain(api_listener.iter().flat_map(|it| &it.resolved))
-            .any(|it| !it.ip().is_loopback());
+        let addresses = [("listener", Some(&listener)), ("api.listener", api_listener.as_ref())];
+        let is_exposed = |address: &Address| address.resolved.iter().any(|it| !it.ip().is_loopback());
+        let exposing_key =
+            addresses.into_iter().find(|(_, it)| it.is_some_and(is_exposed)).map(|(key, _)| key);
         let rights_interval = Duration::from_millis(settings.get("rights.interval.ms")?);
-        let logins =
-            logins(settings.text("milena.logins").unwrap_or_default(), is_exposed, &own, rights_interval)?;
+        let named = [("client.id".to_owned(), "milena-amqp".to_owned())].into_iter().chain(own.clone());
+        let logins = LoginDemand { when: settings.text(LoginDemand::KEY), exposing_key, securing_key: None }
+            .logins(
+                &Vec::from_iter(named),
+                LoginLimits { verification_interval: rights_interval, ..LoginLimits::default() },
+            )
+            .map_err(|(key, reason)| Problems::of(key, reason))?;
         let of_tls = Some(settings.family("listener.ssl.")).filter(|keys| !keys.is_empty());
         let tls_key = |key: &str| {
             of_tls.as_ref().map_or(all.get(key), |keys| keys.get(key.strip_prefix("ssl.")?)).cloned()
@@ -269,38 +273,6 @@ fn check_topic_keys(keys: &Config) -> Result<(), Problems> {
         }
     }
     Ok(())
-}
-
-fn logins(
-    when: &str,
-    is_exposed: bool,
-    client: &Config,
-    verification_interval: Duration,
-) -> Result<Option<Logins>, Problems> {
-    let named = Vec::from_iter(
-        [("client.id".to_owned(), "milena-amqp".to_owned())].into_iter().chain(client.clone()),
-    );
-    let logins =
-        Logins::from_settings(&named, LoginLimits { verification_interval, ..LoginLimits::default() })
-            .map_err(|it| Problems::of("milena.logins", it))?;
-    match (when == "always" || is_exposed && when != "never", logins.everybody().is_none()) {
-        (true, true) => Ok(Some(logins)),
-        (true, false) => Err(Problems::of(
-            if when == "always" { "milena.logins" } else { "listener" },
-            "this value needs logins, which the brokers check: set security.protocol to SASL_SSL or SASL_PLAINTEXT, or use the server at \
-             127.0.0.1. In a network that you trust, milena.logins=never lets everybody in",
-        )),
-        (false, has_sasl) => {
-            if has_sasl || is_exposed {
-                let help = "set milena.logins=always";
-                tracing::warn!(
-                    help,
-                    "the server asks for no login: everybody who can connect has its rights in the cluster"
-                );
-            }
-            Ok(None)
-        }
-    }
 }
 
 impl Address {

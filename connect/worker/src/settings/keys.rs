@@ -1,6 +1,7 @@
 //! The keys in the file of a worker, besides those of Kafka's clients and of the HTTP server.
 
 use connect_model::settings::Key;
+use connection::logins::LoginDemand;
 
 const DAY_MS: i64 = 86_400_000;
 const REPLICAS: &str = "The replicas of the new topic. Without a value 3, or as many as there are brokers; -1 is the default of the cluster.";
@@ -26,11 +27,11 @@ pub const WORKER_KEYS: &[Key] = &[
     Key::int("rest.advertised.port", "The port in `worker_id`.").range(1, 65_535),
     Key::string("rest.advertised.listener", "The listener for `worker_id`.").one_of(&["http", "https"]),
     Key::string(
-        "milena.logins",
+        LoginDemand::KEY,
         "When users must log in. With `never`, everybody who can connect may do everything.",
     )
-    .one_of(&["beyond-loopback", "always", "never"])
-    .default("beyond-loopback"),
+    .one_of(LoginDemand::VALUES)
+    .default(LoginDemand::VALUES[0]),
     Key::string(
         "milena.team.",
         "[Teams](connect.md#teams) that manage their own connectors: `NAME.classes`, `NAME.directories`, `NAME.sasl.mechanism` and `NAME.sasl.jaas.config`.",

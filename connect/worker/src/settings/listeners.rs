@@ -5,8 +5,7 @@ use std::io::{Error, ErrorKind};
 use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 
 use connect_model::settings::{Config, Problems, Settings};
-use connection::client_settings::has_sasl;
-use connection::logins::{LoginLimits, Logins};
+use connection::logins::{LoginDemand, LoginLimits, Logins};
 use connector::clients::check_tls_keys;
 use terminal::failure::Failure;
 
@@ -73,27 +72,17 @@ impl Listeners {
         }
         let exposed =
             urls.iter().find(|(.., url)| url.addresses.iter().any(|address| !address.ip().is_loopback()));
-        // Extensions are how Java's workers get logins, so a file with one must not give an open worker.
-        let is_open = settings.text("milena.logins") == Some("never");
-        let demanding_key = (exposed.filter(|_| !is_open).map(|(key, ..)| *key))
-            .or(Some("milena.logins").filter(|key| settings.text(key) == Some("always")))
-            .or(Some("rest.extension.classes")
-                .filter(|key| !is_open && all.get(*key).is_some_and(|list| !list.trim().is_empty())));
-        let logins = demanding_key
-            .map(|key| logins(client).map_err(|reason| Problems::of(key, reason)))
-            .transpose()?;
         let is_exposed = exposed.is_some();
-        if logins.is_none() && is_exposed {
-            tracing::warn!(
-                "milena.logins=never: everybody who can connect may run connectors and read their passwords"
-            );
-        } else if logins.is_none() && has_sasl(&Vec::from_iter(client.clone())) {
-            let help = "set milena.logins=always";
-            tracing::warn!(
-                help,
-                "the worker asks for no login: every user of this machine has its rights in the cluster"
-            );
-        }
+        let demand = LoginDemand {
+            when: settings.text(LoginDemand::KEY),
+            exposing_key: exposed.map(|(key, ..)| *key),
+            // Extensions are how Java's workers get logins, so a file with one must not give an open worker.
+            securing_key: Some("rest.extension.classes")
+                .filter(|key| all.get(*key).is_some_and(|list| !list.trim().is_empty())),
+        };
+        let named = [("client.id".to_owned(), "milena-connect".to_owned())].into_iter().chain(client.clone());
+        let logins = (demand.logins(&Vec::from_iter(named), LoginLimits::default()))
+            .map_err(|(key, reason)| Problems::of(key, reason))?;
 
         let scheme = settings.text("rest.advertised.listener");
         let first = urls
@@ -138,21 +127,6 @@ impl Listeners {
     /// `HOST:PORT`.
     pub(crate) fn worker_id(&self) -> &str {
         self.advertised.split_once("://").map_or("", |(_, id)| id)
-    }
-}
-
-fn logins(client: &Config) -> Result<Logins, String> {
-    let named = [("client.id".to_owned(), "milena-connect".to_owned())];
-    let logins = Logins::from_settings(
-        &Vec::from_iter(named.into_iter().chain(client.clone())),
-        LoginLimits::default(),
-    )
-    .map_err(|failure| failure.to_string())?;
-    match logins.everybody() {
-        None => Ok(logins),
-        Some(_) => Err("this value needs logins, which the brokers check: set security.protocol to SASL_SSL or SASL_PLAINTEXT, or \
-                        use the worker at 127.0.0.1. In a network that you trust, milena.logins=never lets everybody in"
-            .into()),
     }
 }
 

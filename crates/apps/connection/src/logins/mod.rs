@@ -2,11 +2,13 @@
 //!
 //! | file | content |
 //! |---|---|
+//! | `demand` | when a server with a login of its own asks its users for theirs |
 //! | `verification` | asks the cluster whether it accepts a password or a token |
 //! | `login` | the client of one user |
 //! | `table` | the logins of a server, their limits, and the slowing of wrong passwords |
 //! | `login_driver` | the task of a login, which verifies it again and closes it |
 
+mod demand;
 mod login;
 mod login_driver;
 #[cfg(test)]
@@ -26,6 +28,7 @@ use crate::audited::Audited;
 use login_driver::LoginDriver;
 use table::Table;
 
+pub use demand::LoginDemand;
 pub use login::Login;
 pub use table::LoginLimits;
 pub use verification::{PlainFallback, takes_password, verify_password, without_login};
