@@ -82,6 +82,30 @@ class Release:
         printed, self.values = (done.stdout + done.stderr).decode(), earlier
         true(done.returncode != 0 and reason in printed, f"Helm fails, and prints {reason!r}: {printed[-2000:]}")
 
+    def sync(self, jobs: tuple[str, ...] = ("prepare", "apply"), **values: Any) -> bool:
+        """Does what Argo CD does with the rendered chart: Helm's hooks first, then the other objects together with its own hook.
+
+        Returns whether these Jobs have succeeded.
+        """
+        render = self.script(**values).replace("upgrade --install", "template")
+        objects = json.loads(self.plane.run(f"{render} | kubectl apply --dry-run=client --output json --filename -"))["items"]
+        phases: dict[str, list[Any]] = {"prepare": [], "apply": []}
+        for item in objects:
+            notes = item["metadata"].get("annotations", {})
+            if "helm.sh/hook" not in notes or notes.get("argocd.argoproj.io/hook") == "Sync":
+                phases["apply"].append(item)
+            elif "pre-upgrade" in notes["helm.sh/hook"]:
+                phases["prepare"].append(item)
+        for job in jobs:
+            self.plane.run(f"kubectl delete job {NAME}-{job} --ignore-not-found")
+            listed = json.dumps({"apiVersion": "v1", "kind": "List", "items": phases[job]})
+            self.plane.run("kubectl apply --filename -", listed.encode())
+            ends = lambda job=job: {it["type"] for it in self.plane.get(f"job {NAME}-{job}")["status"].get("conditions", [])}
+            processes.wait_until(lambda: ends() & {"Complete", "Failed"}, 300, f"the Job {job} ends", pause=0.5)
+            if "Failed" in ends():
+                return False
+        return True
+
     def log(self, job: str) -> str:
         return self.plane.finish(f"kubectl logs job/{NAME}-{job}").stdout.decode()
 

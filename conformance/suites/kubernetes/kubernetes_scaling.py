@@ -12,7 +12,7 @@ MILENA_ONLY = "tests Milena's chart"
 
 def run(world):
     with kubernetes() as plane:
-        scenes.play([scaled, not_drained, interrupted, volumes], plane)
+        scenes.play([scaled, filled_later, not_drained, interrupted, volumes], plane)
 
 
 def brokers(count):
@@ -42,6 +42,16 @@ def scaled(plane):
             )
 
 
+def filled_later(plane):
+    """a broker that came with upgrade.balance=false stays empty, until an upgrade balances"""
+    with namespace(plane, "filled-later"):
+        release = Release(plane, WITHOUT_SERVICES | {"topics": [{"name": "usual", "partitions": 8}]})
+        release.upgrade()
+        for balance, expected in ((False, [0, 1, 2]), (True, [0, 1, 2, 100])):
+            release.upgrade(**brokers(1), upgrade={"balance": balance})
+            equal(sorted(replicas(release)), expected, "the brokers with replicas")
+
+
 def not_drained(plane):
     """a drain that cannot succeed removes no pod; brokers that left without the Jobs are drained by the next upgrade"""
     with namespace(plane, "not-drained"):
@@ -65,7 +75,8 @@ def interrupted(plane):
         slow = {"upgrade": {"throttle": "100KiB"}}
         release.refused("", "--timeout 15s", **brokers(0), **slow)
         true(f"{NAME}-brokers-100" in release.pods() and replicas(release)[100] > 0, "the broker stays while it has replicas")
-        true("node drain --stop 100" in release.upgrade(), "its cordon is removed")
+        log = release.upgrade(image={"tag": "next"})
+        true(0 <= log.find("node drain --stop 100") < log.find("replacing pod"), f"its cordon is removed before restarts: {log}")
         release.refused("", "--timeout 15s", **brokers(0), **slow)
         release.upgrade(**brokers(0))
         equal((sorted(replicas(release)), registered(release)), ([0, 1, 2],) * 2, "the brokers with replicas, and all")

@@ -16,7 +16,7 @@ MILENA_ONLY = "tests Milena's chart"
 
 def run(world):
     with kubernetes() as plane:
-        scenes.play([upgraded, bad_image, disturbed, refused, untidy, dead_machine, copying], plane)
+        scenes.play([upgraded, bad_image, disturbed, refused, untidy, dead_machine, synced, copying], plane)
 
 
 @contextlib.contextmanager
@@ -31,6 +31,11 @@ def loaded(plane, name, **values):
 
 def images(release):
     return sorted(pod["spec"]["containers"][0]["image"] for pod in release.pods().values())
+
+
+def call_unready(plane, pod):
+    unready = json.dumps({"status": {"conditions": [{"type": "Ready", "status": "False"}]}})
+    plane.run(f"kubectl patch pod {pod} --subresource status --patch '{unready}'")
 
 
 def upgraded(plane):
@@ -146,13 +151,30 @@ def dead_machine(plane):
         pod, before = f"{NAME}-1", release.uids("pods")
         plane.run(f"kubectl annotate pod {pod} {DEAD}=true")
         # All that Kubernetes does in the first five minutes.
-        unready = json.dumps({"status": {"conditions": [{"type": "Ready", "status": "False"}]}})
-        plane.run(f"kubectl patch pod {pod} --subresource status --patch '{unready}'")
+        call_unready(plane, pod)
         release.refused("its machine does not answer", image={"tag": "next"})
         guaranteed(release.uids("pods"), before, "the pods")
         plane.run(f"kubectl delete pod {pod} --force")
         release.upgrade(image={"tag": "next"}, upgrade={"patience": "5m"})
         equal(images(release), ["milena:next"] * 3, "the images")
+
+
+def synced(plane):
+    """the order of Argo CD installs, and repairs a broken pod; nodes that only look unready keep their security and their pods"""
+    with namespace(plane, "synced"):
+        release = Release(plane, WITHOUT_SERVICES | {"upgrade": {"patience": "15s"}})
+        true(release.sync(), "the installation")
+        true(not release.sync(image={"tag": "bad"}), "the bad image fails")
+        true(release.sync(image={"tag": "next"}), "the repair")
+        equal(images(release), ["milena:next"] * 3, "the images")
+        before = release.uids()
+        release.milena("user set admin", stdin=b"unknown to the Job")
+        for pod in release.pods():
+            call_unready(plane, pod)
+        true(not release.sync(security={"enabled": False}), "the change of security fails")
+        true("security.enabled has to stay true" in release.log("prepare"), release.log("prepare"))
+        true(not release.sync(("apply",), security={}, image={}), "the Job without a login fails")
+        guaranteed(release.uids(), before, "pods and claims")
 
 
 def copying(plane):

@@ -104,9 +104,11 @@ def causes(cluster: TieredCluster, proxy: StoreProxy) -> None:
             codes = lambda: [wait["code"] for wait in moves.milena(cluster, "topic", "tier", "many")[0]["waits"]]
             await_value(lambda: codes().count("partition.tier-copy-fails"), 30, "the partitions that have failed")
             before = proxy.counts.total()
-            # The time is what is measured.
+            began = time.monotonic()
             time.sleep(6)
-            true(proxy.counts.total() - before < 40, f"{proxy.counts.total() - before} requests in 6 s")
+            # About 5 are usual. Without a shared pause, the copies alone would be 15, and as many deletions would follow.
+            rate = (proxy.counts.total() - before) / (time.monotonic() - began)
+            true(rate < 15, f"{rate:.1f} requests a second")
             line, environment = moves.command(cluster, "doctor")
             done = processes.finish(line, environment=environment)
             true(done.returncode != 0 and b"partition.tier-copy-fails" in done.stdout, done.stdout.decode())
