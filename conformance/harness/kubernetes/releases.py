@@ -88,9 +88,9 @@ class Release:
         Returns whether these Jobs have succeeded.
         """
         render = self.script(**values).replace("upgrade --install", "template")
-        objects = json.loads(self.plane.run(f"{render} | kubectl apply --dry-run=client --output json --filename -"))["items"]
+        lines = self.plane.run(f"{render} | kubectl create --dry-run=client --output 'jsonpath={{@}}{{\"\\n\"}}' --filename -")
         phases: dict[str, list[Any]] = {"prepare": [], "apply": []}
-        for item in objects:
+        for item in map(json.loads, lines.splitlines()):
             notes = item["metadata"].get("annotations", {})
             if "helm.sh/hook" not in notes or notes.get("argocd.argoproj.io/hook") == "Sync":
                 phases["apply"].append(item)

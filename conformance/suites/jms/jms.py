@@ -137,7 +137,9 @@ def batch(server, jvm):
             session.rollback() if "bad" in texts else (session.commit(), done.extend(texts))
             consumer.close()
         guaranteed(done, ["one", "two"], "the good messages")
-        equal([it["payload"] for it in server.records("dlq.batch")], ["bad"], "the dead letters")
+    # A dead letter is written after the rollback has been answered.
+    until(lambda: "dlq.batch" in server.milena("topic", "list") and server.records("dlq.batch"), "a dead letter")
+    equal([it["payload"] for it in server.records("dlq.batch")], ["bad"], "the dead letters")
 
 
 def poisoned(server, jvm):

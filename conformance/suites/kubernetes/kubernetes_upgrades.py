@@ -168,12 +168,12 @@ def synced(plane):
         true(release.sync(image={"tag": "next"}), "the repair")
         equal(images(release), ["milena:next"] * 3, "the images")
         before = release.uids()
-        release.milena("user set admin", stdin=b"unknown to the Job")
         for pod in release.pods():
             call_unready(plane, pod)
         true(not release.sync(security={"enabled": False}), "the change of security fails")
         true("security.enabled has to stay true" in release.log("prepare"), release.log("prepare"))
-        true(not release.sync(("apply",), security={}, image={}), "the Job without a login fails")
+        plane.run(f"kubectl patch secret {NAME}-user-admin --patch '{json.dumps({'stringData': {'password': 'wrong'}})}'")
+        true(not release.sync(("apply",), security={}, image={}), "the Job with a refused login fails")
         guaranteed(release.uids(), before, "pods and claims")
 
 
