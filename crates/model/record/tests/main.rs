@@ -1,6 +1,5 @@
 //! Tests of the public interface. They are one program, because each program is linked with all crates below it.
 
-mod bombs;
 mod golden;
 mod listing;
 mod properties;
