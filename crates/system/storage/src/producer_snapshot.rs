@@ -2,6 +2,9 @@
 //!
 //! A file is written at the start of a segment, at a clean stop and after recovery. Files that are not at the start of
 //! a segment are leftovers, of which only one above all segments is kept.
+//!
+//! Kafka's format has only the last batch of each producer, but a producer may retry five. The earlier ones follow the entries, within the
+//! checksum, where Kafka does not read.
 
 use types::SortedMap;
 
@@ -9,6 +12,7 @@ use std::io::{self, IoSlice};
 use std::path::PathBuf;
 
 use ::io::disk::OpenMode;
+use bytes::Buf;
 use record::checksum::crc32c;
 use replication::ProducerState;
 use replication::producer_state::{BatchMetadata, ProducerEntry};
@@ -23,6 +27,8 @@ const VERSION: i16 = 1;
 const UNCOVERED: usize = 6;
 const HEAD: usize = UNCOVERED + 4;
 const ENTRY: usize = 46;
+/// Bytes of an earlier batch: producer id, last sequence, last offset, offset delta, timestamp.
+const EARLIER: usize = 32;
 
 /// Encodes producers by ascending id.
 pub(crate) fn encode<'a>(producers: impl ExactSizeIterator<Item = &'a ProducerEntry>) -> Vec<u8> {
@@ -30,6 +36,7 @@ pub(crate) fn encode<'a>(producers: impl ExactSizeIterator<Item = &'a ProducerEn
     bytes.extend_from_slice(&VERSION.to_be_bytes());
     bytes.extend_from_slice(&[0; 4]);
     bytes.extend_from_slice(&u32::try_from(producers.len()).unwrap_or(u32::MAX).to_be_bytes());
+    let mut earlier = Vec::new();
     for producer in producers {
         let last = producer.last_batch();
         bytes.extend_from_slice(&producer.producer_id.0.to_be_bytes());
@@ -41,7 +48,15 @@ pub(crate) fn encode<'a>(producers: impl ExactSizeIterator<Item = &'a ProducerEn
         bytes.extend_from_slice(&producer.coordinator_epoch.to_be_bytes());
         let first_offset = producer.current_transaction_first_offset;
         bytes.extend_from_slice(&first_offset.map_or(-1, |offset| offset.0).to_be_bytes());
+        for batch in producer.batches().rev().skip(1).rev() {
+            earlier.extend_from_slice(&producer.producer_id.0.to_be_bytes());
+            earlier.extend_from_slice(&batch.last_sequence.to_be_bytes());
+            earlier.extend_from_slice(&batch.last_offset.0.to_be_bytes());
+            earlier.extend_from_slice(&batch.offset_delta.to_be_bytes());
+            earlier.extend_from_slice(&batch.timestamp_ms.to_be_bytes());
+        }
     }
+    bytes.append(&mut earlier);
     let checksum = crc32c(&bytes[UNCOVERED..]);
     bytes[2..UNCOVERED].copy_from_slice(&checksum.to_be_bytes());
     bytes
@@ -53,42 +68,36 @@ pub fn decode(bytes: &[u8]) -> Option<Vec<ProducerEntry>> {
     let (checksum, rest) = rest.split_first_chunk::<4>()?;
     let (count, entries) = rest.split_first_chunk::<4>()?;
     let is_intact = i16::from_be_bytes(*version) == VERSION && u32::from_be_bytes(*checksum) == crc32c(rest);
-    let (entries, _) = entries.as_chunks::<ENTRY>();
-    if !is_intact || entries.len() < usize::try_from(u32::from_be_bytes(*count)).ok()? {
-        return None;
-    }
-    entries.iter().take(u32::from_be_bytes(*count) as usize).map(decode_entry).collect()
+    let length = usize::try_from(u32::from_be_bytes(*count)).ok()?.checked_mul(ENTRY)?;
+    let (entries, earlier) = entries.split_at_checked(length).filter(|_| is_intact)?;
+    let mut earlier = earlier.as_chunks::<EARLIER>().0.iter().peekable();
+    let decode_entry = |entry: &[u8; ENTRY]| {
+        let mut fields = entry.as_slice();
+        let mut producer = ProducerEntry::empty(ProducerId(fields.get_i64()));
+        let epoch = ProducerEpoch(fields.get_i16());
+        while let Some(batch) = earlier.next_if(|batch| batch[..8] == entry[..8]) {
+            producer.add_batch(epoch, decode_batch(&mut &batch[8..]));
+        }
+        let last = decode_batch(&mut fields);
+        if last.last_offset.0 >= 0 {
+            producer.add_batch(epoch, last);
+        }
+        producer.producer_epoch = epoch;
+        producer.last_timestamp_ms = last.timestamp_ms;
+        producer.coordinator_epoch = fields.get_i32();
+        producer.current_transaction_first_offset = Some(Offset(fields.get_i64())).filter(|it| it.0 >= 0);
+        producer
+    };
+    Some(entries.as_chunks::<ENTRY>().0.iter().map(decode_entry).collect())
 }
 
-fn decode_entry(entry: &[u8; ENTRY]) -> Option<ProducerEntry> {
-    let mut rest: &[u8] = entry;
-    let mut i64_field = |length: usize| {
-        let (field, after) = rest.split_at_checked(length)?;
-        rest = after;
-        // Sign-extends, for every width.
-        let sign = if field.first()? & 0x80 == 0 { 0i64 } else { -1 };
-        Some(field.iter().fold(sign, |number, byte| number << 8 | i64::from(*byte)))
-    };
-    let producer_id = ProducerId(i64_field(8)?);
-    let producer_epoch = ProducerEpoch(i64_field(2)? as i16);
-    let last_sequence = i64_field(4)? as i32;
-    let last_offset = Offset(i64_field(8)?);
-    let offset_delta = i64_field(4)? as i32;
-    let timestamp_ms = i64_field(8)?;
-    let coordinator_epoch = i64_field(4)? as i32;
-    let first_offset = i64_field(8)?;
-    let mut producer = ProducerEntry::empty(producer_id);
-    if last_offset.0 >= 0 {
-        producer.add_batch(
-            producer_epoch,
-            BatchMetadata { last_sequence, last_offset, offset_delta, timestamp_ms },
-        );
+fn decode_batch(fields: &mut &[u8]) -> BatchMetadata {
+    BatchMetadata {
+        last_sequence: fields.get_i32(),
+        last_offset: Offset(fields.get_i64()),
+        offset_delta: fields.get_i32(),
+        timestamp_ms: fields.get_i64(),
     }
-    producer.producer_epoch = producer_epoch;
-    producer.coordinator_epoch = coordinator_epoch;
-    producer.last_timestamp_ms = timestamp_ms;
-    producer.current_transaction_first_offset = (first_offset >= 0).then_some(Offset(first_offset));
-    Some(producer)
 }
 
 /// The snapshot files of one log.

@@ -234,3 +234,19 @@ fn a_power_cut_after_a_roll_leaves_no_gap_in_a_compacted_log() {
         assert_eq!((log.log_end_offset(), offsets_from(&log, 0)), (Offset(3), vec![0, 1, 2]), "seed {seed}");
     }
 }
+
+#[test]
+fn all_five_batches_in_flight_are_deduplicated_after_restarts() {
+    let place = simulated();
+    let mut log = place.open();
+    let batches = || (0..7).flat_map(|number| [1, 2].map(|id| producer(id, number * 2)));
+    let offsets = Vec::from_iter(batches().map(|batch| produce(&log, 0, batch, 2).first_offset));
+    for is_clean in [true, false, true] {
+        log.close().expect("closed");
+        log = if is_clean { place.open() } else { place.recover(Offset(28)) };
+        for (batch, offset) in batches().zip(&offsets).skip(4) {
+            let retried = produce(&log, 0, batch, 2);
+            assert_eq!((retried.is_duplicate, retried.first_offset), (true, *offset));
+        }
+    }
+}
