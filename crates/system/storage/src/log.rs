@@ -106,6 +106,8 @@ pub(crate) struct State {
     /// Segments that were completed since the last flush.
     pub(crate) unsynced_indexes: Vec<Arc<Segment>>,
     pub(crate) deleted: Vec<DeletedFile>,
+    /// A power failure may bring back segments that retention has removed.
+    pub(crate) has_unsynced_removal: bool,
     /// `leader-epoch-checkpoint` is outdated: it may lack epochs that began at or above this offset. `None`: it is up
     /// to date.
     pub(crate) unwritten_epochs_from: Option<Offset>,

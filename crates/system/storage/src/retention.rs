@@ -96,6 +96,11 @@ impl Log {
                 Ok(now_ms.saturating_sub(newest_ms) > kept.ms)
             })?;
         }
+        if state.has_unsynced_removal {
+            drop(state);
+            self.sync_names()?;
+            self.lock().has_unsynced_removal = false;
+        }
         flushed.map(|()| deleted)
     }
 
@@ -162,6 +167,7 @@ impl Log {
             self.forget_epochs_before(state, start);
             state.producers.on_log_start_incremented(start);
         }
+        state.has_unsynced_removal = true;
         self.publish(state, |view| {
             view.segments = kept;
             view.log_start = view.log_start.max(start);
@@ -170,6 +176,14 @@ impl Log {
         let latest = state.snapshots.latest().unwrap_or(Offset(0));
         state.snapshots.set_last_offset(latest);
         Ok(count)
+    }
+
+    /// The log's start, unless a recovery finds it in the name of the first segment, even after a power failure.
+    pub(crate) fn start_to_checkpoint(&self) -> Option<Offset> {
+        let state = self.lock();
+        let start = self.log_start_offset();
+        (state.has_unsynced_removal || self.is_tiered() || start > self.first_segment_offset())
+            .then_some(start)
     }
 
     /// Whether [`Log::delete_old_segments`] would remove a segment whatever its age: remote storage has taken its place.

@@ -201,9 +201,7 @@ pub(super) fn offsets_of(log: &Log) -> Vec<(OffsetCheckpointKind, Offset)> {
 fn offset_of(log: &Log, kind: OffsetCheckpointKind) -> Option<Offset> {
     match kind {
         OffsetCheckpointKind::RecoveryPoint => Some(log.recovery_start()),
-        // Recovery can derive the others from the names of segments.
-        OffsetCheckpointKind::LogStart => Some(log.log_start_offset())
-            .filter(|start| log.is_tiered() || *start > log.first_segment_offset()),
+        OffsetCheckpointKind::LogStart => log.start_to_checkpoint(),
         OffsetCheckpointKind::Replication => Some(log.high_watermark()),
         OffsetCheckpointKind::Cleaner => log.first_dirty_offset(),
     }

@@ -155,3 +155,21 @@ fn producer_snapshots_go_with_their_segments() {
     log.delete_old_segments(NOW_MS).expect("deleted");
     assert_eq!(snapshots(), 3, "the one at 4 went with its segment, 8, 12 and 16 stay");
 }
+
+#[test]
+fn the_start_is_checkpointed_until_the_removal_of_its_segments_is_durable() {
+    for syncs in [0, 1] {
+        let mut place = simulated();
+        let log = ten_days(&mut place);
+        log.flush().expect("flushed");
+        log.maybe_increment_log_start(Offset(4)).expect("in range");
+        simulated_disk(&place).set_syncs_left(Some(syncs));
+        assert_eq!(log.delete_old_segments(NOW_MS).ok(), (syncs == 1).then_some(1));
+        place.options.log_start = log.start_to_checkpoint();
+        assert_eq!(place.options.log_start.is_some(), syncs == 0);
+        drop(log);
+        simulated_disk(&place).set_syncs_left(None);
+        simulated_disk(&place).crash(&::io::Entropy::from_seed(1));
+        assert_eq!(place.recover(Offset(0)).log_start_offset(), Offset(4));
+    }
+}

@@ -132,6 +132,7 @@ impl Log {
             unwritten_epochs_from: None,
             unsynced_indexes: Vec::new(),
             deleted: Vec::new(),
+            has_unsynced_removal: !options.had_clean_shutdown && options.log_start.is_some(),
             first_dirty: options.first_dirty,
             cuts: 0,
             generation_min: 0,
