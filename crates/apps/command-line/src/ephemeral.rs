@@ -3,7 +3,7 @@
 //! A killed node leaves its directory behind. The next node with `--ephemeral` removes it.
 
 use std::fs;
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
 use io::Disk;
@@ -19,7 +19,12 @@ const PREFIX: &str = "milena-ephemeral-";
 /// # Errors
 /// If there is no temporary directory that this user can write to.
 pub(crate) fn directory() -> std::io::Result<TempDir> {
-    tempfile::Builder::new().prefix(PREFIX).tempdir()
+    private_directory(PREFIX)
+}
+
+/// Creates a temporary directory that only this user can enter.
+pub(crate) fn private_directory(prefix: &str) -> std::io::Result<TempDir> {
+    tempfile::Builder::new().prefix(prefix).permissions(fs::Permissions::from_mode(0o700)).tempdir()
 }
 
 /// Removes the directories beside `own` that killed nodes have left. What cannot be removed stays.

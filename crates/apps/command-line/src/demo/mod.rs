@@ -52,7 +52,7 @@ pub struct DemoArguments {
 
 pub(crate) fn demo(arguments: &DemoArguments) -> Result<(), Failure> {
     let prepare = || {
-        let directory = tempfile::Builder::new().prefix("milena-demo-").tempdir()?;
+        let directory = crate::ephemeral::private_directory("milena-demo-")?;
         std::env::set_current_dir(&directory)?;
         std::fs::write("flight.avsc", include_str!("flight.avsc"))?;
         Ok(directory)

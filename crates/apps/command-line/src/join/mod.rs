@@ -66,7 +66,6 @@ pub(crate) fn join(address: &str, arguments: &StartArguments) -> Result<Option<N
     }
     let failed = |error: &dyn Display| refused_directory(&directory, error);
     let (facts, node_id) = choose_id(address, arguments)?;
-    std::fs::create_dir_all(&directory).map_err(|error| failed(&error))?;
     let mut locked = [DataDirectory::lock(Disk::Real, &directory).map_err(|error| failed(&error))?];
     let port = arguments.port.or(settings_file::plaintext_port(&overrides(arguments)?));
     let port = port.unwrap_or_else(|| claim::free_port(facts.own_address));

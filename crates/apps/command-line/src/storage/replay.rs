@@ -34,10 +34,7 @@ fn replay_in(path: &Path, faults: &mut Vec<String>) -> Option<Value> {
     let replayed = DataDirectory::lock(Disk::Real, path).and_then(|mut directory| {
         let had_journal = directory.meta().is_some_and(|meta| meta.journal.is_some());
         let replayed = directory.replay_journal()?;
-        // Without the journal, the next start cannot tell any more that a log lacks records.
-        if !replayed.absent.is_empty() {
-            directory.withdraw_synced_epoch()?;
-        }
+        directory.checkpoint_absent(&replayed.absent)?;
         Ok((had_journal, replayed))
     });
     let (had_journal, replayed) = replayed.map_err(|error| faults.push(error.to_string())).ok()?;

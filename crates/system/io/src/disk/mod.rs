@@ -3,6 +3,8 @@
 //! *Durability:* data written by [`DiskFile::append`] survives the death of the process; it survives a power failure
 //! after [`DiskFile::sync`] returned, and a new, renamed or removed name once [`Disk::sync_directory`] returned for its
 //! parent. The simulated disk loses all unsynced data in a simulated crash.
+//!
+//! *Permissions:* new files and directories grant nothing to other accounts, whatever the umask is.
 
 #[cfg(test)]
 mod disk_test;
@@ -212,7 +214,23 @@ impl Disk {
     /// # Errors
     /// As the file system reports them.
     pub fn create_directory(&self, path: &Path) -> io::Result<()> {
-        dispatch!(self, std::fs::create_dir_all(path), disk => disk.create_directory(path))
+        dispatch!(self, real::create_directory(path), disk => disk.create_directory(path))
+    }
+
+    /// Creates a directory that only its owner can enter, and its parents with the usual mode. An existing one is not changed.
+    ///
+    /// # Errors
+    /// As the file system reports them.
+    pub fn create_private_directory(&self, path: &Path) -> io::Result<()> {
+        dispatch!(self, real::create_private_directory(path), disk => disk.create_directory(path))
+    }
+
+    /// Removes the permissions of accounts other than the owner and the group.
+    ///
+    /// # Errors
+    /// As the file system reports them.
+    pub fn close_to_others(&self, path: &Path) -> io::Result<()> {
+        dispatch!(self, real::close_to_others(path), _disk => Ok(()))
     }
 
     /// Creates a directory in an existing one; it is not an error if it already exists.

@@ -1,10 +1,10 @@
 //! The operating system's file system.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
 use std::io::{self, IoSlice};
 use std::ops::Range;
 use std::os::fd::BorrowedFd;
-use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,6 +15,8 @@ use crate::system;
 
 /// Bytes read at once while a range is loaded into memory.
 const READ_STEP: usize = 64 * 1024;
+/// The bits of a mode for accounts other than the owner and the group.
+const OTHERS: u32 = 0o007;
 
 /// An open file of the operating system.
 #[derive(Clone, Debug)]
@@ -34,7 +36,7 @@ struct OpenFile {
 
 pub(super) fn open(path: &Path, mode: OpenMode, is_volatile: bool) -> io::Result<RealFile> {
     let mut options = OpenOptions::new();
-    options.read(true);
+    options.read(true).mode(0o666 & !OTHERS);
     match mode {
         OpenMode::Read => &mut options,
         OpenMode::ReadWrite | OpenMode::Direct => options.write(true),
@@ -85,8 +87,24 @@ pub(super) fn read_directory(path: &Path) -> io::Result<Vec<DirectoryEntry>> {
     Ok(entries)
 }
 
+pub(super) fn create_directory(path: &Path) -> io::Result<()> {
+    DirBuilder::new().recursive(true).mode(0o777 & !OTHERS).create(path)
+}
+
+pub(super) fn create_private_directory(path: &Path) -> io::Result<()> {
+    path.parent().map_or(Ok(()), fs::create_dir_all)?;
+    DirBuilder::new().recursive(true).mode(0o700).create(path)
+}
+
+pub(super) fn close_to_others(path: &Path) -> io::Result<()> {
+    match fs::metadata(path)?.mode() {
+        mode if mode & OTHERS == 0 => Ok(()),
+        mode => fs::set_permissions(path, Permissions::from_mode(mode & !OTHERS)),
+    }
+}
+
 pub(super) fn make_directory(path: &Path) -> io::Result<()> {
-    match fs::create_dir(path) {
+    match DirBuilder::new().mode(0o777 & !OTHERS).create(path) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists && path.is_dir() => Ok(()),
         made => made,
     }

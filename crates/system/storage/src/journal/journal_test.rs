@@ -530,6 +530,27 @@ fn a_missing_segment_is_a_loss_if_the_log_had_records_and_has_no_later_one() {
 }
 
 #[test]
+fn a_replay_before_the_start_keeps_the_promise_and_remembers_missing_logs() {
+    let node = Node::new(2);
+    [0, 1].into_iter().for_each(|index| node.journal(index, 1));
+    let Node { simulated, dirs, .. } = node;
+    let disk = Disk::Simulated(simulated.clone());
+    drop(dirs);
+    disk.remove_directory(Path::new("/a/t-0")).expect("removed");
+    let lock = || {
+        simulated.release_locks();
+        DataDirectory::lock(disk.clone(), Path::new("/a")).expect("free")
+    };
+    let mut directory = lock();
+    let absent = directory.replay_journal().expect("replayed").absent;
+    directory.checkpoint_absent(&absent).expect("written");
+    let dirs = LogDirs::begin(disk.clone(), Entropy::from_seed(1), LogSettings::default(), vec![lock()])
+        .expect("begun");
+    assert_eq!(dirs.synced_epoch(), Some(EPOCH));
+    assert_eq!([0, 1].map(|index| dirs.has_lost_its_end(&partition(index))), [true, false]);
+}
+
+#[test]
 fn a_segment_that_ends_before_a_checkpoint_is_a_loss_in_any_directory() {
     const PATHS: [&str; 2] = ["/a", "/b"];
     let node = Node::with(&PATHS, TopicConfig::default(), 4);

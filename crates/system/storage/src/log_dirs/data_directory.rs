@@ -9,8 +9,8 @@ use ::io::disk::OpenMode;
 use ::io::{Disk, DiskFile};
 use types::{BrokerEpoch, Mutex, Offset, SortedMap, TopicPartition, Uuid};
 
-use super::CheckpointedOffsets;
 use super::shared_sync::SharedSync;
+use super::{CheckpointedOffsets, DirectoryName};
 use crate::checkpoint::{
     CheckpointError, CleanShutdownFile, MetaProperties, MetaPropertiesError, OffsetCheckpoint,
     OffsetCheckpointKind,
@@ -90,7 +90,7 @@ impl DataDirectory {
     /// [`DataDirectoryError::Locked`] if another process uses it; else errors of the file system.
     pub fn lock(disk: Disk, path: &Path) -> Result<Self, DataDirectoryError> {
         let failed = |path: &Path, source| DataDirectoryError::Io { path: path.to_owned(), source };
-        disk.create_directory(path).map_err(|error| failed(path, error))?;
+        create(&disk, path).map_err(|error| failed(path, error))?;
         let lock = lock_file(&disk, path)?;
         let meta = MetaProperties::read(&disk, path)?;
         if meta.is_some() {
@@ -208,12 +208,38 @@ impl DataDirectory {
         Ok(replayed)
     }
 
+    /// Keeps [`Replayed::absent`] for the next start, as recovery points that the logs do not reach. Only that start can tell a lost log
+    /// from a deleted one, by the metadata.
+    ///
+    /// # Errors
+    /// If the file system fails.
+    pub fn checkpoint_absent(
+        &mut self,
+        absent: &SortedMap<String, Offset>,
+    ) -> Result<(), DataDirectoryError> {
+        if absent.is_empty() {
+            return Ok(());
+        }
+        let checkpoint = self.checkpoint(OffsetCheckpointKind::RecoveryPoint);
+        let written = checkpoint.read().and_then(|mut offsets| {
+            for (name, base_offset) in absent {
+                let Some(DirectoryName { partition, .. }) = DirectoryName::parse(name) else { continue };
+                // The journal takes no batch of a segment before its first one is synced.
+                let point = offsets.entry(partition).or_default();
+                *point = base_offset.plus(1).max(*point);
+            }
+            checkpoint.write(&offsets)
+        });
+        written.or_else(|_| self.withdraw_synced_epoch())
+    }
+
     /// Reads the checkpoints and removes the clean-shutdown marker. A checkpoint that cannot be read is treated as
     /// empty, as in Kafka: then more is recovered than necessary.
     ///
     /// # Errors
     /// When the marker cannot be removed.
     pub fn begin(&self) -> Result<DirectoryState, DataDirectoryError> {
+        self.close_logs_to_others();
         let marker = CleanShutdownFile::new(self.disk.clone(), &self.path);
         let (had_clean_shutdown, clean_shutdown_epoch) = (marker.exists(), marker.read());
         // Durably: if a power failure restored the marker, a damaged log would be treated as clean.
@@ -224,6 +250,17 @@ impl DataDirectory {
             clean_shutdown_epoch,
             offsets: CheckpointedOffsets::read(|kind| self.checkpoint(kind)),
         })
+    }
+
+    /// Kafka and earlier releases let every account read their logs. The data directory itself keeps its mode: it may have other uses.
+    pub fn close_logs_to_others(&self) {
+        let entries = self.disk.read_directory(&self.path).into_iter().flatten();
+        for log in entries.filter(|it| it.is_directory && DirectoryName::parse(&it.name).is_some()) {
+            let path = self.path.join(log.name);
+            if let Err(error) = self.disk.close_to_others(&path) {
+                tracing::warn!(path = %path.display(), %error, "other accounts may be able to read this log");
+            }
+        }
     }
 
     /// Notes that it contains a new log. Returns a number for [`Self::sync_names`].
@@ -273,6 +310,26 @@ impl DataDirectory {
     pub fn mark_clean_shutdown(&self, epoch: BrokerEpoch) -> io::Result<()> {
         CleanShutdownFile::new(self.disk.clone(), &self.path).write(epoch)
     }
+}
+
+/// Creates a data directory that only its owner can enter, with a durable name.
+fn create(disk: &Disk, path: &Path) -> io::Result<()> {
+    if disk.exists(&path.join(LOCK)) {
+        return Ok(());
+    }
+    let missing = path.ancestors().take_while(|it| !it.as_os_str().is_empty() && !disk.exists(it)).count();
+    disk.create_private_directory(path)?;
+    // Also the name of a directory that somebody has just made for the node.
+    for parent in disk.resolve(path)?.ancestors().skip(1).take(missing.max(1)) {
+        match disk.sync_directory(parent) {
+            // The parent of a mount point need not be readable, or be on a file system that can sync.
+            Err(error) if missing > 0 && error.kind() != io::ErrorKind::PermissionDenied => {
+                return Err(error);
+            }
+            _ => {}
+        }
+    }
+    Ok(())
 }
 
 /// The file whose lock keeps other processes out.

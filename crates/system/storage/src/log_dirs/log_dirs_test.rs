@@ -795,3 +795,27 @@ fn the_epoch_of_a_broker_that_syncs_is_known_after_a_power_cut_if_all_directorie
     simulated.release_locks();
     assert_eq!(begin(&["/a", "/c"]).synced_epoch(), None, "one was not there");
 }
+
+#[test]
+fn a_new_data_directory_survives_a_power_cut() {
+    let simulated = SimulatedDisk::default();
+    let (disk, path) = (Disk::Simulated(simulated.clone()), Path::new("/var/lib/data"));
+    DataDirectory::lock(disk.clone(), path).expect("free");
+    simulated.crash(&Entropy::from_seed(1));
+    assert!(disk.is_directory(path));
+}
+
+#[test]
+fn other_accounts_can_read_neither_new_logs_nor_those_of_earlier_releases() {
+    use std::os::unix::fs::PermissionsExt;
+    let parent = tempfile::tempdir().expect("made");
+    let data = parent.path().join("data");
+    let mode = |name: &str| data.join(name).metadata().expect("exists").permissions().mode() & 0o777;
+    let start = || start_with(&Disk::Real, &[data.to_str().expect("text")]);
+    start().create(&TopicPartition::new("t", 0), Uuid::from_halves(1, 2), config(), NOW_MS).expect("made");
+    assert_eq!(mode(""), 0o700);
+    assert_eq!(["meta.properties", "t-0", "t-0/00000000000000000000.log"].map(|it| mode(it) & 0o007), [0; 3]);
+    std::fs::set_permissions(data.join("t-0"), PermissionsExt::from_mode(0o755)).expect("set");
+    start();
+    assert_eq!(mode("t-0"), 0o750);
+}
