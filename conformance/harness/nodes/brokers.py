@@ -204,6 +204,9 @@ class Oracle(Node):
             # The letter in front keeps the id from looking like an option.
             cluster = "K" + base64.urlsafe_b64encode(uuid.uuid4().bytes).decode()[1:22]
             kafka.tool("kafka-storage", "format", "--standalone", "-t", cluster, "-c", self.properties_file)
+        elif (self.data / "milena-journal-0").exists():
+            # The manual's step after an unclean stop of Milena.
+            processes.run([Milena.binary(), "storage", "replay", self.data])
 
     def command(self):
         jvm = self.jvm or [*kafka.TOOL_JVM, "-Xmx1G", archived_classes()]

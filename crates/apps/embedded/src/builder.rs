@@ -229,6 +229,10 @@ impl Builder {
         }
         let has_listeners = written.get("listeners").is_some();
         let mut properties = NodeConfig::embedded_defaults_beneath(&written);
+        // Nobody has a handle with which to cut the power of this disk.
+        if matches!(self.data, Data::Fresh) {
+            properties.set("milena.replica.durability", "page-cache");
+        }
         // One socket: a test may start many nodes.
         properties.set("listeners", "PLAINTEXT://127.0.0.1:9092");
         properties.set("group.initial.rebalance.delay.ms", "0");

@@ -95,7 +95,7 @@ pub(crate) const KEYS: &[NodeKey] = &[
     implemented("milena.registry.listener", Text, None, Any)
         .meaning("Where the node serves the schema registry: host:port, or :port for every interface. If not set, the schema registry runs only with milena start --registry, at the address in the file of milena.registry.config, or else at 127.0.0.1:8081."),
     implemented("milena.replica.durability", Text, Some("synced"), OneOf(&["synced", "page-cache"]))
-        .meaning("When the records of a partition with several replicas count as replicated to this node: once they are synced to the disk (synced), or once they are written, as in Apache Kafka (page-cache)."),
+        .meaning("When this node may acknowledge records, committed offsets and transactions: once they are synced to the disk (synced), or once they are written, as in Apache Kafka (page-cache)."),
     implemented("milena.replicate.on.growth", Boolean, Some("false"), Any)
         .meaning("Whether a single node that gets further brokers begins to replicate. Its internal topics get replicas on the second and the third broker; with the third one, default.replication.factor becomes 3 and min.insync.replicas 2. A node whose settings name the controllers leaves min.insync.replicas as it is, and one with either key in its file leaves both. Only controllers read this key."),
     implemented("milena.rest.config", Text, None, Any)

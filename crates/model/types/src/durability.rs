@@ -2,8 +2,7 @@
 
 use crate::Offset;
 
-/// From when on the records of a replica count for the high watermark. It concerns partitions with several replicas; the only
-/// replica of a partition counts as in [`ReplicaDurability::PageCache`].
+/// From when on the records of a replica count for the high watermark, with any number of replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ReplicaDurability {
     /// Once the disk has them. If all replicas do so, what was acknowledged survives a power cut of all of them at once.
@@ -14,11 +13,11 @@ pub enum ReplicaDurability {
 }
 
 impl ReplicaDurability {
-    /// Up to where a replica has the records of a partition with so many `replicas`. Everything below `synced_end` is on the disk.
-    pub fn replicated_end(self, replicas: usize, synced_end: Offset, log_end: Offset) -> Offset {
+    /// Up to where a replica has the records of its partition. Everything below `synced_end` is on the disk.
+    pub fn replicated_end(self, synced_end: Offset, log_end: Offset) -> Offset {
         match self {
-            Self::Synced if replicas > 1 => synced_end.min(log_end),
-            Self::Synced | Self::PageCache => log_end,
+            Self::Synced => synced_end.min(log_end),
+            Self::PageCache => log_end,
         }
     }
 }

@@ -25,7 +25,7 @@ use record::{BatchBuilder, BatchOptions};
 use tokio::time::Instant;
 
 use crate::assembly::Silent;
-use crate::node_test::{NOW_MS, environment, start_in};
+use crate::node_test::{NOW_MS, environment, produce_entry, start_in};
 use crate::{Environment, Node};
 
 pub(super) async fn ask(node: &Node, api_key: i16, api_version: i16, body: &impl Message) -> Answer {
@@ -70,14 +70,7 @@ async fn node_with(disk: &SimulatedDisk, batch: Bytes) -> Node {
     assert!(outcomes[0].result.is_ok());
     node.broker().metadata().applied(controller.image().provenance.offset).await;
     let partition = node.broker().partitions().all().pop().expect("the topic's only partition");
-    let unacknowledged = node
-        .broker()
-        .produce()
-        .append(vec![ProduceEntry::new(partition, batch, None)], 1)
-        .finished()
-        .await
-        .unacknowledged;
-    assert!(unacknowledged.is_empty());
+    produce_entry(&node, ProduceEntry::new(partition, batch, None)).await;
     node
 }
 

@@ -13,7 +13,7 @@ use waits::WaitingClient;
 
 use crate::Node;
 use crate::assembly::Silent;
-use crate::node_test::{NOW_MS, create_with, start, start_with};
+use crate::node_test::{NOW_MS, PAGE_CACHE, create_with, start, start_with};
 
 fn batch(records: usize) -> Bytes {
     let mut builder = BatchBuilder::new(BatchOptions::default()).expect("no options are wrong");
@@ -43,9 +43,29 @@ async fn produce(
 }
 
 #[tokio::test]
-async fn the_append_that_makes_flush_messages_full_is_flushed_before_it_is_acknowledged() {
+async fn the_only_replica_acknowledges_what_is_synced_and_readable() {
     let disk = SimulatedDisk::default();
     let mut node = start(&disk).await;
+    node.open(Silent).await.expect("opened");
+    let partition = create(&node, &[]).await;
+    for (acks, end) in [(-1, 2), (1, 4), (-1, 6)] {
+        assert_eq!(produce(&node, &partition, 2, acks).await, Some(Ok(())));
+        assert_eq!(
+            (partition.log().durable_end(), partition.log().high_watermark()),
+            (Offset(end), Offset(end))
+        );
+    }
+    drop((node, partition));
+    disk.crash(&io::Entropy::from_seed(3));
+    let mut node = start(&disk).await;
+    node.open(Silent).await.expect("opened");
+    assert_eq!(node.broker().partitions().all()[0].log().high_watermark(), Offset(6));
+}
+
+#[tokio::test]
+async fn the_append_that_makes_flush_messages_full_is_flushed_before_it_is_acknowledged() {
+    let disk = SimulatedDisk::default();
+    let (mut node, _) = start_with(&disk, &[PAGE_CACHE]).await;
     node.open(Silent).await.expect("opened");
     let partition = create(&node, &[("flush.messages", "3")]).await;
     let log = partition.log();
@@ -63,7 +83,7 @@ async fn the_append_that_makes_flush_messages_full_is_flushed_before_it_is_ackno
 #[tokio::test]
 async fn an_append_whose_flush_the_disk_refuses_is_not_acknowledged() {
     let disk = SimulatedDisk::default();
-    let mut node = start(&disk).await;
+    let (mut node, _) = start_with(&disk, &[PAGE_CACHE]).await;
     node.open(Silent).await.expect("opened");
     let partition = create(&node, &[("flush.messages", "2")]).await;
     assert_eq!(produce(&node, &partition, 1, 1).await, None);
@@ -96,7 +116,7 @@ async fn records_that_nobody_wants_acknowledged_are_flushed_and_shown_all_the_sa
 #[tokio::test(start_paused = true)]
 async fn records_wait_for_the_disk_no_longer_than_flush_ms() {
     // Kafka only checks their age if `log.flush.scheduler.interval.ms` is set, and not in the first half minute.
-    for settings in [&[("log.flush.scheduler.interval.ms", "5000")][..], &[]] {
+    for settings in [&[PAGE_CACHE, ("log.flush.scheduler.interval.ms", "5000")][..], &[PAGE_CACHE]] {
         let disk = SimulatedDisk::default();
         let (mut node, clock) = start_with(&disk, settings).await;
         node.open(Silent).await.expect("opened");

@@ -136,10 +136,7 @@ fn join(node: &Arc<broker::Broker>) -> ShardCall<GroupShard> {
 async fn a_commit_survives_the_death_of_the_process() {
     let disk = SimulatedDisk::default();
     let node = coordinating(&disk, &[]).await;
-    assert!(
-        matches!(node.broker().groups().call(GROUP, commit(7)), ShardCall::Replied(Ok(_))),
-        "answered in line"
-    );
+    assert!(ask(&node, commit(7)).await.is_ok());
     drop(node);
     disk.release_locks();
     let mut node = start(&disk).await;
@@ -148,25 +145,9 @@ async fn a_commit_survives_the_death_of_the_process() {
 }
 
 #[tokio::test]
-async fn a_commit_survives_a_power_cut_if_every_append_is_flushed() {
-    let disk = SimulatedDisk::default();
-    let node = coordinating(&disk, &[("flush.messages", "1")]).await;
-    let called = node.broker().groups().call(GROUP, commit(7));
-    assert!(matches!(called, ShardCall::Pending(_)), "it waits for the disk");
-    assert!(matches!(called.reply().await, Ok(GroupReply::CommitOffsets(Ok(_)))));
-    drop(node);
-    disk.crash(&Entropy::from_seed(3));
-    let mut node = start(&disk).await;
-    node.open(Silent).await.expect("opened");
-    assert_eq!(fetch(&node).await, Some(Offset(7)));
-}
-
-/// Records of the other topic survive the power failure, so their committed offsets must survive as well.
-#[tokio::test]
-async fn commits_survive_a_power_cut_if_any_topic_is_flushed() {
+async fn a_commit_survives_a_power_cut() {
     let disk = SimulatedDisk::default();
     let node = coordinating(&disk, &[]).await;
-    create_with(&node, "durable", 1, &[("flush.messages", "1")]).await;
     let called = node.broker().groups().call(GROUP, commit(7));
     assert!(matches!(called, ShardCall::Pending(_)), "it waits for the disk");
     assert!(matches!(called.reply().await, Ok(GroupReply::CommitOffsets(Ok(_)))));
@@ -175,18 +156,12 @@ async fn commits_survive_a_power_cut_if_any_topic_is_flushed() {
     let mut node = start(&disk).await;
     node.open(Silent).await.expect("opened");
     assert_eq!(fetch(&node).await, Some(Offset(7)));
-    delete(&node, "durable").await;
-    assert!(
-        matches!(node.broker().groups().call(GROUP, commit(8)), ShardCall::Replied(Ok(_))),
-        "nobody asks any more"
-    );
 }
 
 #[tokio::test]
 async fn commits_that_wait_at_the_same_time_share_a_flush() {
     let disk = SimulatedDisk::default();
     let node = coordinating(&disk, &[]).await;
-    create_with(&node, "durable", 1, &[("flush.messages", "1")]).await;
     assert!(ask(&node, commit(0)).await.is_ok());
     let waiting: Vec<_> = (0..50).map(|_| node.broker().groups().call(GROUP, commit(0))).collect();
     disk.set_syncs_left(Some(10));
@@ -206,14 +181,6 @@ async fn a_group_whose_log_has_lost_what_it_read_is_told_so() {
     let told = why_group(&node).await;
     assert_eq!(codes(&told), ["group.committed-beyond-end"]);
     assert_eq!(told.waits[0].evidence, ["t-0: committed 7, the log ends at 0"]);
-}
-
-#[tokio::test]
-async fn a_topic_of_offsets_that_says_itself_when_it_is_flushed_keeps_to_that() {
-    let disk = SimulatedDisk::default();
-    let node = coordinating(&disk, &[("flush.messages", "1000")]).await;
-    create_with(&node, "durable", 1, &[("flush.messages", "1")]).await;
-    assert!(matches!(node.broker().groups().call(GROUP, commit(7)), ShardCall::Replied(Ok(_))));
 }
 
 #[tokio::test]
@@ -401,12 +368,12 @@ async fn what_a_group_may_write_follows_its_topics_setting_and_too_much_reloads_
         request.offsets = vec![request.offsets[0].clone(); 600];
         node.broker().groups().call(GROUP, GroupRequest::CommitOffsets(request))
     };
-    let told = |called: ShardCall<GroupShard>| match called {
-        ShardCall::Replied(Ok(GroupReply::CommitOffsets(told))) => told.map(|committed| committed.len()),
-        _ => panic!("its shard answers at once"),
+    let told = async |called: ShardCall<GroupShard>| match called.reply().await {
+        Ok(GroupReply::CommitOffsets(told)) => told.map(|committed| committed.len()),
+        _ => panic!("its shard is loaded"),
     };
-    assert_eq!(told(large()), Err(GroupError::TooLarge));
-    assert_eq!(told(node.broker().groups().call(GROUP, commit(8))), Ok(1));
+    assert_eq!(told(large()).await, Err(GroupError::TooLarge));
+    assert_eq!(told(node.broker().groups().call(GROUP, commit(8))).await, Ok(1));
     let name = "max.message.bytes".to_owned();
     let change = ConfigChange { name, operation: ConfigOperation::Set, value: Some("2000000".to_owned()) };
     let topic = ConfigResource { resource_type: ConfigResourceType::Topic, name: OFFSETS_TOPIC.to_owned() };
@@ -414,7 +381,7 @@ async fn what_a_group_may_write_follows_its_topics_setting_and_too_much_reloads_
     let controller = node.controller().expect("its controller is here");
     controller.incremental_alter_configs(altered, false).await.expect("decided");
     node.broker().metadata().applied(controller.image().provenance.offset).await;
-    assert_eq!(told(large()), Ok(600));
+    assert_eq!(told(large()).await, Ok(600));
 }
 
 #[tokio::test(start_paused = true)]

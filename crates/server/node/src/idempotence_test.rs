@@ -12,7 +12,7 @@ use types::{Offset, ProducerEpoch, ProducerId, Sequence, Uuid};
 
 use crate::Node;
 use crate::assembly::Silent;
-use crate::node_test::{NOW_MS, create_with, start};
+use crate::node_test::{NOW_MS, create_with, produce_entry, start};
 
 async fn node(disk: &SimulatedDisk) -> Node {
     let mut node = start(disk).await;
@@ -50,7 +50,7 @@ fn batch(sequence: i32) -> Bytes {
 async fn produce(node: &Node, sequence: i32) -> Result<(Offset, Offset), PartitionAppendError> {
     let partition = node.broker().partitions().all().pop().expect("there is one");
     let entry = ProduceEntry::new(partition.clone(), batch(sequence), None);
-    match node.broker().produce().append(vec![entry], -1).finished().await.outcomes.pop().expect("one") {
+    match produce_entry(node, entry).await {
         ProduceOutcome::Appended(appended) => {
             Ok((appended.info.first_offset, partition.log().offsets().high_watermark))
         }

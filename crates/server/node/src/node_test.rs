@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use broker::Broker;
+use broker::produce::{ProduceEntry, ProduceOutcome};
 use config::NodeConfig;
 use controller_node::{DeleteAccess, Heartbeat, NewTopic, TopicToDelete};
 use io::disk::SimulatedDisk;
@@ -15,6 +16,18 @@ use crate::{BoundListener, Descriptors, Environment, Node};
 
 /// The time of the tests.
 pub(super) const NOW_MS: i64 = 1_795_253_500_000;
+
+/// For tests that need records which are readable, but not synced.
+pub(super) const PAGE_CACHE: (&str, &str) = ("milena.replica.durability", "page-cache");
+
+/// Appends with acks=all, and waits for the acknowledgement.
+pub(super) async fn produce_entry(node: &Node, entry: ProduceEntry) -> ProduceOutcome {
+    let service = node.broker().produce();
+    let mut appends = service.append(vec![entry], -1).finished().await;
+    let waits = service.acknowledge(appends.unacknowledged, Duration::from_secs(30), Default::default());
+    assert!(waits.await.iter().all(|(_, result)| result.is_ok()));
+    appends.outcomes.pop().expect("one")
+}
 
 pub(super) fn environment(disk: &SimulatedDisk) -> Environment {
     Environment {

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use broker::lifecycle::{self, LifecycleError, Registration};
-use broker::{Broker, BrokerIdentity, BrokerParts, controller_registration_driver};
+use broker::{Broker, BrokerIdentity, BrokerParts, BrokerSettings, controller_registration_driver};
 use config::{NodeConfig, ReplicaDurability};
 use controller_channel::{ChannelError, ControllerChannel};
 use controller_node::ControllerHandle;
 use handlers::Handlers;
-use io::TaskSet;
+use io::{Disk, TaskSet};
 use metadata::{MetadataImage, NO_REMOTE_STORAGE, SCHEMA_VALIDATION, VersionRange, supported_features};
 use quorum::QuorumActivity;
 use remote_storage::RemoteSegments;
@@ -132,7 +132,11 @@ impl StartingNode {
             }
             Err(_) => return Err(metadata.failed().await),
         }
-        let is_synced = config.replication.replica_durability == ReplicaDurability::Synced;
+        let replica_durability = match environment.disk {
+            Disk::Volatile => ReplicaDurability::PageCache,
+            _ => config.replication.replica_durability,
+        };
+        let is_synced = replica_durability == ReplicaDurability::Synced;
         if is_synced && let Err(error) = log_dirs.set_synced_epoch(epoch) {
             tracing::warn!(%error, "after an unclean end, the controller will assume that this broker has lost records");
         }
@@ -141,7 +145,7 @@ impl StartingNode {
         let broker = Arc::new(Broker::new(BrokerParts {
             identity: BrokerIdentity { node_id: config.node_id, epoch },
             cluster_id,
-            settings: broker_settings(&config),
+            settings: BrokerSettings { replica_durability, ..broker_settings(&config) },
             clock: environment.clock.clone(),
             entropy: environment.entropy.clone(),
             blocking: environment.blocking,

@@ -27,7 +27,9 @@ use waits::{PartitionWait, TransactionWait};
 
 use crate::Node;
 use crate::assembly::Silent;
-use crate::node_test::{NOW_MS, create_with, lead_anew, start, start_with, time_passes_until};
+use crate::node_test::{
+    NOW_MS, PAGE_CACHE, create_with, lead_anew, produce_entry, start, start_with, time_passes_until,
+};
 use crate::why_test::{codes, why_group};
 
 const ID: &str = "transfers";
@@ -167,7 +169,7 @@ async fn produce(
         node.broker().transaction_verifier().verify(ID, producer, &asked, Joining::ByWriting).await;
     let guard = verified.pop().expect("one")?;
     let entry = ProduceEntry::new(partition, records(producer, sequence), guard);
-    Ok(node.broker().produce().append(vec![entry], -1).finished().await.outcomes.pop().expect("one"))
+    Ok(produce_entry(node, entry).await)
 }
 
 /// The records of `t` that a read_committed consumer gets, and their end.
@@ -228,7 +230,7 @@ async fn a_transaction_is_seen_when_it_is_committed() {
 #[tokio::test]
 async fn a_decision_survives_the_death_of_the_process_and_its_markers_are_written_then() {
     let disk = SimulatedDisk::default();
-    let node = coordinating(&disk, &[]).await;
+    let node = coordinating(&disk, &[PAGE_CACHE]).await;
     let producer = init(&node, 60_000).await;
     let _ = produce(&node, producer, 0).await.expect("verified");
     end(&node, producer, Decision::Commit).await;
@@ -242,17 +244,11 @@ async fn a_decision_survives_the_death_of_the_process_and_its_markers_are_writte
 }
 
 #[tokio::test]
-async fn a_decision_survives_a_power_cut_if_a_topic_is_flushed() {
+async fn a_decision_survives_a_power_cut() {
     let disk = SimulatedDisk::default();
-    let mut node = start(&disk).await;
-    node.open(Silent).await.expect("opened");
-    for topic in [OFFSETS_TOPIC, TRANSACTIONS_TOPIC] {
-        create_with(&node, topic, 1, &[]).await;
-    }
-    create_with(&node, "t", 1, &[("flush.messages", "1")]).await;
+    let node = coordinating(&disk, &[]).await;
     let producer = init(&node, 60_000).await;
     assert!(matches!(produce(&node, producer, 0).await, Ok(ProduceOutcome::Appended(_))));
-    partition(&node).flush_for_acknowledgement(Offset(1)).expect("flushed");
     end(&node, producer, Decision::Commit).await;
     drop(node);
     disk.crash(&Entropy::from_seed(3));
@@ -269,7 +265,7 @@ async fn what_a_power_cut_took_from_the_coordinator_alone_is_ended_and_its_produ
     let mut lost = 0;
     for seed in 0..8 {
         let disk = SimulatedDisk::default();
-        let node = coordinating(&disk, &[]).await;
+        let node = coordinating(&disk, &[PAGE_CACHE]).await;
         let producer = init(&node, 900_000).await;
         assert!(matches!(produce(&node, producer, 0).await, Ok(ProduceOutcome::Appended(_))));
         partition(&node).flush_for_acknowledgement(Offset(1)).expect("flushed");

@@ -33,13 +33,14 @@ use waits::WaitingClient;
 
 use crate::Node;
 use crate::assembly::Silent;
-use crate::node_test::{NOW_MS, create_with, start, start_with};
+use crate::node_test::{NOW_MS, PAGE_CACHE, create_with, start, start_with};
 
 pub(crate) const GROUP: &str = "readers";
 
 /// A node with the topic `t`, and groups in one partition of these settings.
+/// Its appends are readable immediately.
 async fn node(disk: &SimulatedDisk) -> Node {
-    let mut node = start(disk).await;
+    let mut node = start_with(disk, &[PAGE_CACHE]).await.0;
     node.open(Silent).await.expect("opened");
     create_with(&node, "t", 1, &[]).await;
     node
@@ -235,7 +236,7 @@ fn assignment() -> Bytes {
 #[tokio::test(start_paused = true)]
 async fn a_member_that_is_alive_and_does_not_commit_is_told_with_what_it_lags_behind() {
     let disk = SimulatedDisk::default();
-    let (mut node, clock) = start_with(&disk, &[("group.initial.rebalance.delay.ms", "0")]).await;
+    let (mut node, clock) = start_with(&disk, &[PAGE_CACHE, ("group.initial.rebalance.delay.ms", "0")]).await;
     node.open(Silent).await.expect("opened");
     create_with(&node, "t", 1, &[]).await;
     create_with(&node, OFFSETS_TOPIC, 1, &[]).await;

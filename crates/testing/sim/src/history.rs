@@ -26,7 +26,7 @@ pub(crate) struct History {
 /// A topic's settings, as far as they affect promises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TopicKind {
-    /// `flush.messages=1`: acknowledged records survive a power failure.
+    /// `flush.messages=1`: acknowledged records survive a power failure even with `page-cache`.
     pub(crate) is_flushed: bool,
     /// Old segments are deleted.
     pub(crate) has_retention: bool,
@@ -80,7 +80,7 @@ pub(crate) struct Partition {
     pub(crate) known: SortedMap<i64, String>,
     /// Every record below survives the death of the process.
     pub(crate) promised_end: i64,
-    /// Every record below survives a power failure.
+    /// Every record below survives a power failure even with `page-cache`.
     pub(crate) durable_end: i64,
     /// The highest offset of a request to delete records.
     pub(crate) start_asked: i64,
@@ -90,8 +90,10 @@ pub(crate) struct Partition {
 }
 
 impl History {
-    /// A power failure: promises without a sync are void.
-    pub(crate) fn power_was_cut(&mut self) {
+    /// A power failure of a node that acknowledges before it syncs: those promises are void.
+    pub(crate) fn unsynced_is_lost(&mut self) {
+        self.groups.unsynced_is_lost();
+        self.transactions.unsynced_is_lost();
         for partition in self.topics.values_mut().flat_map(|topic| &mut topic.partitions) {
             partition.promised_end = partition.durable_end;
             partition.losses += 1;

@@ -132,9 +132,8 @@ pub(crate) fn offset_keeps_its_record(place: &str, known: &SortedMap<i64, String
     }
 }
 
-/// Acknowledged and read records exist: after the death of a process all of them, after a power failure those that were
-/// acknowledged in a topic that flushes each message. (After a power failure without flushes, a prefix exists: the
-/// other invariants check this.)
+/// Acknowledged and read records exist, even after a power failure. With `page-cache`, that holds only for those that were acknowledged
+/// in a topic that flushes each message; of the others a prefix exists, which the other invariants check.
 pub(crate) fn nothing_promised_is_lost(place: &str, partition: &Partition, high_watermark: i64) -> Checked {
     if high_watermark < partition.promised_end {
         let detail = format!("{place}: promised to {}, ends at {high_watermark}", partition.promised_end);

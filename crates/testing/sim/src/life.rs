@@ -11,27 +11,15 @@ use node::{BoundListener, Node, NodeError};
 use tokio::task::LocalSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::actors::{Actors, audit, group_audit, make_synced_topics, transaction_audit};
+use crate::actors::{Actors, audit, group_audit, transaction_audit};
 use crate::invariants::Violation;
-use crate::plan::{DiskFault, End, Life};
+use crate::plan::{DiskFault, End, Life, Syncs};
 use crate::simulation::{Endpoint, Simulation};
 
 /// How long a node may take to start, in simulated time.
 const START_MAX: Duration = Duration::from_secs(30);
 /// How often the wall clock is advanced.
 const TICK: Duration = Duration::from_millis(10);
-
-/// A life before all others, in which only the topics are created whose writes coordinators sync: from the first
-/// request on, clients expect this durability.
-pub(crate) fn prepare(simulation: &Rc<Simulation>, number: usize) {
-    in_life(simulation, number, 0, async {
-        if let Some(node) = start(simulation).await {
-            make_synced_topics(simulation).await;
-            stop(simulation, node).await;
-        }
-    });
-    after(simulation, End::CleanStop, End::CleanStop);
-}
 
 /// A life with clients and, perhaps, faults.
 pub(crate) fn live(simulation: &Rc<Simulation>, actors: &Actors, number: usize, life: Life) {
@@ -253,12 +241,8 @@ fn after(simulation: &Simulation, planned: End, ended: End) {
         End::PowerCut => {
             simulation.counts.borrow_mut().power_cuts += 1;
             simulation.disk.crash(&simulation.entropy);
-            let is_flushed = simulation.plan.coordinators_sync.is_some();
-            let mut history = simulation.history.borrow_mut();
-            history.power_was_cut();
-            history.groups.power_was_cut(is_flushed);
-            if !is_flushed {
-                history.transactions.unsynced_is_lost();
+            if simulation.plan.syncs == Syncs::PageCache {
+                simulation.history.borrow_mut().unsynced_is_lost();
             }
         }
     }

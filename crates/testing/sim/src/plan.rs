@@ -35,21 +35,23 @@ pub(crate) struct Plan {
     pub(crate) simple_committers: usize,
     /// Transactional producers.
     pub(crate) transactional_producers: usize,
-    /// Why coordinators' records are synced before they are acknowledged; `None` if they are not.
-    pub(crate) coordinators_sync: Option<CoordinatorsSync>,
+    /// When the node syncs.
+    pub(crate) syncs: Syncs,
     /// How many of a thousand calls lose their connection at a random byte.
     pub(crate) drops_per_mille: u64,
     /// Mean pause of a client between two calls.
     pub(crate) pause: Duration,
 }
 
-/// Why coordinators sync their records before they acknowledge them.
+/// When a node syncs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum CoordinatorsSync {
-    /// The node syncs every append (`log.flush.interval.messages=1`).
-    WithAllElse,
-    /// Only the topics of transactions are synced (`flush.messages=1`).
-    ForOneTopic,
+pub(crate) enum Syncs {
+    /// Before it acknowledges anything, with default settings.
+    Default,
+    /// It flushes every append (`log.flush.interval.messages=1`).
+    EveryAppend,
+    /// Only for topics with `flush.messages` (`milena.replica.durability=page-cache`).
+    PageCache,
 }
 
 /// The plan of a member of a classic group.
@@ -113,21 +115,19 @@ impl Plan {
             Size::Short => (2 + entropy.below(3), 250),
             Size::Long => (3 + entropy.below(10), 4_000),
         };
-        let is_offsets_topic_flushed = entropy.below(2) == 0;
+        let syncs = match entropy.below(8) {
+            0 => Syncs::EveryAppend,
+            1 => Syncs::PageCache,
+            _ => Syncs::Default,
+        };
         let members = members(entropy);
         // All other clients also exist in other runs.
         let consumer_members = consumer_members(entropy);
         let others = if members.is_empty() && consumer_members.is_empty() { 2 } else { 1 };
         // Longer than the longest pause between two heartbeats, so that members stay in calm phases.
         let consumer_session_ms = 150 + entropy.below(150);
-        // Not random, so that it does not affect the other values.
-        let coordinators_sync = is_offsets_topic_flushed.then_some(match consumer_session_ms % 2 {
-            0 => CoordinatorsSync::WithAllElse,
-            _ => CoordinatorsSync::ForOneTopic,
-        });
-        let is_all_synced = coordinators_sync == Some(CoordinatorsSync::WithAllElse);
         Self {
-            config: node_config(entropy, is_all_synced, consumer_session_ms),
+            config: node_config(entropy, syncs, consumer_session_ms),
             lives: (0..lives).map(|_| Life::draw(entropy, length_ms)).collect(),
             idempotent_producers: 1 + entropy.below(others) as usize,
             plain_producers: entropy.below(others + 1) as usize,
@@ -136,11 +136,8 @@ impl Plan {
             consumer_members,
             consumer_session_ms,
             simple_committers: entropy.below(2) as usize,
-            transactional_producers: match is_offsets_topic_flushed {
-                true => entropy.below(3) as usize,
-                false => consumer_session_ms as usize % 2,
-            },
-            coordinators_sync,
+            transactional_producers: entropy.below(if syncs == Syncs::PageCache { 2 } else { 3 }) as usize,
+            syncs,
             drops_per_mille: [0, 20, 100][entropy.below(3) as usize],
             pause: Duration::from_millis(8 + entropy.below(24)),
         }
@@ -211,11 +208,13 @@ fn consumer_members(entropy: &Entropy) -> Vec<ConsumerMember> {
     members
 }
 
-fn node_config(entropy: &Entropy, is_all_synced: bool, consumer_session_ms: u64) -> NodeConfig {
+fn node_config(entropy: &Entropy, syncs: Syncs, consumer_session_ms: u64) -> NodeConfig {
     let mut properties = NodeConfig::embedded_defaults();
     properties.set("log.dirs", Path::new(DATA).display().to_string());
-    if is_all_synced {
-        properties.set("log.flush.interval.messages", "1");
+    match syncs {
+        Syncs::Default => {}
+        Syncs::EveryAppend => properties.set("log.flush.interval.messages", "1"),
+        Syncs::PageCache => properties.set("milena.replica.durability", "page-cache"),
     }
     properties.set("group.consumer.session.timeout.ms", consumer_session_ms.to_string());
     let draws: &[(&str, &[&str])] = &[

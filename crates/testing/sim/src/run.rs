@@ -11,7 +11,7 @@ use io::Entropy;
 use crate::actors::Actors;
 use crate::invariants::Violation;
 use crate::life;
-use crate::plan::{CoordinatorsSync, Plan, Size};
+use crate::plan::{Plan, Size};
 use crate::simulation::Simulation;
 
 /// The result of a run.
@@ -105,10 +105,6 @@ pub fn run(seed: u64, size: Size) -> Result<Report, Box<Failure>> {
     let lives = plan.lives.clone();
     let simulation = Rc::new(Simulation::new(plan, Entropy::from_seed(entropy.next_u64())));
     let actors = Actors::new(&simulation, &entropy);
-    if simulation.plan.coordinators_sync == Some(CoordinatorsSync::ForOneTopic) {
-        life::prepare(&simulation, lives.len() + 1);
-        check_panics(&simulation);
-    }
     for (number, life) in lives.iter().enumerate() {
         life::live(&simulation, &actors, number, *life);
         check_panics(&simulation);

@@ -8,8 +8,8 @@
 //! (`members_stay_for_their_session`), members that stay when they have left (`groups_become_stable`). In transactions:
 //! commit markers for aborted transactions (`aborted_records_are_not_seen`), the marker of one partition left out,
 //! ignored decisions of an earlier life (`last_stable_offsets_move_on`), a commit that groups treat as an abort, groups
-//! that get no marker (`offsets_go_with_their_transaction`). After power failures: commits that are not flushed
-//! although a topic is (`acknowledged_commits_stay`), transactions that their coordinator lost and that never end
+//! that get no marker (`offsets_go_with_their_transaction`). After power failures: commits that are not
+//! synced (`acknowledged_commits_stay`), transactions that their coordinator lost and that never end
 //! (`last_stable_offsets_move_on`).
 
 use sim::{Counts, Size, run};

@@ -51,7 +51,7 @@ async fn a_disk_in_memory_outlives_its_node() {
 async fn a_power_cut_takes_what_was_not_synced() {
     let disk = EphemeralDisk::new();
     let node = Milena::builder().on(&disk).start().expect("started");
-    create(&node, "t", &[("flush.messages", "1")]).await;
+    create(&node, "t", &[]).await;
     send(&producer(&node, 1), "synced").await.expect("acknowledged");
     // The syncs of a clean stop are too late.
     disk.set_syncs_left(Some(0));

@@ -235,7 +235,7 @@ impl Leadership {
         fetch: &FollowerFetch,
         broker: BrokerState,
         now: Duration,
-        log: impl FnOnce(&Self) -> LeaderLog,
+        log: impl FnOnce() -> LeaderLog,
     ) -> Result<(), FollowerError> {
         if self.leader_epoch != fetch.leader_epoch || !self.leads() {
             return Err(FollowerError::EpochEnded { leader_epoch: fetch.leader_epoch });

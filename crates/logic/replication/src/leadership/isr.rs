@@ -80,13 +80,13 @@ impl Leadership {
     pub(super) fn propose_expansion(
         &mut self,
         id: NodeId,
-        log: impl FnOnce(&Self) -> LeaderLog,
+        log: impl FnOnce() -> LeaderLog,
         broker: BrokerState,
     ) {
         if self.proposal().is_some() || self.isr.contains(&id) {
             return;
         }
-        let log = log(self);
+        let log = log();
         if log.replicated_end < log.high_watermark {
             return;
         }

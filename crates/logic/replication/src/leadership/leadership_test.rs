@@ -89,7 +89,7 @@ impl Stage {
                     gets_records: number("at") < self.log_end,
                 };
                 let broker = brokers(fetch.follower);
-                if let Err(error) = self.leadership.follower_fetched(&fetch, broker, self.now, |_| log) {
+                if let Err(error) = self.leadership.follower_fetched(&fetch, broker, self.now, || log) {
                     writeln!(out, "{error}").expect("written");
                 }
             }
@@ -493,12 +493,4 @@ fn a_leader_has_an_epoch_and_keeps_the_last_one() {
         assert!(leadership.apply(change, Offset(0), Duration::ZERO));
         assert_eq!(leadership.leads(), leads, "{epoch}");
     }
-}
-
-#[test]
-fn a_retired_follower_still_counts_only_synced_records() {
-    let mut stage = Stage::new();
-    stage.play("metadata leader=2 epoch=0 version=0 replicas=2,1 isr=2,1");
-    stage.leadership.retire(None);
-    assert_eq!(stage.leadership.replicated_end(ReplicaDurability::Synced, Offset(1), Offset(3)), Offset(1));
 }

@@ -30,7 +30,7 @@ mod successor;
 
 use std::time::Duration;
 
-use types::{LeaderEpoch, NodeId, Offset, ReplicaDurability};
+use types::{LeaderEpoch, NodeId, Offset};
 
 pub use conditions::{BrokerState, Conditions, LeaderLog};
 pub use follower::{Follower, FollowerError, FollowerFetch};
@@ -46,8 +46,6 @@ pub struct Leadership {
     replicas: Vec<NodeId>,
     isr: Vec<NodeId>,
     epoch_start_offset: Offset,
-    /// The number of replicas in the last metadata, also after [`Self::retire`].
-    replication_factor: usize,
     /// There is no replica here any more.
     is_retired: bool,
     /// `None` unless this replica leads others: most partitions of a node alone need no more than the fields above.
@@ -88,7 +86,6 @@ impl Leadership {
             replicas: Vec::new(),
             isr: Vec::new(),
             epoch_start_offset: Offset(0),
-            replication_factor: 0,
             is_retired: false,
             followers: None,
         }
@@ -132,7 +129,6 @@ impl Leadership {
         self.leader = leader;
         self.leader_epoch = change.leader_epoch;
         self.partition_epoch = change.partition_epoch;
-        self.replication_factor = change.replicas.len();
         self.replicas = change.replicas;
         self.isr = change.isr;
         self.check();
@@ -167,16 +163,6 @@ impl Leadership {
     /// Whether there is no replica here any more.
     pub fn is_retired(&self) -> bool {
         self.is_retired
-    }
-
-    /// Up to where this replica has the records. Retiring does not change it: a fetcher may still send one request.
-    pub fn replicated_end(
-        &self,
-        durability: ReplicaDurability,
-        synced_end: Offset,
-        log_end: Offset,
-    ) -> Offset {
-        durability.replicated_end(self.replication_factor, synced_end, log_end)
     }
 
     /// Whether this replica leads.

@@ -114,7 +114,7 @@ impl Replica {
     }
 
     fn replicated_end(&self, rules: Rules) -> Offset {
-        rules.durability().replicated_end(NODES, Offset(self.synced as i64), self.end())
+        rules.durability().replicated_end(Offset(self.synced as i64), self.end())
     }
 
     fn truncate(&mut self, length: usize) {
@@ -305,7 +305,7 @@ impl Cluster {
             gets_records: !copied.is_empty(),
         };
         let noted = self.on(index(leader), |it, log, conditions| {
-            it.follower_fetched(&fetch, (conditions.brokers)(fetch.follower), conditions.now, |_| *log)
+            it.follower_fetched(&fetch, (conditions.brokers)(fetch.follower), conditions.now, || *log)
         });
         // The response may be lost.
         if noted.is_ok() && self.random.below(8) > 0 {

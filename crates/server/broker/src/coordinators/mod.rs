@@ -8,7 +8,6 @@
 //! | `load` | reads a partition's log into a fresh shard, on the pool for blocking work |
 //! | `list` | the coordinators that there are, for what concerns each of them |
 //! | `leadership` | which shards there are: follows the metadata |
-//! | `durability` | whether what is acknowledged is flushed first |
 //! | `timer_driver` | the one task that lets the time of all shards pass |
 //! | `batches` | records to batches and back |
 //! | `groups`, `share`, `transactions` | one coordinator each: the services that handlers call |
@@ -19,7 +18,6 @@
 pub(crate) mod batches;
 mod call;
 mod call_in_transaction;
-pub(crate) mod durability;
 mod effects;
 pub mod groups;
 mod leadership;

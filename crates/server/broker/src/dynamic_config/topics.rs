@@ -9,14 +9,11 @@ use protocol::private_messages::mirror_record::MirrorRecord;
 use types::{LeaderEpoch, Mutex, Offset, REMOTE_LOG_METADATA_TOPIC, SortedMap};
 
 use super::DynamicConfig;
-use crate::coordinators::durability;
 
 /// Cached settings that many topics share.
 #[derive(Debug, Default)]
 pub(super) struct TopicDefaults {
     cached: Mutex<Option<Cached>>,
-    /// Whether coordinators flush before they reply, and the offset of the metadata that says so.
-    flushes_coordinators: Mutex<Option<(Offset, bool)>>,
 }
 
 /// The settings of topics without settings of their own, and the dynamic settings from which they were resolved.
@@ -36,10 +33,10 @@ impl DynamicConfig {
             false => Arc::new(self.topic_layers(image).resolve_topic(topic, overrides)),
         };
         // Local segments are deleted because of what the ledger says: it must not forget that after a power failure.
-        let is_flushed = topic == REMOTE_LOG_METADATA_TOPIC
-            || durability::COORDINATOR_TOPICS.contains(&topic) && self.flushes_coordinators(image);
-        let flushed = if is_flushed { durability::flushed(image, topic, &config) } else { None };
-        let config = flushed.map_or(config, Arc::new);
+        let config = match topic == REMOTE_LOG_METADATA_TOPIC && !overrides.contains_key("flush.messages") {
+            true => Arc::new(TopicConfig { flush_messages: 1, ..TopicConfig::clone(&config) }),
+            false => config,
+        };
         match image.topics.id_of(topic).and_then(|id| image.links.mirror(id)) {
             Some(mirror) => Arc::new(of_mirror(mirror, &config)),
             None => config,
@@ -66,17 +63,6 @@ impl DynamicConfig {
                 });
                 config
             }
-        }
-    }
-
-    /// [`durability::is_asked_for`], evaluated once for all partitions of a start.
-    fn flushes_coordinators(&self, image: &MetadataImage) -> bool {
-        let cached = &self.topic_defaults.flushes_coordinators;
-        let mut cached = cached.lock();
-        let offset = image.provenance.offset;
-        match *cached {
-            Some((of, is_asked_for)) if of == offset => is_asked_for,
-            _ => cached.insert((offset, durability::is_asked_for(image))).1,
         }
     }
 

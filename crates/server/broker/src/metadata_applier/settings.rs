@@ -5,7 +5,6 @@ use metadata::{ConfigResource, ConfigResourceType, MetadataImage, TopicImage};
 use types::TopicIdPartition;
 
 use crate::Broker;
-use crate::coordinators::durability;
 
 /// Applies changed settings. A change of the brokers' settings affects every topic.
 pub(super) fn apply(broker: &Broker, before: &MetadataImage, image: &MetadataImage) {
@@ -16,10 +15,6 @@ pub(super) fn apply(broker: &Broker, before: &MetadataImage, image: &MetadataIma
         apply_to_node(broker, image);
         image.topics.iter().for_each(|topic| give_settings(broker, image, topic));
         return;
-    }
-    if durability::may_have_changed(before, image, &changed) {
-        let topics = durability::COORDINATOR_TOPICS.iter().filter_map(|name| image.topics.by_name(name));
-        topics.for_each(|topic| give_settings(broker, image, topic));
     }
     let topics = changed.iter().filter(|resource| resource.resource_type == ConfigResourceType::Topic);
     for topic in topics.filter_map(|resource| image.topics.by_name(&resource.name)) {

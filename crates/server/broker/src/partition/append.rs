@@ -167,9 +167,7 @@ impl Partition {
         let mut has_followers = false;
         let moved_high_watermark =
             self.advance_high_watermark(|leadership| has_followers = !leadership.followers().is_empty());
-        if has_followers {
-            self.sync_if_due();
-        }
+        self.sync_if_due();
         let is_acknowledged = !has_followers && self.log.high_watermark() > info.last_offset;
         let leader_epoch = match info.is_duplicate {
             true => self.log.epoch_at(info.last_offset).unwrap_or(leader_epoch),

@@ -50,7 +50,7 @@ impl Partition {
         let offsets = self.log.offsets();
         LocalLog {
             log_start: offsets.log_start,
-            replicated_end: self.replicated_end(&self.leadership(), offsets.log_end),
+            replicated_end: self.replicated_end(offsets.log_end),
             log_end: offsets.log_end,
             high_watermark: offsets.high_watermark,
             last_epoch: self.log.latest_epoch(),

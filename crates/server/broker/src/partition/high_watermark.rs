@@ -77,8 +77,7 @@ impl Partition {
         leadership: RwLockReadGuard<'a, Leadership>,
     ) -> Option<(Offset, RwLockReadGuard<'a, Leadership>)> {
         let brokers = |id| self.context.broker(id);
-        let offset =
-            leadership.high_watermark(&self.leader_log(&leadership), || self.conditions(&brokers))?;
+        let offset = leadership.high_watermark(&self.leader_log(), || self.conditions(&brokers))?;
         Some((offset, leadership))
     }
 }

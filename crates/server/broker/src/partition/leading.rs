@@ -77,8 +77,7 @@ impl Partition {
         };
         let mut leadership = self.leadership_mut();
         let ((log_start, log_end), had_proposal) = (offsets_of(&leadership), leadership.proposal().is_some());
-        let noted =
-            leadership.follower_fetched(&fetch, broker, now, |leadership| self.leader_log(leadership));
+        let noted = leadership.follower_fetched(&fetch, broker, now, || self.leader_log());
         noted.map_err(|error| refusal(error, &leadership, request.current_leader_epoch))?;
         let (log_start_now, log_end_now) = offsets_of(&leadership);
         let has_proposal = !had_proposal && leadership.proposal().is_some();
@@ -129,7 +128,7 @@ impl Partition {
         }
         let brokers = |id| self.context.broker(id);
         let mut leadership = self.leadership_mut();
-        let log = self.leader_log(&leadership);
+        let log = self.leader_log();
         let has_proposal = leadership.propose_shrink(&log, &self.conditions(&brokers));
         if let Some(proposal) = leadership.proposal().filter(|_| has_proposal) {
             let (isr, to) = (leadership.isr(), proposal.isr.iter().map(|it| it.id.0).collect::<Vec<_>>());

@@ -32,8 +32,8 @@ use std::hint::spin_loop;
 use std::sync::atomic::{AtomicBool, AtomicI32, AtomicI64, AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock, RwLockReadGuard, RwLockWriteGuard, Weak};
 
-use ::replication::Leadership;
 use ::replication::leadership::{BrokerState, Conditions, LeaderLog};
+use ::replication::{Leadership, ReplicaDurability};
 use config::{StorageMode, TopicConfig};
 use storage::{Log, LogOffsets};
 use types::{LeaderEpoch, NodeId, Offset, RwLock, TopicIdPartition, TopicPartition};
@@ -205,7 +205,8 @@ impl Partition {
         }
         let is_to_lead = new.leader == self.context.local;
         let leads_anew = alone.is_some() && is_to_lead;
-        if leads_anew && self.log.config().flush_messages == 1 {
+        // The only replica serves all that it has acknowledged from its first response on.
+        if leads_anew && new.replicas.len() == 1 && self.durability() == ReplicaDurability::Synced {
             let end = self.log.log_end_offset();
             if let Err(error) = self.log.flush_up_to(end) {
                 tracing::error!(code = "disk-error", partition = %self.name, %error, "what was recovered cannot be flushed");
@@ -232,7 +233,7 @@ impl Partition {
             tracing::error!(code = "leader-not-in-sync", %partition, ?isr, "the metadata name a leader that is not in sync");
         }
         drop((leadership, alone));
-        // What was written before the start, or as the only replica, may not count yet.
+        // What was written before the start may not count yet.
         self.sync_if_due();
         match has_changed {
             true => ReplicationProgress::of(self.hurry_high_watermark()),
@@ -354,9 +355,9 @@ impl Partition {
     }
 
     /// The offsets of the log for its leader.
-    fn leader_log(&self, leadership: &Leadership) -> LeaderLog {
+    fn leader_log(&self) -> LeaderLog {
         let LogOffsets { log_start, high_watermark, log_end, .. } = self.log.offsets();
-        let replicated_end = self.replicated_end(leadership, log_end);
+        let replicated_end = self.replicated_end(log_end);
         LeaderLog { log_start, high_watermark, replicated_end, log_end }
     }
 

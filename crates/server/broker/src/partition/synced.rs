@@ -2,33 +2,39 @@
 
 use std::sync::atomic::Ordering;
 
-use ::replication::Leadership;
+use ::replication::ReplicaDurability;
 use storage::LogError;
 use types::Offset;
 
 use super::Partition;
 
 impl Partition {
-    /// Up to where this replica has the records. If every append is flushed, only what is durable counts, even for
-    /// the only replica. That includes what the journal took before the topic got this setting.
-    pub(super) fn replicated_end(&self, leadership: &Leadership, log_end: Offset) -> Offset {
-        if self.log.config().flush_messages == 1 {
-            return self.log.durable_end().min(log_end);
+    /// Up to where this replica has the records.
+    pub(super) fn replicated_end(&self, log_end: Offset) -> Offset {
+        self.durability().replicated_end(self.log.durable_end(), log_end)
+    }
+
+    /// If every append is flushed, only what is durable counts, whatever the node's setting is.
+    pub(super) fn durability(&self) -> ReplicaDurability {
+        match self.context.durability {
+            ReplicaDurability::PageCache if self.log.config().flush_messages != 1 => {
+                ReplicaDurability::PageCache
+            }
+            _ => ReplicaDurability::Synced,
         }
-        leadership.replicated_end(self.context.durability, self.log.durable_end(), log_end)
     }
 
     /// Whether the log of this leader has records that are not committed because it does not have them synced itself.
     pub(crate) fn is_held_by_own_disk(&self) -> bool {
         let leadership = self.leadership();
-        let log = self.leader_log(&leadership);
+        let log = self.leader_log();
         leadership.leads() && log.replicated_end <= log.high_watermark && log.high_watermark < log.log_end
     }
 
     /// Has the log synced, if it has records that count only then. Returns at once.
     pub(crate) fn sync_if_due(&self) {
         let log_end = self.log.log_end_offset();
-        if self.replicated_end(&self.leadership(), log_end) < log_end {
+        if self.replicated_end(log_end) < log_end {
             self.ask_for_sync();
         }
     }

@@ -117,6 +117,8 @@ impl Unacknowledged {
         acks: i16,
         is_acknowledged: bool,
     ) -> Option<Self> {
+        // As in Kafka, the only replica treats acks=1 like acks=all: consumers can read what it has acknowledged.
+        let acks = if acks == 1 && !is_acknowledged && !partition.has_followers() { -1 } else { acks };
         let is_pending = acks == -1
             && !is_acknowledged
             && partition.acknowledgement(end, leader_epoch) != Ok(Acknowledgement::Given);

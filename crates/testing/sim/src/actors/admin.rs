@@ -51,7 +51,7 @@ impl Admin {
 
     async fn create(&mut self) {
         let name = self.name();
-        let is_flushed = self.entropy.below(2) == 0;
+        let is_flushed = self.entropy.below(4) == 0;
         let (has_retention, compaction) = match self.entropy.below(8) {
             0..=1 => (true, None),
             2 => (false, Some(Compaction::TombstonesStay)),

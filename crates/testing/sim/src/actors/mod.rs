@@ -34,7 +34,6 @@ use self::idempotent_producer::IdempotentProducer;
 use self::plain_producer::PlainProducer;
 use self::simple_committer::SimpleCommitter;
 use self::transactional_producer::TransactionalProducer;
-pub(crate) use self::transactional_producer::make_synced_topics;
 use crate::simulation::Simulation;
 
 /// A client that works in steps. A step may be cancelled anywhere: unfinished work is recorded before each wait.

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use io::Entropy;
 use protocol::messages::add_offsets_to_txn_request::AddOffsetsToTxnRequest;
 use protocol::messages::add_partitions_to_txn_request::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic};
-use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest};
+use protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 use protocol::messages::end_txn_request::EndTxnRequest;
 use protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use protocol::messages::init_producer_id_request::InitProducerIdRequest;
@@ -95,7 +95,7 @@ impl TransactionalProducer {
     }
 
     async fn make_topics(&mut self) -> Result<(), Lost> {
-        self.has_topics = make_topics(&mut self.connection, &[]).await?;
+        self.has_topics = make_topics(&mut self.connection).await?;
         Ok(())
     }
 
@@ -294,27 +294,12 @@ impl TransactionalProducer {
     }
 }
 
-/// Creates the topics of the transactional producers, each append synced.
-pub(crate) async fn make_synced_topics(simulation: &Rc<Simulation>) {
-    let entropy = Entropy::from_seed(simulation.entropy.next_u64());
-    let mut connection = Connection::reliable(simulation, "admin", entropy);
-    if make_topics(&mut connection, &[("flush.messages", "1")]).await != Ok(true) {
-        simulation.fail(Violation::new("topics_are_made", "on a sound disk".to_owned()));
-    }
-}
-
 /// Whether the topics exist now.
-async fn make_topics(connection: &mut Connection, configs: &[(&str, &str)]) -> Result<bool, Lost> {
-    let config = |(key, value): &(&str, &str)| CreatableTopicConfig {
-        name: (*key).to_owned(),
-        value: Some((*value).to_owned()),
-        ..Default::default()
-    };
+async fn make_topics(connection: &mut Connection) -> Result<bool, Lost> {
     let topic = |name: &str| CreatableTopic {
         name: name.to_owned(),
         num_partitions: 1,
         replication_factor: 1,
-        configs: configs.iter().map(config).collect(),
         ..Default::default()
     };
     let request =

@@ -33,13 +33,11 @@ impl Groups {
         self.steady.clear();
     }
 
-    /// A power failure: unsynced data may be lost, but no acknowledged one if the offsets topic is flushed.
-    pub(crate) fn power_was_cut(&mut self, is_flushed: bool) {
-        if !is_flushed {
-            self.losses += 1;
-            self.commits.unsynced_is_lost();
-            self.generations.unsynced_is_lost();
-            self.holdings.unsynced_is_lost();
-        }
+    /// A power failure has taken what was not synced.
+    pub(crate) fn unsynced_is_lost(&mut self) {
+        self.losses += 1;
+        self.commits.unsynced_is_lost();
+        self.generations.unsynced_is_lost();
+        self.holdings.unsynced_is_lost();
     }
 }
