@@ -184,7 +184,7 @@ async fn a_fetch_that_waits_for_the_disk_holds_nobody_up() {
     // A log knows where its newest batches are without the disk.
     let (partition, batches) = (node.broker().partitions().all().pop().expect("the only one"), 20);
     for _ in 1..batches {
-        partition.append(batch.clone(), 1, None, NOW_MS).expect("appended");
+        produce_entry(&node, ProduceEntry::new(partition.clone(), batch.clone(), None)).await;
     }
     let Answer::Now(response) = ask(&node, api::FETCH, 12, &fetch(0)).await else {
         panic!("what is in memory is answered at once")

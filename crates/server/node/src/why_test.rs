@@ -498,7 +498,9 @@ async fn with_two_replicas(node: &Node, isr: &[i32], leader: i32) {
 #[tokio::test]
 async fn a_replica_that_does_not_fetch_holds_the_high_watermark_and_the_producer() {
     let disk = SimulatedDisk::default();
-    let node = node(&disk).await;
+    let mut node = start(&disk).await;
+    node.open(Silent).await.expect("opened");
+    create_with(&node, "t", 1, &[]).await;
     with_two_replicas(&node, &[1, 2], 1).await;
     let records = batch(BatchOptions::default());
     let unacknowledged = node

@@ -6,7 +6,7 @@ use config::{Extent, INTERNAL_TOPICS, Origin, TopicConfig, TopicLayers};
 use metadata::{ConfigResource, MetadataImage};
 use protocol::link_codes::LinkState;
 use protocol::private_messages::mirror_record::MirrorRecord;
-use types::{LeaderEpoch, Mutex, Offset, REMOTE_LOG_METADATA_TOPIC, SortedMap};
+use types::{LeaderEpoch, Mutex, REMOTE_LOG_METADATA_TOPIC, SortedMap};
 
 use super::DynamicConfig;
 
