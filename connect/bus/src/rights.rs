@@ -1,6 +1,9 @@
 //! Whether the author of a rule still has the rights that it needs.
 //!
-//! The brokers decide when a rule is saved. The worker keeps no password, so later it evaluates their ACLs itself.
+//! The brokers decide when a rule is saved. The worker keeps no password, so later it evaluates their ACLs itself, and
+//! checks that the user still exists.
+
+use std::collections::BTreeSet;
 
 use client::admin::Admin;
 use client::{ClientError, ErrorCode, Uuid};
@@ -20,6 +23,9 @@ pub(crate) struct Author {
     /// `None` without logins, and for a token.
     pub user: Option<String>,
     pub basis: Basis,
+    /// Whether the user had SCRAM credentials, so that their absence means that the user was deleted. Earlier releases did not store this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub is_scram_user: Option<bool>,
 }
 
 /// Why an author had the rights.
@@ -34,7 +40,15 @@ pub(crate) enum Basis {
     AclsOrNone,
 }
 
-pub(crate) struct Acls {
+/// What the cluster says about authors at one moment.
+#[derive(Default)]
+pub(crate) struct Rights {
+    /// `None` if the cluster has no authorizer.
+    acls: Option<Acls>,
+    scram_users: BTreeSet<String>,
+}
+
+struct Acls {
     strict: StandardAuthorizer,
     lenient: StandardAuthorizer,
 }
@@ -44,9 +58,45 @@ pub(crate) fn needs<'a>(bus: &'a str, rule: &'a Rule) -> Vec<Need<'a>> {
     [(AclOperation::Read, bus)].into_iter().chain(written.map(|topic| (AclOperation::Write, topic))).collect()
 }
 
+impl Author {
+    /// Whether [`Rights::revoked`] can ever apply.
+    pub fn is_revocable(&self) -> bool {
+        self.user.is_some() && self.is_scram_user != Some(false) || self.basis != Basis::Unlimited
+    }
+}
+
+impl Rights {
+    pub async fn read(admin: &Admin) -> Result<Self, ClientError> {
+        let scram_users = match admin.describe_scram_credentials(None).await {
+            Err(ClientError::UnsupportedApi { .. }) => BTreeSet::new(),
+            users => users?.into_keys().collect(),
+        };
+        Ok(Self { acls: Acls::read(admin).await?, scram_users })
+    }
+
+    /// The author with the rights that the brokers have confirmed; `None` if the ACLs do not explain them.
+    pub fn author(&self, user: Option<&str>, alters_cluster: bool, needs: &[Need<'_>]) -> Option<Author> {
+        let basis =
+            self.acls.as_ref().map_or(Some(Basis::Unlimited), |it| it.basis(user, alters_cluster, needs))?;
+        let is_scram_user = user.map(|user| self.scram_users.contains(user));
+        Some(Author { user: user.map(Into::into), basis, is_scram_user })
+    }
+
+    /// Why the author may no longer do this.
+    pub fn revoked(&self, author: &Author, needs: &[Need<'_>]) -> Option<String> {
+        let is_scram_user = author.is_scram_user.unwrap_or(!self.scram_users.is_empty());
+        match &author.user {
+            Some(user) if is_scram_user && !self.scram_users.contains(user) => {
+                Some(format!("its author {} was deleted", Principal::user(user)))
+            }
+            user => self.acls.as_ref()?.revoked(user.as_deref().unwrap_or_default(), author.basis, needs),
+        }
+    }
+}
+
 impl Acls {
     /// `None` if the cluster has no authorizer.
-    pub async fn read(admin: &Admin) -> Result<Option<Self>, ClientError> {
+    async fn read(admin: &Admin) -> Result<Option<Self>, ClientError> {
         match admin.describe_acls(&AclFilter::EVERY).await {
             Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => Ok(None),
             acls => Ok(Some(Self::new(&acls?))),
@@ -65,7 +115,7 @@ impl Acls {
     }
 
     /// Explains the rights that the brokers have confirmed; `None` if the ACLs do not.
-    pub fn basis(&self, user: Option<&str>, alters_cluster: bool, needs: &[Need<'_>]) -> Option<Basis> {
+    fn basis(&self, user: Option<&str>, alters_cluster: bool, needs: &[Need<'_>]) -> Option<Basis> {
         let Some(user) = user else { return alters_cluster.then_some(Basis::Unlimited) };
         let principal = Principal::user(user);
         let client = Client::new(&principal, None);
@@ -73,8 +123,7 @@ impl Acls {
         if alters_cluster && !by_acl.is_allowed() {
             return Some(Basis::Unlimited);
         }
-        let explains =
-            |basis: &Basis| self.revoked(&Author { user: Some(user.into()), basis: *basis }, needs).is_none();
+        let explains = |basis: &Basis| self.revoked(user, *basis, needs).is_none();
         [Basis::Acls, Basis::AclsOrNone]
             .into_iter()
             .find(explains)
@@ -82,13 +131,13 @@ impl Acls {
     }
 
     /// Names the first right that the author no longer has.
-    pub fn revoked(&self, author: &Author, needs: &[Need<'_>]) -> Option<String> {
-        let authorizer = match author.basis {
+    fn revoked(&self, user: &str, basis: Basis, needs: &[Need<'_>]) -> Option<String> {
+        let authorizer = match basis {
             Basis::Unlimited => return None,
             Basis::Acls => &self.strict,
             Basis::AclsOrNone => &self.lenient,
         };
-        let principal = Principal::user(author.user.as_deref().unwrap_or_default());
+        let principal = Principal::user(user);
         let (operation, topic) = needs.iter().find(|(operation, topic)| {
             !authorizer
                 .authorize(Client::new(&principal, None), *operation, ResourceType::Topic, topic)
@@ -129,11 +178,29 @@ mod tests {
             (&none, true, &other, false),
         ] {
             let basis = before.basis(Some("ann"), alters_cluster, READ).unwrap();
-            assert_eq!(
-                after.revoked(&Author { user: Some("ann".into()), basis }, READ).is_some(),
-                is_revoked
-            );
+            assert_eq!(after.revoked("ann", basis, READ).is_some(), is_revoked);
         }
+    }
+
+    #[test]
+    fn a_deleted_user_loses_all_rights_even_if_the_acls_stay() {
+        let with = |users: &[&str]| Rights {
+            acls: Some(readable_by("ann")),
+            scram_users: users.iter().map(|user| user.to_string()).collect(),
+        };
+        let (before, after) = (with(&["ann", "bob"]), with(&["bob"]));
+        for alters_cluster in [false, true] {
+            let author = before.author(Some("ann"), alters_cluster, READ).unwrap();
+            assert!(author.is_revocable() && before.revoked(&author, READ).is_none());
+            assert_eq!(after.revoked(&author, READ).unwrap(), "its author User:ann was deleted");
+        }
+        let of_plain = after.author(Some("ann"), false, READ).unwrap();
+        assert_eq!(after.revoked(&of_plain, READ), None);
+        let earlier: Author = serde_json::from_str(r#"{"user":"ann","basis":"acls"}"#).unwrap();
+        assert_eq!(
+            [before, after, with(&[])].map(|it| it.revoked(&earlier, READ).is_some()),
+            [false, true, false]
+        );
     }
 
     #[test]

@@ -7,7 +7,7 @@ use event_rules::{Matcher, Pattern, TooCostly};
 use crate::event::{Event, Failure, Message};
 use crate::model::{Route, View};
 use crate::plan::Viewed;
-use crate::rights::{Acls, needs};
+use crate::rights::{Rights, needs};
 use crate::store::{BusState, StoredRule};
 
 pub(crate) const HOPS_MAX: u32 = 8;
@@ -54,11 +54,12 @@ pub(crate) enum Output {
 }
 
 impl RuleSet {
-    pub fn new(bus: Arc<BusState>, acls: Option<&Acls>) -> Self {
+    pub fn new(bus: Arc<BusState>, rights: Option<&Rights>) -> Self {
         let mut versions = Vec::new();
         for rule in bus.rules.values() {
             for (version, it) in rule.entry.versions.iter().enumerate().filter(|(_, it)| it.rule.enabled) {
-                let revoked = acls.and_then(|acls| acls.revoked(&it.author, &needs(&bus.name, &it.rule)));
+                let revoked =
+                    rights.and_then(|rights| rights.revoked(&it.author, &needs(&bus.name, &it.rule)));
                 versions.push(Candidate { rule: rule.clone(), version, revoked });
             }
         }
@@ -74,6 +75,14 @@ impl RuleSet {
             .filter_map(matcher)
             .collect();
         Self { bus, versions, matchers }
+    }
+
+    /// Whether `rights` revoke the same rules, so that the index of the patterns need not be built again.
+    pub fn agrees_with(&self, rights: &Rights) -> bool {
+        self.versions.iter().all(|Candidate { rule, version, revoked }| {
+            let version = &rule.entry.versions[*version];
+            rights.revoked(&version.author, &needs(&self.bus.name, &version.rule)) == *revoked
+        })
     }
 
     /// Why the author of a rule may no longer use it.

@@ -4,7 +4,8 @@ from harness.checks import equal, search
 from harness.connect.rest import Rest
 from harness.rules.buses import Bus, eventually
 from harness.rules.scenes import ids, scene
-from suites.events.rights.users import Secured, change
+from suites.connect.parts import plain
+from suites.events.rights.users import PASSWORDS, Secured, change
 from suites.events.routing.sources import BODY, signed
 
 
@@ -37,6 +38,15 @@ def resumed(bus: Secured) -> None:
     equal(bus.rule("a")["author"], "ann", "the author")
     bus.revoke("ann", "read")
     await_state(bus, "a", "revoked")
+
+
+@scene("the rule of a deleted user stops, although the ACLs stay")
+def deleted(bus: Secured) -> None:
+    plain.milena(bus.node, "user", "set", "dora", stdin=f"{PASSWORDS['dora']}\n".encode())
+    bus.allow("dora", "read").put_rule("a", bus.listener().target())
+    plain.milena(bus.node, "user", "delete", "dora")
+    await_state(bus, "a", "revoked")
+    search("dora was deleted", bus.rule("a")["error"])
 
 
 @scene("a revoked schedule does not tick, and a source, which needs no login, answers 403")

@@ -16,7 +16,7 @@ use super::letter_topics::LetterTopics;
 use crate::model::{Mark, Route, Trouble, TroubleKind};
 use crate::names;
 use crate::reader::Reader;
-use crate::rights::{Acls, Basis};
+use crate::rights::Rights;
 use crate::rule_set::RuleSet;
 use crate::session::Buses;
 use crate::settings::RETRY_STEPS;
@@ -33,7 +33,7 @@ pub(super) struct Due {
     pub commit: Instant,
     topics: Instant,
     renewal: Instant,
-    /// `None` if no author depends on ACLs.
+    /// `None` if no author can lose a right.
     rights: Option<Instant>,
 }
 
@@ -147,7 +147,7 @@ impl Router<'_> {
         if bus.entry.id != self.rules.bus.entry.id {
             return Err(Fault::temporary("the bus was created again"));
         }
-        if !Arc::ptr_eq(&bus, &self.rules.bus) || self.due.rights.is_some_and(|due| due <= now) {
+        if !Arc::ptr_eq(&bus, &self.rules.bus) || self.have_rights_changed(now).await? {
             self.adopt(bus).await?;
         }
         if self.due.renewal <= now {
@@ -167,13 +167,19 @@ impl Router<'_> {
         Ok(())
     }
 
+    /// Asks the cluster only when that is due.
+    async fn have_rights_changed(&mut self, now: Instant) -> Result<bool, Fault> {
+        if self.due.rights.is_none_or(|due| due > now) {
+            return Ok(false);
+        }
+        self.due.rights = Some(now + self.buses.settings.rights_interval);
+        Ok(!self.rules.agrees_with(&Rights::read(&self.admin).await?))
+    }
+
     pub(super) async fn adopt(&mut self, bus: Arc<BusState>) -> Result<(), Fault> {
-        let has_authors = bus
-            .rules
-            .values()
-            .flat_map(|it| &it.entry.versions)
-            .any(|it| it.author.basis != Basis::Unlimited);
-        let acls = if has_authors { Acls::read(&self.admin).await? } else { None };
+        let has_authors =
+            bus.rules.values().flat_map(|it| &it.entry.versions).any(|it| it.author.is_revocable());
+        let rights = if has_authors { Some(Rights::read(&self.admin).await?) } else { None };
         self.due.rights = has_authors.then(|| Instant::now() + self.buses.settings.rights_interval);
         let is_known = |topic: &str| self.roster.borrow().starts.contains_key(&TopicPartition::new(topic, 0));
         let (new, mut starts) =
@@ -186,7 +192,7 @@ impl Router<'_> {
             roster.bus = bus.clone();
             roster.starts.extend(starts);
         });
-        self.rules = RuleSet::new(bus.clone(), acls.as_ref());
+        self.rules = RuleSet::new(bus.clone(), rights.as_ref());
         self.ledger.letter_topics = Some(LetterTopics::new(&self.buses.settings.account, &self.rules));
         self.note_revoked();
         self.ledger.prune(&bus);

@@ -8,7 +8,7 @@ use client::admin::acls::AclOperation;
 use super::Session;
 use crate::error::{Error, Outcome};
 use crate::names::{self, BUS_BYTES_MAX, DEFAULT_BUS};
-use crate::rights::{Acls, Author, Basis, Need};
+use crate::rights::{Author, Need, Rights};
 use crate::store::BusState;
 
 /// Whose rules, sources and replays in a bus a user may change.
@@ -70,15 +70,13 @@ impl Session {
             return Ok(Author::default());
         }
         self.require(needs).await?;
-        let unreadable =
-            |error| Error::Unavailable(format!("the worker has to read the ACLs, and cannot: {error}"));
-        let basis = match Acls::read(&self.buses.admin).await.map_err(unreadable)? {
-            Some(acls) => acls.basis(self.user(), self.is_operator().await?, needs),
-            None => Some(Basis::Unlimited),
+        let unreadable = |error| {
+            Error::Unavailable(format!("the worker has to read the ACLs and the users, and cannot: {error}"))
         };
+        let rights = Rights::read(&self.buses.admin).await.map_err(unreadable)?;
         let reason =
             "the worker could not check your rights later: log in with a name that has ACLs for all hosts";
-        Ok(Author { user: self.user().map(Into::into), basis: basis.ok_or(Error::Forbidden(reason.into()))? })
+        rights.author(self.user(), self.is_operator().await?, needs).ok_or(Error::Forbidden(reason.into()))
     }
 
     /// The newest state of a bus, on which the user needs a right. Until its first use, the default bus is empty and has no id.

@@ -31,7 +31,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::error::Outcome;
 use crate::event::Account;
-use crate::rights::Acls;
+use crate::rights::Rights;
 use crate::settings::BusSettings;
 use crate::store::Store;
 pub use buses::BusInfo;
@@ -49,7 +49,7 @@ pub struct Buses {
     store: Mutex<Option<Arc<Store>>>,
     producer: OnceLock<Producer>,
     /// For sources, with the time at which they were read.
-    acls: Mutex<Option<(Acls, Instant)>>,
+    rights: Mutex<Option<(Rights, Instant)>>,
     /// Changes of rules at one worker take turns, so that none overtakes another.
     turn: Mutex<()>,
 }
@@ -97,9 +97,9 @@ impl Buses {
         workers: String,
         worker_topics: [String; 3],
     ) -> Self {
-        let (admin, (store, producer, acls, turn)) =
+        let (admin, (store, producer, rights, turn)) =
             (Admin::new(NetworkClient::new(client.clone())), Default::default());
-        Self { settings, client, admin, workers, worker_topics, store, producer, acls, turn }
+        Self { settings, client, admin, workers, worker_topics, store, producer, rights, turn }
     }
 
     pub(crate) async fn store(&self) -> Result<Arc<Store>, Fault> {

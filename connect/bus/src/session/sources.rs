@@ -13,7 +13,7 @@ use crate::error::{Error, Outcome};
 use crate::event::{CONTENT_TYPE, JSON, Members, Message, is_json, new_event_id};
 use crate::model::{Key, NewSource, SourceEntry, SourceKind};
 use crate::names::{self, NAME_BYTES_MAX};
-use crate::rights::{Acls, Author, Basis};
+use crate::rights::{Author, Rights};
 use crate::webhook::signature;
 
 const SOURCES_MAX: usize = 1000;
@@ -84,16 +84,16 @@ impl Session {
     }
 
     async fn still_writes(&self, author: &Author, bus: &str) -> Outcome<bool> {
-        if author.basis == Basis::Unlimited {
+        if !author.is_revocable() {
             return Ok(true);
         }
-        let allows = |(acls, _): &(Acls, Instant)| acls.revoked(author, &[(Write, bus)]).is_none();
-        let mut known = self.buses.acls.lock().await;
+        let allows = |(rights, _): &(Rights, Instant)| rights.revoked(author, &[(Write, bus)]).is_none();
+        let mut known = self.buses.rights.lock().await;
         if !known
             .as_ref()
             .is_some_and(|it| it.1.elapsed() < self.buses.settings.rights_interval && allows(it))
         {
-            *known = Acls::read(&self.buses.admin).await?.map(|acls| (acls, Instant::now()));
+            *known = Some((Rights::read(&self.buses.admin).await?, Instant::now()));
         }
         Ok(known.as_ref().is_none_or(allows))
     }
