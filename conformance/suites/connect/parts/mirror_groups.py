@@ -127,6 +127,13 @@ def acls(world: Any) -> None:
         acl("--add", "--topic", "guarded", "--allow-principal", "User:ann", "--deny-principal", "User:eve", "--operation", "All")
         acl("--add", "--topic", "guarded", "--allow-principal", "User:bob", "--operation", "Write")
         config = {"source.cluster.alias": "a", "source.cluster.bootstrap.servers": node.bootstrap, "topics": "guarded"}
-        worker.rest.create(plain.connector("acls", "MirrorSource", config | {"sync.topic.acls.enabled": "true"}))
+        worker.rest.create(plain.connector("acls", "MirrorSource", config))
         found = re.findall(r"User:(\w+), host=., operation=(\w+), permissionType=(\w+)", acl("--list", "--topic", "a.guarded"))
         equal(sorted(found), [("ann", "READ", "ALLOW"), ("eve", "ALL", "DENY")], "the ACLs")
+
+        with case("a protected topic is not copied into a cluster without an authorizer"), world.Node() as other:
+            target = {f"{prefix}.bootstrap.servers": other.bootstrap for prefix in ("target.cluster", "producer.override")}
+            worker.rest.call("POST", "/connectors", plain.connector("open", "MirrorSource", config | target))
+            is_refused = lambda: "sync.topic.acls.enabled=false" in str(worker.rest.statuses("open"))
+            processes.wait_until(is_refused, 60, "the failure", pause=0.2)
+            equal("a.guarded" in plain.milena(other, "topic", "list"), False, "whether the copy exists")

@@ -12,6 +12,25 @@ use super::naming::Naming;
 const OF_TOPICS: AclFilter =
     AclFilter { resource_type: ResourceType::Topic, pattern_type: PatternType::Literal, ..AclFilter::EVERY };
 
+/// Fails if ACLs protect the topics of the source, and the target would let everybody read their copies.
+pub(super) async fn check_target(source: &Admin, target: &Admin) -> Result<(), Fault> {
+    const OF_ANY_TOPIC: AclFilter = AclFilter { resource_type: ResourceType::Topic, ..AclFilter::EVERY };
+    match target.describe_acls(&OF_ANY_TOPIC).await {
+        Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => {}
+        Err(error) if error.code() != Some(ErrorCode::ClusterAuthorizationFailed) => return Err(error.into()),
+        _ => return Ok(()),
+    }
+    match source.describe_acls(&OF_ANY_TOPIC).await {
+        Ok(acls) if acls.is_empty() => Ok(()),
+        Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => Ok(()),
+        Err(error) if error.code() != Some(ErrorCode::ClusterAuthorizationFailed) => Err(error.into()),
+        _ => Err(Fault::lasting(
+            "the source cluster has ACLs, but the target has no authorizer, so everybody could read the copies",
+            "enable an authorizer in the target, or set sync.topic.acls.enabled=false",
+        )),
+    }
+}
+
 /// Adds what the copies of `topics` lack. It removes nothing.
 pub(super) async fn copy(
     source: &Admin,

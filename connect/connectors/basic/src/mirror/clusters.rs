@@ -75,6 +75,6 @@ pub(super) fn own_topic(name: String, settings: &Settings, key: &str) -> Result<
 /// The pause between two runs of a chore; `None` if it is off.
 pub(super) fn interval(settings: &Settings, chore: &str) -> Result<Option<Duration>, Problems> {
     let seconds = u64::try_from(settings.get::<i64>(&format!("{chore}.interval.seconds"))?).ok();
-    let is_on = settings.get(&format!("{chore}.enabled"))?;
+    let is_on = settings.optional(&format!("{chore}.enabled"))?.unwrap_or(true);
     Ok(seconds.filter(|_| is_on).map(|seconds| Duration::from_secs(seconds.max(1))))
 }

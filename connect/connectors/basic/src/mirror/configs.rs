@@ -12,6 +12,14 @@ const POLICY: &str = "cleanup.policy";
 pub(super) const OF_RETENTION: [&str; 5] =
     [POLICY, "retention.ms", "retention.bytes", "delete.retention.ms", "min.compaction.lag.ms"];
 
+/// Whether a new copy gets a setting with this source, as in Java: one of the topic itself, or a dynamic default of its cluster.
+pub(super) fn is_dynamic(source: ConfigSource) -> bool {
+    matches!(
+        source,
+        ConfigSource::DynamicTopic | ConfigSource::DynamicBroker | ConfigSource::DynamicDefaultBroker
+    )
+}
+
 /// The changes for a copy, and warnings about settings with which it will still keep less than its topic.
 pub(super) fn compare(topic: &Configs, copy: &Configs) -> (Vec<ConfigChange>, Vec<String>) {
     let mut changes = Vec::new();
@@ -20,18 +28,22 @@ pub(super) fn compare(topic: &Configs, copy: &Configs) -> (Vec<ConfigChange>, Ve
         let present = copy.get(name);
         let own = present.filter(|it| it.1 == ConfigSource::DynamicTopic).map(|it| &it.0);
         let mut change = |operation| changes.push(ConfigChange { name: name.clone(), operation });
-        if *source == ConfigSource::DynamicTopic {
+        let is_of_retention = OF_RETENTION.contains(&name.as_str());
+        // A limit that the topic only inherits does not shorten the retention of an existing copy.
+        if *source == ConfigSource::DynamicTopic
+            || is_dynamic(*source) && (name == POLICY || !is_of_retention)
+        {
             if own != Some(value) {
                 change(ConfigOperation::Set(value.clone()));
             }
-        } else if !OF_RETENTION.contains(&name.as_str()) {
-            // What the topic inherits from its brokers, a person may have given to the copy.
+        } else if !is_of_retention {
+            // What the topic inherits from the files of its brokers, a person may have given to the copy.
             if own.is_some() && *source == ConfigSource::Default {
                 change(ConfigOperation::Delete);
             }
         } else if let Some((less, _)) = present.filter(|it| keeps_less(name, &it.0, value)) {
-            // The defaults of the target are made for its disks, and another policy can delete other records.
-            if own.is_none() || name == POLICY {
+            // Another policy would delete other records, which the person who chose this one may need.
+            if own.is_some() && name == POLICY {
                 warnings.push(format!("the copy keeps less, with {name}={less} in place of {value}"));
             } else {
                 change(ConfigOperation::Set(value.clone()));
@@ -53,7 +65,7 @@ fn keeps_less(name: &str, value: &str, other: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use ConfigOperation::{Delete, Set};
-    use ConfigSource::{Default, DynamicTopic, StaticBroker};
+    use ConfigSource::{Default, DynamicDefaultBroker, DynamicTopic, StaticBroker};
 
     use super::*;
 
@@ -64,7 +76,17 @@ mod tests {
             ("retention.ms", ("700", Default), ("-1", DynamicTopic), None, 0),
             ("retention.ms", ("700", Default), ("80", DynamicTopic), Some(Set("700".into())), 0),
             ("retention.ms", ("80", DynamicTopic), ("700", Default), Some(Set("80".into())), 0),
-            ("retention.bytes", ("-1", Default), ("700", StaticBroker), None, 1),
+            ("retention.bytes", ("-1", Default), ("700", StaticBroker), Some(Set("-1".into())), 0),
+            ("retention.ms", ("80", DynamicDefaultBroker), ("700", DynamicTopic), None, 0),
+            (POLICY, ("compact", StaticBroker), ("delete", Default), Some(Set("compact".into())), 0),
+            (
+                POLICY,
+                ("compact", DynamicDefaultBroker),
+                ("delete", DynamicTopic),
+                Some(Set("compact".into())),
+                0,
+            ),
+            ("max.message.bytes", ("9", DynamicDefaultBroker), ("1", Default), Some(Set("9".into())), 0),
             (POLICY, ("delete", Default), ("compact", DynamicTopic), None, 1),
             (POLICY, ("delete,compact", StaticBroker), ("compact", DynamicTopic), None, 0),
             ("max.message.bytes", ("9", StaticBroker), ("9", DynamicTopic), None, 0),

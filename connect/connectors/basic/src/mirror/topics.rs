@@ -2,15 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
+use std::time::Duration;
 
-use client::admin::{
-    Admin, ConfigChange, ConfigResource, ConfigSource, Effect, NewTopic, ResourceType, TopicListing,
-};
+use client::admin::{Admin, ConfigChange, ConfigResource, Effect, NewTopic, ResourceType, TopicListing};
 use connector::clients::{cluster_id, create_missing};
 use connector::{Context, Fault};
+use tokio::time::{Instant, sleep};
 
 use super::configs::{self, Configs, OF_RETENTION};
 use super::{Mirror, acls, clusters};
+
+/// How long the brokers get to learn of a new copy, and the time between the requests for its settings.
+const NEW_COPY_TIME: Duration = Duration::from_secs(5);
+const NEW_COPY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Returns the partitions to copy, as `TOPIC-PARTITION`.
 pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<String>, Fault> {
@@ -22,6 +26,9 @@ pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<St
             "each topic would be copied into itself",
             "name another cluster in source.cluster.bootstrap.servers",
         ));
+    }
+    if mirror.needs_authorizer && !is_same_cluster {
+        acls::check_target(&source, &target).await?;
     }
     let existing = BTreeMap::from_iter(
         target.list_topics().await?.into_iter().map(|topic| (topic.name, topic.partitions)),
@@ -108,8 +115,8 @@ impl TopicCopy<'_> {
     }
 
     async fn create(&mut self) -> Result<(), Fault> {
-        let wanted = self.configs(self.source, &self.topic.name).await?;
-        let own = wanted.iter().filter(|(_, (_, source))| *source == ConfigSource::DynamicTopic);
+        let mut wanted = self.configs(self.source, &self.topic.name).await?;
+        let own = wanted.iter().filter(|(_, (_, source))| configs::is_dynamic(*source));
         let copy = NewTopic {
             name: self.name.clone(),
             partitions: Some(self.topic.partitions as i32),
@@ -123,13 +130,17 @@ impl TopicCopy<'_> {
             }
             created => created?,
         }
-        // A broker may not know the copy yet. The next plan then gives the warnings.
-        if self.mirror.syncs_configs
-            && let Ok(present) = self.configs(self.target, &self.name).await
-        {
-            self.warnings.extend(configs::compare(&wanted, &present).1);
+        // The defaults of the target could delete old records as soon as they are copied.
+        wanted.retain(|name, _| OF_RETENTION.contains(&name.as_str()));
+        let deadline = Instant::now() + NEW_COPY_TIME;
+        loop {
+            match self.follow(&wanted).await {
+                Err(fault) if fault.is_temporary() && Instant::now() < deadline => {
+                    sleep(NEW_COPY_INTERVAL).await
+                }
+                followed => return self.succeeds("its retention is not copied", followed).map(drop),
+            }
         }
-        Ok(())
     }
 
     /// The copy without the settings that the target refuses. Without those of its retention, it could lose records.
@@ -160,7 +171,11 @@ impl TopicCopy<'_> {
 
     async fn sync(&mut self) -> Result<(), Fault> {
         let wanted = self.configs(self.source, &self.topic.name).await?;
-        let (changes, warnings) = configs::compare(&wanted, &self.configs(self.target, &self.name).await?);
+        self.follow(&wanted).await
+    }
+
+    async fn follow(&mut self, wanted: &Configs) -> Result<(), Fault> {
+        let (changes, warnings) = configs::compare(wanted, &self.configs(self.target, &self.name).await?);
         self.warnings.extend(warnings);
         // Some settings are valid only together, but a refused one must not hold up the others.
         if changes.len() > 1 && self.alter(changes.clone()).await.is_ok() {
