@@ -42,6 +42,7 @@ class HttpSink(Sink):
     connector = "io.confluent.connect.http.HttpSinkConnector"
     bad = Item(2, "text", "bad").typed()
     strict = {"batch.max.size": "50"}
+    lax = {"behavior.on.null.values": "ignore"}
 
     def prepare(self) -> Config:
         self.service = self.ending.enter_context(Service())

@@ -52,7 +52,7 @@ class FileSource(Packed):
         return super().takes(item) and b"\n" not in (line := item.packed()) and line.decode(errors="ignore").encode() == line
 
     def feed_unwanted(self, id: int) -> None:
-        """As in Java, bytes that are no UTF-8 become U+FFFD."""
+        """A line that is not UTF-8."""
         self.feed([Item(id, "bytes", b"\xff")])
 
     def feed(self, items: Iterable[Item]) -> None:

@@ -135,7 +135,12 @@ def single_records(bench: Bench) -> None:
             pipe.deliver(*records)
             equal((pipe.dead_keys(), len(service.taken)), (["404", "409", "500"], 1), "the dead letters and the orders")
 
-        with case("the status counts skipped records"), bench.pipe("lax", config | {"behavior.on.error": "log"}) as pipe:
+        with case("a tombstone is a bad record by default"), bench.pipe("null", config | TOLERANT) as pipe:
+            pipe.deliver((200, None))
+            equal(pipe.dead_keys(), ["200"], "the dead letters")
+
+        lax = {"behavior.on.error": "log", "behavior.on.null.values": "ignore"}
+        with case("the status counts skipped records"), bench.pipe("lax", config | lax) as pipe:
             pipe.deliver((200, None), *records)
             notices = ("dropped 3: behavior.on.error", "dropped 1: tombstones")
             pipe.rest.wait_until("lax", lambda: all(each in str(pipe.rest.statuses("lax")) for each in notices), "the counts")

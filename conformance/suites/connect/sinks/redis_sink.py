@@ -52,11 +52,11 @@ def types(bench: Bench, redis: Redis, base: dict[str, str]) -> None:
             equal(redis.call(*read.split()), expected, read)
 
     with (
-        case("copies and the tombstones of a stream are counted"),
-        bench.pipe("counted", base | JSON | {"dedupe.id": "key"}) as pipe,
+        case("copies are counted, and a tombstone for a stream is a bad record"),
+        bench.pipe("counted", base | JSON | {"dedupe.id": "key"} | TOLERANT) as pipe,
     ):
         pipe.deliver(("a", {"n": 1}), ("a", {"n": 1}), ("a", None))
-        are_counted = lambda: all(f"dropped 1: a {each}" in str(pipe.rest.statuses(pipe.name)) for each in ("copy", "tombstone"))
+        are_counted = lambda: all(f"dropped 1: a {each}" in str(pipe.rest.statuses(pipe.name)) for each in ("copy", "bad record"))
         pipe.rest.wait_until(pipe.name, are_counted, "the notices")
 
     with (

@@ -50,7 +50,9 @@ impl Action {
             OnNull::Delete if source == Id::Key && !record.key.value.is_null() => None,
             OnNull::Delete | OnNull::Ignore => return Ok(None),
             OnNull::Fail => {
-                return Err(DataError::new("the value is null, and behavior.on.null.values is fail"));
+                return Err(DataError::new(
+                    "the value is null (a tombstone): set behavior.on.null.values to delete, or to ignore",
+                ));
             }
         };
         let id = match source {

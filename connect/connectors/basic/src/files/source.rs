@@ -1,6 +1,5 @@
 //! Follows a file, and makes a record of each line.
 
-use std::borrow::Cow;
 use std::fs::File;
 use std::io::{BufRead, BufReader, ErrorKind, Read, Seek, SeekFrom};
 use std::sync::Arc;
@@ -32,7 +31,8 @@ pub(crate) static CLASS: Class = Class {
         ],
         create: |settings| {
             let (name, topic) = (settings.filled("file")?, settings.filled("topic")?);
-            Ok(Box::new(FileSource { name, topic, lines_max: settings.get("batch.size")? }))
+            let skips_bad_lines = settings.text("errors.tolerance") == Some("all");
+            Ok(Box::new(FileSource { name, topic, lines_max: settings.get("batch.size")?, skips_bad_lines }))
         },
     },
     kind: Kind::Source,
@@ -52,6 +52,7 @@ struct FileSource {
     name: Text,
     topic: Text,
     lines_max: usize,
+    skips_bad_lines: bool,
 }
 
 impl FileSource {
@@ -213,12 +214,19 @@ impl Reader {
                 }
                 break;
             };
-            let text = String::from_utf8_lossy(text.strip_suffix(b"\r").unwrap_or(text));
-            if matches!(text, Cow::Owned(_)) {
-                let place = format!("the line at byte {}", position + read_bytes);
-                self.notices.dropped("the bytes of a line that are not UTF-8", 1, place);
+            let place = || format!("the line at byte {}", position + read_bytes);
+            match str::from_utf8(text.strip_suffix(b"\r").unwrap_or(text)) {
+                Ok(text) => lines.push(text.into()),
+                Err(_) if self.source.skips_bad_lines => {
+                    self.notices.dropped("a line that is not UTF-8", 1, place())
+                }
+                // The lines before it are sent first.
+                Err(_) if !lines.is_empty() => break,
+                Err(_) => {
+                    let remedy = "convert the file to UTF-8, or skip such lines with errors.tolerance=all";
+                    return Err(Fault::lasting(format!("{name}: {} is not UTF-8", place()), remedy));
+                }
             }
-            lines.push(text.into());
             read_bytes += length;
         }
         self.place = self.place.advanced(file, read_bytes).map_err(failed)?.ok_or_else(|| self.replaced())?;

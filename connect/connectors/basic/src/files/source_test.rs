@@ -9,7 +9,7 @@ use super::*;
 
 fn reader(scratch: &TempDir) -> (Reader, PathBuf) {
     let reader = Reader {
-        source: FileSource { name: "in".into(), topic: "lines".into(), lines_max: 2 },
+        source: FileSource { name: "in".into(), topic: "lines".into(), lines_max: 2, skips_bad_lines: false },
         directories: Directories {
             roots: vec![scratch.path().canonicalize().unwrap()],
             withheld: Vec::new(),
@@ -50,16 +50,27 @@ fn a_replaced_file_is_read_to_its_end_before_the_task_fails() {
 }
 
 #[test]
-fn a_line_arrives_unchanged_or_is_counted() {
+fn a_line_arrives_unchanged_or_fails_the_task() {
     let scratch = tempfile::tempdir().unwrap();
     let lines = hard_values::texts().into_iter().map(String::into_bytes).chain(hard_values::bytes());
     for line in lines.filter(|line| !line.contains(&b'\n')) {
         let (mut reader, path) = reader(&scratch);
         fs::write(path, [&line[..], b"\n"].concat()).unwrap();
-        let is_text = str::from_utf8(&line).is_ok();
-        assert_eq!(reader.next_lines().unwrap()[0].as_bytes() == line, is_text, "{line:?}");
-        assert_eq!(reader.notices.dropped_count(), u64::from(!is_text), "{line:?}");
+        let expected = str::from_utf8(&line).ok().map(|text| vec![Text::from(text)]);
+        assert_eq!(reader.next_lines().ok(), expected, "{line:?}");
     }
+}
+
+#[test]
+fn only_a_tolerant_task_gets_past_a_line_that_is_not_utf_8() {
+    let scratch = tempfile::tempdir().unwrap();
+    let (mut reader, path) = reader(&scratch);
+    fs::write(path, b"a\n\xff\nb\n").unwrap();
+    assert_eq!(reader.next_lines().unwrap(), ["a"]);
+    assert!(reader.next_lines().unwrap_err().cause.contains("at byte 2 is not UTF-8"));
+    reader.source.skips_bad_lines = true;
+    assert_eq!(reader.next_lines().unwrap(), ["b"]);
+    assert_eq!(reader.notices.dropped_count(), 1);
 }
 
 #[test]

@@ -112,7 +112,9 @@ impl HttpSink {
         match &record.value.value {
             Value::Null if self.on_null == "delete" => return Ok((path, None)),
             Value::Null => {
-                return Err(DataError::new("the value is null, and behavior.on.null.values is fail"));
+                return Err(DataError::new(
+                    "the value is null (a tombstone): set behavior.on.null.values to delete, or to ignore",
+                ));
             }
             value if self.is_json => {
                 JsonFormat::default().write(record.value.schema.as_ref(), value, &mut body)?

@@ -28,7 +28,7 @@ pub(super) const KEYS: &[Key] = with_endpoint_keys![
         "A tombstone is skipped, becomes a request DELETE, or is a bad record."
     )
     .one_of(&["ignore", "log", "delete", "fail"])
-    .default("ignore"),
+    .default("fail"),
     Key::string(ON_ERROR, "`log` and `ignore` skip and count bad records, also after any 404.")
         .one_of(&["fail", "log", "ignore"])
         .default("fail"),

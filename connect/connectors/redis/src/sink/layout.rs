@@ -2,7 +2,6 @@
 
 use connect_model::converters::{Decimals, JsonFormat};
 use connect_model::{Data, DataError, Decimal, Nulls, Record, Schema, Value};
-use connector::Notices;
 
 use crate::server::Words;
 
@@ -10,6 +9,8 @@ use crate::server::Words;
 pub(super) const TTL: &str = "redis.key.ttl";
 /// A script passes fewer than 8000 words to a command.
 const FIELDS_MAX: usize = 3900;
+const UNDELETABLE: &str = "a tombstone cannot delete from a stream or a time series: choose another redis.type, or drop tombstones \
+                           with the transform Filter and the predicate RecordIsTombstone";
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Command {
@@ -49,18 +50,17 @@ impl Command {
 }
 
 impl Layout {
-    /// `None` for a tombstone in a stream or a time series, and for one without a key in another collection.
-    pub(super) fn write(&self, record: &Record, notices: &Notices) -> Result<Option<Write>, DataError> {
+    /// Fails for a record that Redis would reject, or would not store unchanged.
+    pub(super) fn write(&self, record: &Record) -> Result<Write, DataError> {
         let (value, keyspace) = (&record.value, self.keyspace.replace("${topic}", &record.topic));
         let is_tombstone = value.value.is_null();
         let key = match self.command.is_for_collection() {
-            true if is_tombstone && key_of(record).is_err() => return Ok(None),
             true => keyspace.into_bytes(),
             false if keyspace.is_empty() => key_of(record)?,
             false => [(keyspace + &self.separator).into_bytes(), key_of(record)?].concat(),
         };
         let (verb, arguments) = match self.command {
-            Command::Xadd | Command::TsAdd if is_tombstone => return Ok(None),
+            Command::Xadd | Command::TsAdd if is_tombstone => return Err(DataError::new(UNDELETABLE)),
             Command::Lpush | Command::Rpush if is_tombstone => ("LREM", vec!["0".into(), key_of(record)?]),
             Command::Sadd if is_tombstone => ("SREM", vec![key_of(record)?]),
             Command::Zadd if is_tombstone => ("ZREM", vec![key_of(record)?]),
@@ -77,19 +77,14 @@ impl Layout {
             Command::Lpush => ("LPUSH", vec![key_of(record)?]),
             Command::Rpush => ("RPUSH", vec![key_of(record)?]),
             Command::Sadd => ("SADD", vec![key_of(record)?]),
-            Command::Zadd => ("ZADD", vec![number(value, notices)?, key_of(record)?]),
+            Command::Zadd => ("ZADD", vec![number(value)?, key_of(record)?]),
             Command::TsAdd => {
                 let time_ms = record.key.value.as_time_ms().or_else(|| parsed(&record.key));
                 let time_ms =
                     time_ms.ok_or_else(|| DataError::new("the key must be a time in milliseconds"))?;
                 (
                     "TS.ADD",
-                    vec![
-                        time_ms.to_string().into(),
-                        number(value, notices)?,
-                        "ON_DUPLICATE".into(),
-                        "LAST".into(),
-                    ],
+                    vec![time_ms.to_string().into(), number(value)?, "ON_DUPLICATE".into(), "LAST".into()],
                 )
             }
         };
@@ -97,15 +92,14 @@ impl Layout {
         let prints_value = matches!(self.command, Command::Hset | Command::Xadd);
         if prints_key && has_milliseconds(&record.key.value) || prints_value && has_milliseconds(&value.value)
         {
-            notices.warn(
-                "times",
-                "Java's text has no milliseconds; the transform TimestampConverter keeps them",
-            );
+            return Err(DataError::new(
+                "a time would lose its milliseconds: format it with the transform TimestampConverter",
+            ));
         }
         let own_ttl =
             record.headers.iter().filter(|header| header.name == TTL).find_map(|header| parsed(&header.data));
         let ttl_seconds = own_ttl.filter(|seconds| *seconds > 0).unwrap_or(self.ttl_seconds);
-        Ok(Some(Write { verb, key, arguments: Words::of(arguments), ttl_seconds }))
+        Ok(Write { verb, key, arguments: Words::of(arguments), ttl_seconds })
     }
 }
 
@@ -152,7 +146,7 @@ fn fields(Data { schema, value }: &Data) -> Result<Vec<Vec<u8>>, DataError> {
 }
 
 /// Redis keeps a score or a sample as a double.
-fn number(value: &Data, notices: &Notices) -> Result<Vec<u8>, DataError> {
+fn number(value: &Data) -> Result<Vec<u8>, DataError> {
     let given = parsed::<String>(value).unwrap_or_default();
     let kept = given.parse::<f64>().ok().filter(|number| number.is_finite());
     let kept = kept.ok_or_else(|| DataError::new("the value must be a finite number"))?.to_string();
@@ -162,7 +156,9 @@ fn number(value: &Data, notices: &Notices) -> Result<Vec<u8>, DataError> {
         && !matches!(value.value, Value::Float64(_))
         && Decimal::parse(&given).is_some_and(is_rounded)
     {
-        notices.warn("redis.type", "a number has more digits than the doubles of Redis, and is rounded");
+        return Err(DataError::new(
+            "the number has more digits than a double of Redis: round it in the producer, or choose another redis.type",
+        ));
     }
     Ok(kept.into())
 }
@@ -195,12 +191,9 @@ mod tests {
 
     use super::*;
 
-    fn write(command: Command, key: impl Into<Value>, value: Data) -> Result<Option<Write>, DataError> {
+    fn write(command: Command, key: impl Into<Value>, value: Data) -> Result<Write, DataError> {
         let layout = Layout { command, keyspace: "${topic}".into(), separator: ":".into(), ttl_seconds: 0 };
-        layout.write(
-            &Record { topic: "t".into(), key: Data::schemaless(key), value, ..Record::default() },
-            &Notices::default(),
-        )
+        layout.write(&Record { topic: "t".into(), key: Data::schemaless(key), value, ..Record::default() })
     }
 
     #[test]
@@ -219,7 +212,7 @@ mod tests {
             (Command::Rpush, Data::default(), "LREM t 0 7"),
             (Command::TsAdd, Data::schemaless(1.5), "TS.ADD t 7 1.5 ON_DUPLICATE LAST"),
         ] {
-            let write = write(command, 7, value).unwrap().unwrap();
+            let write = write(command, 7, value).unwrap();
             let mut words = Words::of([write.verb.as_bytes(), &write.key]);
             words.append(&write.arguments);
             assert_eq!(words, Words::of(expected.split(' ')), "{expected}");
@@ -239,37 +232,33 @@ mod tests {
     }
 
     #[test]
-    fn a_score_is_exact_or_gives_a_warning() {
-        let notices = Notices::default();
+    fn a_score_is_exact_or_rejected() {
         for double in
             hard_values::doubles().into_iter().chain(hard_values::seeded(1).take(500).map(f64::from_bits))
         {
-            let score = number(&Data::schemaless(double), &notices).ok();
+            let score = number(&Data::schemaless(double)).ok();
             let bits = score.map(|text| str::from_utf8(&text).unwrap().parse::<f64>().unwrap().to_bits());
             assert_eq!(bits, double.is_finite().then_some(double.to_bits()));
         }
-        for (text, warnings) in [("1.10", 0), ("9007199254740993", 1)] {
-            number(&Data::schemaless(text), &notices).unwrap();
-            assert_eq!(notices.lines().len(), warnings);
-        }
+        assert_eq!(
+            ["1.10", "9007199254740993"].map(|text| number(&Data::schemaless(text)).is_ok()),
+            [true, false]
+        );
     }
 
     #[test]
-    fn a_time_that_loses_its_milliseconds_gives_a_warning() {
-        let layout =
-            Layout { command: Command::Hset, keyspace: "k".into(), separator: ":".into(), ttl_seconds: 0 };
-        for (key_ms, field_ms, warnings) in [(1000, 2000, 0), (1001, 2000, 1), (1000, 2001, 1)] {
-            let notices = Notices::default();
-            let key = Data::schemaless(Value::Timestamp(key_ms));
+    fn a_time_that_would_lose_its_milliseconds_is_rejected() {
+        for (key_ms, field_ms, is_written) in [(1000, 2000, true), (1001, 2000, false), (1000, 2001, false)] {
             let value = Data::schemaless(Map::from_iter([("at", Value::Timestamp(field_ms))]));
-            layout.write(&Record { key, value, ..Record::default() }, &notices).unwrap();
-            assert_eq!(notices.lines().len(), warnings);
+            assert_eq!(write(Command::Hset, Value::Timestamp(key_ms), value).is_ok(), is_written);
         }
     }
 
     #[test]
-    fn a_tombstone_does_not_delete_a_collection() {
-        assert!(write(Command::Xadd, "k", Data::default()).unwrap().is_none());
+    fn a_tombstone_that_cannot_delete_is_rejected() {
+        for (command, key) in [(Command::Xadd, "k"), (Command::TsAdd, "7"), (Command::Sadd, "")] {
+            assert!(write(command, key, Data::default()).is_err(), "{command:?}");
+        }
     }
 
     #[test]

@@ -6,8 +6,8 @@ use std::time::Duration;
 use connect_model::DataError;
 use connect_model::settings::{Problems, Settings};
 use connector::{
-    Connector, Context, Directories, Fault, Feedback, Flush, Notices, Origin, Positions, Sink, SinkRecord,
-    Step, Task, TaskContext,
+    Connector, Context, Directories, Fault, Feedback, Flush, Positions, Sink, SinkRecord, Step, Task,
+    TaskContext,
 };
 use io::Blocking;
 use types::TopicPartition;
@@ -51,7 +51,6 @@ impl Connector for RedisSink {
                 replicas,
                 ids,
                 prefix: prefix(&scope(task)) + "written:",
-                notices: task.connector.notices.clone(),
             })))
         })
     }
@@ -64,11 +63,10 @@ struct Writer {
     ids: Option<Ids>,
     /// The beginning of the marks of ids.
     prefix: String,
-    notices: Notices,
 }
 
 impl Writer {
-    /// The script for the first records. Records that give no command are removed, up to one that is rejected.
+    /// The script for the first records. It ends before a record that is rejected, which is removed.
     fn script(&mut self, records: &mut VecDeque<SinkRecord>, feedback: &mut Feedback) -> Words {
         let lifetime_seconds = self.ids.as_ref().map_or(0, |ids| ids.lifetime.as_secs());
         let (mut keys, mut arguments, mut count) =
@@ -79,17 +77,9 @@ impl Writer {
         {
             let write = self
                 .layout
-                .write(&each.record, &self.notices)
+                .write(&each.record)
                 .map_err(|error| feedback.rejected.push((each.origin.clone(), error)));
-            if let Ok(None) = write {
-                let Origin { partition, offset, .. } = &*each.origin;
-                self.notices.dropped(
-                    "a tombstone that names no member",
-                    1,
-                    format_args!("{partition} at offset {offset}"),
-                );
-            }
-            let Ok(Some(write)) = write else {
+            let Ok(write) = write else {
                 records.remove(count);
                 continue;
             };

@@ -17,7 +17,7 @@ pub(crate) static CLASS: Class = Class {
         class: "io.aiven.kafka.connect.opensearch.OpenSearchSinkConnector",
         summary: "Writes records as documents to OpenSearch or Elasticsearch.",
         keys: with_shared_keys![
-            ON_NULL.default("ignore"),
+            ON_NULL,
             Key::string("index.write.method", METHOD).one_of(&["insert", "upsert"]).default("insert"),
             Key::string(
                 "key.ignore.id.strategy",

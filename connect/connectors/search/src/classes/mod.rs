@@ -62,4 +62,5 @@ const ON_NULL: Key = Key::string(
     "behavior.on.null.values",
     "A tombstone is skipped, deletes its document, or is a bad record.",
 )
-.one_of(&["ignore", "delete", "fail"]);
+.one_of(&["ignore", "delete", "fail"])
+.default("fail");

@@ -141,3 +141,10 @@ fn a_null_that_the_converter_has_kept_becomes_the_default_only_on_request() {
     let lines = request(&of_confluent("milena.replace.null.with.default=true"), "k", value).unwrap();
     assert_eq!(lines.lines().last(), Some(r#"{"n":0}"#));
 }
+
+#[test]
+fn no_class_skips_a_tombstone_by_default() {
+    for rules in [of_confluent(""), aiven::rules(&settings(&aiven::CLASS, "")).unwrap()] {
+        assert!(rules.on_null == crate::rules::OnNull::Fail);
+    }
+}
