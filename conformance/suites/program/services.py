@@ -38,7 +38,7 @@ def found(first: Whole, second: Whole) -> None:
             each.milena("schema", "register", "notes-value", "note.avsc")
             each.until("a worker runs at", "doctor", "--all")
         second.milena("schema", "delete", "notes-value", "--yes")
-        (first.scratch / "in.txt").write_text("one\n")
+        (first.scratch / "milena-files/in.txt").write_text("one\n")
         first.milena("connector", "create", "lines", *COPY)
         listed = [each.milena(noun, "list", "-o", "name") for each in (first, second) for noun in ("schema", "connector")]
         equal(listed, ["notes-value\n", "lines\n", "", ""], "the lists")
@@ -55,7 +55,7 @@ def worker(node: Whole) -> None:
     with case("a worker that is killed comes back at its address, and its connector goes on"):
         (killed,) = node.workers()
         os.kill(killed, signal.SIGKILL)
-        with open(node.scratch / "in.txt", "a") as file:
+        with open(node.scratch / "milena-files/in.txt", "a") as file:
             file.write("two\n")
         node.until("two", "consume", "lines", "--from-beginning", "--exit-at-end")
         true(node.workers() != [killed], "it is another process")
@@ -65,9 +65,10 @@ def worker(node: Whole) -> None:
         true(
             refused.returncode != 0 and b"each connector would run twice" in refused.stderr, f"it is refused: {refused.stderr!r}"
         )
-    with case("no connector reads the node's data"):
-        refused = node.attempt("connector", "create", "thief", *COPY, "file=milena-data/meta.properties")
-        true(refused.returncode != 0 and b"milena.files.directories" in refused.stderr, f"it is refused: {refused.stderr!r}")
+    with case("no connector reads the node's data, or another file in its working directory"):
+        for file in ("milena-data/meta.properties", "note.avsc"):
+            refused = node.attempt("connector", "create", "thief", *COPY, f"file={node.scratch / file}")
+            true(refused.returncode != 0 and b"milena.files.directories" in refused.stderr, f"it is refused: {refused.stderr!r}")
 
 
 def without_worker() -> None:
@@ -85,7 +86,7 @@ def demo() -> None:
             node.start()
             processes.wait_until(lambda: "are flowing" in node.said(), SECONDS, "the flights", alive=node.process, pause=0.1)
             node.until("dep_delay", "consume", "delayed", "--decode", "--from-beginning", "--exit-at-end")
-            processes.wait_until(lambda: any(node.scratch.glob("*/lake/**/*.parquet")), SECONDS, "a file", pause=0.2)
+            processes.wait_until(lambda: any(node.scratch.glob("*/milena-files/lake/**/*.parquet")), SECONDS, "a file", pause=0.2)
             is_drawn = lambda page: all(name in page for name in ("tower", "flights", "lake", "late", "dashboard"))
             processes.wait_until(lambda: is_drawn(node.page("/flow")), SECONDS, "the picture of the flow", pause=0.5)
         with case("Ctrl-C ends the demo, and removes its directory"):

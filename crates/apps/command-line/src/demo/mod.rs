@@ -102,7 +102,7 @@ fn fly(bootstrap: &str) -> io::Result<()> {
             || io::Error::other(format!("milena {line}: {}", String::from_utf8_lossy(&output.stderr)));
         output.status.success().then_some(()).ok_or_else(failed)
     };
-    let mut tower = File::create("tower.log")?;
+    let mut tower = File::create(format!("{}/tower.log", worker::FILES_DIRECTORY))?;
     log_output::print(format_args!("\nIn {}, the demo runs:", std::env::current_dir()?.display()));
     for line in OF_NODE.iter().chain(OF_WORKER.iter().filter(|_| worker::program().is_ok())) {
         show(line);

@@ -17,7 +17,7 @@ pub(crate) use commands::workers::program;
 use terminal::failure::Failure;
 
 pub(crate) use self::child::ChildWorker;
-pub(crate) use self::of_node::NodeWorker;
+pub(crate) use self::of_node::{FILES_DIRECTORY, NodeWorker};
 
 /// The first argument by which the program is the AMQP server.
 const AMQP_OPTION: &str = "--amqp";

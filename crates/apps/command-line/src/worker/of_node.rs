@@ -1,6 +1,8 @@
 //! The worker and the AMQP server of `milena start --all`. They are clients like any other: they never have the node's certificate or password.
 
 use std::ffi::OsString;
+use std::fs::DirBuilder;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::PathBuf;
 
 use clap::ValueEnum;
@@ -14,6 +16,9 @@ use crate::http::sockets;
 use crate::http::way_in::{self, Proof, WayIn};
 use crate::start_arguments::StartArguments;
 use crate::written_settings::{CONFIG_VARIABLE, MOUNT_VARIABLE};
+
+/// Where connectors may use files, in the working directory. Every local account can create a connector, so they get no other files.
+pub(crate) const FILES_DIRECTORY: &str = "milena-files";
 
 /// What tells the two apart.
 struct Kind {
@@ -77,10 +82,9 @@ impl NodeWorker {
         let Some(mut worker) = Self::of_kind(&WORKER, &config.connect, config, start, format)? else {
             return Ok(None);
         };
-        if config.protocol(&worker.way_in.listener).uses_sasl() {
-            // The working directory of such a node may have keys.
-            worker.defaults.set("milena.files.directories", "");
-        }
+        // On a secured cluster, the operator decides whether connectors get files.
+        let has_files = !config.protocol(&worker.way_in.listener).uses_sasl() && create_files_directory();
+        worker.defaults.set("milena.files.directories", if has_files { FILES_DIRECTORY } else { "" });
         let named = [CONFIG_VARIABLE, MOUNT_VARIABLE]
             .map(|name| std::env::var_os(name).filter(|path| !path.is_empty()).map(PathBuf::from));
         let files = [
@@ -180,6 +184,12 @@ impl NodeWorker {
     pub(crate) fn absence() -> String {
         format!("not built: {}", commands::workers::BUILD)
     }
+}
+
+/// Returns whether it exists. Services and containers start in the root directory, and get none.
+fn create_files_directory() -> bool {
+    std::env::current_dir().is_ok_and(|here| here.parent().is_some())
+        && DirBuilder::new().recursive(true).mode(0o700).create(FILES_DIRECTORY).is_ok()
 }
 
 fn pass_on_audit(config: &NodeConfig, defaults: &mut Properties) {
