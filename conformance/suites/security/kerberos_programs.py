@@ -69,7 +69,7 @@ def connect() -> None:
         keytab = shutil.copy(kdc.keytab("ann"), target.scratch)
         own = module(kdc, "ann").replace(str(kdc.keytab("ann")), str(keytab))
         config = {f"source.cluster.{key}": str(value) for key, value in source.login().common().items()}
-        config |= {"source.cluster.alias": "far", "topics": TOPIC}
+        config |= {"source.cluster.alias": "far", "topics": TOPIC, "sync.topic.acls.enabled": "false"}
         plain.milena(source.node, "acl", "allow", "ann", "all", "--topic", TOPIC)
         kcat.produce(source.node, TOPIC, [b"one", b"two"])
 
@@ -77,7 +77,9 @@ def connect() -> None:
             login = {"source.cluster.sasl.jaas.config": jaas} if jaas else {}
             return plain.connector("mirror", "MirrorSourceConnector", config | login)
 
-        with plain.worker(target, Login(kdc, kdc.add("worker"), cluster.ports[target]).of_java()) as worker:
+        # Callers of the REST API cannot authenticate with Kerberos.
+        settings = {**Login(kdc, kdc.add("worker"), cluster.ports[target]).of_java(), "milena.logins": "never"}
+        with plain.worker(target, settings) as worker:
             for jaas, reason in (
                 (None, b"own sasl.jaas.config"),
                 (module(kdc, "ann", kdc.kinit("ann")), b"without useTicketCache"),

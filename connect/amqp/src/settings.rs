@@ -27,7 +27,7 @@ pub const KEYS: &[Key] = &[
     Key::string("listener.ssl.", "TLS of both listeners. Without any such key, the keys `ssl.*` count."),
     Key::string("api.listener", "`HOST:PORT` for commands, probes and metrics. Without a value, 10,000 ports above `listener`, or a free port."),
     Key::string("advertised.host.name", "The host under which commands reach this server. Without a value, that of the listener or of the machine."),
-    Key::string(LoginDemand::KEY, "When clients must log in. With `never`, everybody who can connect has the rights of the server.")
+    Key::string(LoginDemand::KEY, "When clients must authenticate. With `auto`, they must if the server has credentials of its own or listens beyond loopback. With `never`, everybody who can connect has the rights of the server.")
         .one_of(LoginDemand::VALUES)
         .default(LoginDemand::VALUES[0]),
     Key::string("milena.audit.", "The [audit trail](audit.md) of logins and changes: `kinds`, `topic`, `file` and `interval.ms`, as in a node."),

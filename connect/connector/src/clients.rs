@@ -187,6 +187,9 @@ impl From<ClientError> for Fault {
             (_, Some(ErrorCode::InvalidTimestamp)) => Some(
                 "raise message.timestamp.after.max.ms or message.timestamp.before.max.ms of the topic, then restart",
             ),
+            _ if matches!(error.known_cause(), Some(ErrorCause::KeyRequired)) => Some(
+                "give the records keys, or set cleanup.policy=delete and retention.ms=-1 on the topic; then restart",
+            ),
             (_, Some(InvalidReplicationFactor)) => {
                 Some("lower the replication factor in the settings; -1 is the default of the cluster")
             }

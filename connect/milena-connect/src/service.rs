@@ -59,7 +59,7 @@ impl ServiceArguments {
             file = parse_file(Path::new("/dev/stdin"), Properties::parse)?;
         }
         if let Some(path) = &self.config {
-            file.overlay(parse_file(path, Properties::parse_unicode)?);
+            file.overlay(parse_file(path, Properties::parse)?);
         }
         let mut config =
             Config::from_iter(file.iter().map(|(key, value)| (key.to_owned(), value.to_owned())));

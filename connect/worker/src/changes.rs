@@ -44,7 +44,7 @@ impl NewConnector {
             }
             patched(Config::new(), &json)?
         } else {
-            let properties = config::Properties::parse_unicode(content).map_err(|error| error.to_string())?;
+            let properties = config::Properties::parse(content).map_err(|error| error.to_string())?;
             properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
         };
         Self::named(&config.get("name").ok_or("name: needs a value")?.clone(), config)

@@ -6,7 +6,7 @@ use std::slice;
 use std::time::Duration;
 
 use bytes::Bytes;
-use client::consumer::{Consumer, ConsumerConfig, OffsetReset, PartitionRecords};
+use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset, PartitionRecords};
 use client::{ClientConfig, NetworkClient, Offset, TopicPartition};
 use connect_model::settings::Config;
 use connector::{Fault, Lookup, Origin, Step, Visit};
@@ -21,6 +21,8 @@ const ANSWER_TIME: Duration = Duration::from_secs(30);
 
 pub(crate) struct Reader {
     pub(crate) client: ClientConfig,
+    /// The sink's level, so that both see the same records.
+    pub(crate) isolation_level: IsolationLevel,
     /// The settings of the connector, the worker's converters, and their registry.
     pub(crate) conversion: (Config, Config, RegistryChoice),
 }
@@ -59,6 +61,7 @@ impl Reader {
     fn consumer(&self) -> Consumer {
         let config = ConsumerConfig {
             allow_auto_create_topics: false,
+            isolation_level: self.isolation_level,
             offset_reset: OffsetReset::Earliest,
             max_partition_fetch_bytes: FETCH_BYTES,
             fetch_max_wait: FETCH_WAIT,

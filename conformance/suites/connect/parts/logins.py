@@ -20,7 +20,7 @@ def play(world: Any) -> None:
         properties += "".join(
             f"listeners.https.{key}={node.overrides[key]}\n" for key in ("ssl.keystore.type", "ssl.keystore.location")
         )
-        worker = workers.MilenaWorker(properties + "milena.logins=always", node.scratch, {"CONNECT_KAFKA_PASSWORD": password})
+        worker = workers.MilenaWorker(properties, node.scratch, {"CONNECT_KAFKA_PASSWORD": password})
         worker.rest.tls = ssl.create_default_context(cafile=listeners.certificate_of(node))
 
         def login(user: str) -> Rest:
@@ -43,6 +43,17 @@ def play(world: Any) -> None:
                 )
                 equal(created.headers["location"], f"https://{worker.id}/connectors/a", "the location")
                 true(not Rest(worker.port).is_healthy(), "plain HTTP is served")
+
+            with case("only a user who may change a connector sees its secrets"):
+                secret = "Made1up"
+                config = {"connector.class": "HttpSink", "topics": "web", "http.api.url": f"https://localhost/hook/{secret}"}
+                config |= {"auth.type": "BASIC", "connection.user": "shop", "connection.password": secret}
+                worker.rest.call("POST", "/connectors", {"name": "web", "config": config, "initial_state": "STOPPED"})
+                for path in ("/connectors?expand=info", "/connectors/web", "/connectors/web/config"):
+                    bodies = [login(user).ask("GET", path).body for user in ("viewer", "operator")]
+                    counts = [(body.count(secret.encode()), body.count(b"[hidden]")) for body in bodies]
+                    equal(counts, [(0, 2), (2, 0)], f"the secrets and placeholders in {path}")
+                worker.rest.call("DELETE", "/connectors/web")
 
             files.play(node, [worker])
             with case("a sink of another topic fails, and its status names the topic and the remedy"):

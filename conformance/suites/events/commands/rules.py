@@ -164,6 +164,15 @@ def logins(shell: Shell, bus: Bus) -> None:
         search(b"scope=a", issuer.deliveries[0].body)
         true(password not in shell.run("rule describe guarded -o yaml"), "the password is hidden")
         shell.both("rule rotate-secret guarded", 2, "--target")
+    with case("the secrets in a URL and in headers are not printed, and the JSON of describe keeps them"):
+        key = "Made1up"
+        shell.run(f"rule create keyed-hook --bus logins --to {hook.url}/in/{key}?token={key} --header x-api-key={key}")
+        before = bus.rule("keyed-hook")["rule"]
+        for line in ("rule describe keyed-hook", "rule describe keyed-hook -o json", "rule list -o json"):
+            true(key not in shell.run(line), f"{line} hides them")
+        shell.save("hidden.json", shell.run("rule describe keyed-hook -o json"))
+        shell.run("rule set keyed-hook --file hidden.json")
+        equal(bus.rule("keyed-hook")["rule"], before, "the rule")
 
 
 def at_once(shell: Shell, bus: Bus) -> None:

@@ -76,7 +76,7 @@ pub const SOURCE_KEYS: &[Key] = &[
     .default(""),
     Key::string(
         "topic.creation.",
-        "`RULE.include` and `RULE.exclude` with patterns, `RULE.partitions`, `RULE.replication.factor`, and settings of topics.",
+        "`RULE.include` and `RULE.exclude` with patterns, `RULE.partitions`, `RULE.replication.factor`, and settings of topics. `cleanup.policy` and `retention.*` replace the [defaults for captured tables](connect.md#topics-of-captured-tables).",
     ),
     Key::original("idle It counts only in the settings of a worker.\n  topic.creation.enable"),
 ];
@@ -85,7 +85,10 @@ pub const SOURCE_KEYS: &[Key] = &[
 pub const SINK_KEYS: &[Key] = &[
     Key::list("topics", "The topics to read.").default(""),
     Key::string("topics.regex", "A pattern, in place of `topics`.").default(""),
-    Key::string("consumer.override.", "Settings for the consumer. Its group is `connect-NAME`."),
+    Key::string(
+        "consumer.override.",
+        "Settings for the consumer. Its group is `connect-NAME`, and it reads committed records. Without `auto.offset.reset`, it starts at the earliest offset, and fails if records expire before it reads them.",
+    ),
     Key::string("errors.deadletterqueue.topic.name", "The topic that gets a copy of each bad record.")
         .default(""),
     Key::short(

@@ -3,6 +3,7 @@
 pub(crate) mod keys;
 mod sink;
 mod source;
+mod table_topics;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,6 +21,7 @@ use crate::lookup::Reader;
 use crate::settings::{Clients, Secrets, Team, WorkerSettings};
 pub(crate) use sink::{SinkSettings, Subscription};
 pub(crate) use source::{Boundary, SourceSettings};
+pub(crate) use table_topics::Retention;
 
 pub(crate) const CLASS: &str = "connector.class";
 const CONFIG_BYTES_MAX: usize = 512 << 10;
@@ -124,7 +126,7 @@ impl Definition {
 
         let connector = (class.plugin.create)(&settings)?;
         let direction = match class.kind {
-            Kind::Source => Direction::Source(SourceSettings::read(&settings, worker, &*connector)?),
+            Kind::Source => Direction::Source(SourceSettings::read(&settings, &config, worker, &*connector)?),
             Kind::Sink => Direction::Sink(SinkSettings::read(&settings, catalog)?.into()),
         };
         let transaction_time = match direction {
@@ -156,6 +158,7 @@ impl Definition {
             notices: Notices::default(),
             lookup: Arc::new(Reader {
                 client: clients.consumer.0.clone(),
+                isolation_level: clients.consumer.1.isolation_level,
                 conversion: (config, converters, registry),
             }),
         };

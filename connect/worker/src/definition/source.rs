@@ -5,10 +5,11 @@ use std::time::Duration;
 use client::admin::NewTopic;
 use connect_model::DataError;
 use connect_model::java::Pattern;
-use connect_model::settings::{FromSetting, Problems, Settings};
+use connect_model::settings::{Config, FromSetting, Problems, Settings};
 use connector::Connector;
 use connector::clients::topic_template;
 
+use super::table_topics::{CHOICES, Retention, TableTopics};
 use crate::settings::WorkerSettings;
 
 const CREATION: &str = "topic.creation.";
@@ -17,7 +18,9 @@ const RULES_MAX: usize = 32;
 pub(crate) struct SourceSettings {
     pub(crate) boundary: Boundary,
     pub(crate) offset_topic: Option<String>,
-    /// Empty if the worker creates no topics for this source.
+    /// `None` if the worker may not create topics.
+    pub(crate) tables: Option<TableTopics>,
+    /// Empty without `topic.creation.*`.
     rules: Vec<Rule>,
 }
 
@@ -38,6 +41,7 @@ struct Rule {
 impl SourceSettings {
     pub(super) fn read(
         settings: &Settings,
+        written: &Config,
         worker: &WorkerSettings,
         connector: &dyn Connector,
     ) -> Result<Self, Problems> {
@@ -67,14 +71,35 @@ impl SourceSettings {
         if !rules.is_empty() && !worker.creates_topics {
             return Err(Problems::of("topic.creation.*", "the worker has topic.creation.enable=false"));
         }
-        Ok(Self { boundary, offset_topic: settings.optional("offsets.storage.topic")?, rules })
+        let tables = worker.creates_topics.then(|| TableTopics::read(written));
+        Ok(Self { boundary, offset_topic: settings.optional("offsets.storage.topic")?, tables, rules })
     }
 
-    /// What a missing topic is created as; `None` leaves that to the brokers.
-    pub(crate) fn new_topic(&self, name: &str) -> Result<Option<NewTopic>, DataError> {
+    /// Whether the user has set `topic.creation.*`.
+    pub(crate) fn has_rules(&self) -> bool {
+        !self.rules.is_empty()
+    }
+
+    /// What a missing topic is created as; `None` leaves that to the brokers. The topic of a table has a `retention`.
+    pub(crate) fn new_topic(
+        &self,
+        name: &str,
+        retention: Option<Retention>,
+    ) -> Result<Option<NewTopic>, DataError> {
+        let template = self.template(name)?.cloned().or_else(|| retention.map(|_| NewTopic::default()));
+        let Some(mut topic) = template else { return Ok(None) };
+        let is_set = |key: &str| topic.configs.iter().any(|(own, _)| own == key);
+        let defaults =
+            retention.filter(|_| !CHOICES.into_iter().any(is_set)).map_or(&[][..], Retention::configs);
+        let missing = Vec::from_iter(defaults.iter().filter(|(key, _)| !is_set(key)));
+        topic.configs.extend(missing.into_iter().map(|&(key, value)| (key.to_owned(), value.to_owned())));
+        Ok(Some(NewTopic { name: name.to_owned(), ..topic }))
+    }
+
+    fn template(&self, name: &str) -> Result<Option<&NewTopic>, DataError> {
         for rule in &self.rules {
             if rule.included.matches(name)? && !rule.excluded.matches(name)? {
-                return Ok(Some(NewTopic { name: name.to_owned(), ..rule.template.clone() }));
+                return Ok(Some(&rule.template));
             }
         }
         Ok(None)

@@ -1,6 +1,6 @@
 //! The way of a source's records: transforms, converters, new topics, the producer, and its acknowledgements.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use client::admin::Admin;
 use client::producer::{Delivery, HeaderRef, ProducerRecord, RecordMetadata, TransactionError};
@@ -15,7 +15,7 @@ use super::lessons::Lessons;
 use super::refusals::{NO_KEY, Refusals};
 use super::running::{Attempts, Running, SKIPPED};
 use crate::conversion::{BadRecord, Conversion, Outgoing, Unconverted};
-use crate::definition::SourceSettings;
+use crate::definition::{Retention, SourceSettings};
 use crate::handle::Counter;
 use crate::topics::Unit;
 
@@ -31,6 +31,8 @@ pub(super) struct Sender<'a> {
     conversion: Conversion,
     /// The topics that are checked, and need no creation any more.
     topics: BTreeSet<Text>,
+    /// The topics of change events, before and after the transforms.
+    tables: BTreeMap<Text, Retention>,
     /// For a task that skips bad records.
     refusals: Option<Refusals<'a>>,
     lessons: &'a mut Lessons,
@@ -55,6 +57,7 @@ impl<'a> Sender<'a> {
             refusals,
             lessons,
             topics: BTreeSet::new(),
+            tables: BTreeMap::new(),
             unacknowledged: VecDeque::new(),
             copies: VecDeque::new(),
         }
@@ -68,7 +71,7 @@ impl<'a> Sender<'a> {
             let mut attempts = Attempts::default();
             let original =
                 record.offset.take().map(|offset| (offset, record.topic.clone(), record.partition));
-            let outgoing = match self.conversion.transform(&mut record) {
+            let outgoing = match self.transform(&mut record) {
                 Ok(false) => continue,
                 Ok(true) if !is_topic_name(&record.topic) => {
                     Err(unsendable("Kafka allows no topic with this name".into()))
@@ -101,6 +104,22 @@ impl<'a> Sender<'a> {
             tokio::task::coop::consume_budget().await;
         }
         Ok(converted)
+    }
+
+    /// Returns whether the record goes on. The first change event for a topic decides its retention.
+    fn transform(&mut self, record: &mut Record) -> Result<bool, BadRecord> {
+        let Some(tables) = self.settings.tables.filter(|tables| tables.is_change(record)) else {
+            return self.conversion.transform(record);
+        };
+        let before =
+            (!self.tables.contains_key(&record.topic)).then(|| (record.topic.clone(), record.key.clone()));
+        let is_kept = self.conversion.transform(record)?;
+        if is_kept && !self.tables.contains_key(&record.topic) {
+            let retention = tables.retention(record, before.as_ref());
+            self.tables.insert(record.topic.clone(), retention);
+            self.tables.extend(before.map(|(topic, _)| (topic, retention)));
+        }
+        Ok(is_kept)
     }
 
     pub(super) async fn send(&mut self, unit: &Unit<'_>, records: Vec<Converted>) -> Result<(), Fault> {
@@ -232,8 +251,12 @@ impl<'a> Sender<'a> {
         if self.topics.insert(topic.clone()) {
             self.task.check_writable(topic).await?;
             let too_complex = |error| Fault::lasting(error, "simplify the patterns of topic.creation.*");
-            if let Some(new) = self.settings.new_topic(topic).map_err(too_complex)? {
-                let admin = Admin::new(NetworkClient::new(self.task.definition.clients.admin.clone()));
+            let retention = self.tables.get(topic).copied();
+            if let Some(new) = self.settings.new_topic(topic, retention).map_err(too_complex)? {
+                // Without rules, the brokers would create the topic for the producer, so that has the permission.
+                let clients = &self.task.definition.clients;
+                let client = if self.settings.has_rules() { &clients.admin } else { &clients.producer.0 };
+                let admin = Admin::new(NetworkClient::new(client.clone()));
                 create_missing(&admin, &new).await?;
             }
         }

@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use connect_model::settings::{Config, KeyType};
 use connect_model::topics::{ConfigRecord, Connector};
+use connection::secrets::Secrets;
 use serde_json::Value;
 use tokio::time::timeout;
 use web_api::{Parameters, Response, StatusCode};
@@ -42,6 +44,27 @@ impl Call {
     /// Fails unless the user may manage a connector with this name.
     pub(super) fn check_reach(&self, connector: &str) -> Result<(), Error> {
         self.reach.check(&self.worker.settings.teams, connector)
+    }
+
+    /// What responses hide of a connector with these settings; `None` for a user who may change it.
+    pub(super) fn secrets(&self, connector: &str, config: &Config) -> Option<Secrets> {
+        if self.reach.manages(&self.worker.settings.teams, connector) {
+            return None;
+        }
+        let catalog = &self.worker.catalog;
+        let class = config.get(CLASS).and_then(|name| class_named(catalog, name));
+        let keys =
+            class.map(|it| it.plugin.keys).into_iter().chain(catalog.wrappers.iter().map(|it| it.keys));
+        let passwords = keys.flatten().filter(|key| key.kind == KeyType::Password);
+        Some(Secrets::default().with_passwords(passwords.map(|key| key.name.to_owned())).with_values(config))
+    }
+
+    /// The settings of a connector or of one of its tasks, as this user may see them.
+    pub(super) fn shown(&self, connector: &str, config: &Config) -> Value {
+        let secrets = self.secrets(connector, config);
+        Value::from_iter(config.iter().map(|(key, value)| {
+            (key.as_str(), secrets.as_ref().map_or_else(|| value.clone(), |it| it.in_setting(key, value)))
+        }))
     }
 
     pub(super) fn json(&self) -> Result<Value, Error> {

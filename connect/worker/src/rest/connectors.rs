@@ -1,4 +1,5 @@
 //! The routes for connectors and their settings. Settings are shown as they were written, without the values of providers.
+//! Their secrets are hidden from users who may not change the connector.
 
 use connect_model::settings::Config;
 use connect_model::topics::{ConfigRecord, Connector, KeyOrder};
@@ -37,13 +38,13 @@ pub(super) async fn describe(call: &Call) -> Answer {
 }
 
 pub(super) async fn config(call: &Call) -> Answer {
-    ok(json!(*call.connector().await?.config))
+    ok(call.shown(call.name(), &call.connector().await?.config))
 }
 
 pub(super) async fn tasks(call: &Call) -> Answer {
     let tasks = call.connector().await?.tasks.into_iter().enumerate();
     ok(Value::from_iter(tasks.map(
-        |(task, config)| json!({ "id": { "connector": call.name(), "task": task }, "config": *config }),
+        |(task, config)| json!({ "id": { "connector": call.name(), "task": task }, "config": call.shown(call.name(), &config) }),
     )))
 }
 
@@ -97,5 +98,5 @@ async fn put(call: &Call, new: NewConnector, precondition: Precondition) -> Answ
 fn info(call: &Call, name: &str, connector: &Connector) -> Value {
     let tasks =
         Value::from_iter((0..connector.tasks.len()).map(|task| json!({ "connector": name, "task": task })));
-    json!({ "name": name, "config": *connector.config, "tasks": tasks, "type": call.type_of(connector) })
+    json!({ "name": name, "config": call.shown(name, &connector.config), "tasks": tasks, "type": call.type_of(connector) })
 }

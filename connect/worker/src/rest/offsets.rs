@@ -24,8 +24,16 @@ pub(super) async fn list(call: &Call) -> Answer {
         }
         Direction::Sink(_) => Group::of(&definition).read().await,
     };
+    // The offsets of a source can have URLs.
+    let secrets = call.secrets(call.name(), &call.known(call.name())?.config);
+    let shown = |members: &Map| {
+        Map::from_iter(members.iter().map(|(name, value)| match secrets.as_ref().zip(value.as_str()) {
+            Some((secrets, text)) => (name.clone(), Value::from(secrets.in_text(text).as_str())),
+            None => (name.clone(), value.clone()),
+        }))
+    };
     let entry = |(partition, offset): &(Map, Option<Map>)| {
-        Some(Map::from_iter([("partition", partition.clone()), ("offset", offset.clone()?)]).into())
+        Some(Map::from_iter([("partition", shown(partition)), ("offset", shown(offset.as_ref()?))]).into())
     };
     let entries = read.map_err(|fault| hidden(&definition, fault.into()))?.iter().filter_map(entry).collect();
     // Java's workers make the key of an offset in the order of a request, so an answer keeps the order of members.

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `/metrics` | a login |
 //! | any other GET | Describe on the cluster |
-//! | any other method | Alter on the cluster |
+//! | any other method, and the secrets in responses | Alter on the cluster |
 //! | for the connectors of a team, and for plug-ins | or Alter on the topics of the team |
 
 use client::admin::Admin;
@@ -16,6 +16,8 @@ use crate::settings::Teams;
 /// The connectors that a request may be about.
 pub(super) enum Reach {
     All,
+    /// All, but with their secrets only those of the teams with these prefixes.
+    Described(Vec<String>),
     /// Those of the teams with these prefixes.
     Teams(Vec<String>),
 }
@@ -23,10 +25,11 @@ pub(super) enum Reach {
 impl Reach {
     /// Fails if the user may not send requests to this path at all.
     pub(super) async fn of(user: &Admin, teams: &Teams, path: &str, only_reads: bool) -> Result<Self, Error> {
-        let needed = if only_reads { AclOperation::Describe } else { AclOperation::Alter };
-        if path.trim_end_matches('/') == "/metrics"
-            || needed.is_in(user.authorized_cluster_operations().await?.unwrap_or(0))
-        {
+        if path.trim_end_matches('/') == "/metrics" {
+            return Ok(Self::Described(Vec::new()));
+        }
+        let granted = user.authorized_cluster_operations().await?.unwrap_or(0);
+        if AclOperation::Alter.is_in(granted) {
             return Ok(Self::All);
         }
         let mut own = Vec::new();
@@ -39,7 +42,9 @@ impl Reach {
                     .map(|(prefix, _)| prefix),
             );
         }
+        let needed = if only_reads { AclOperation::Describe } else { AclOperation::Alter };
         match own.is_empty() {
+            _ if needed.is_in(granted) => Ok(Self::Described(own)),
             true => {
                 Err(Error::Status(403, format!("this request needs the right {needed:?} on the cluster")))
             }
@@ -47,10 +52,11 @@ impl Reach {
         }
     }
 
-    pub(super) fn covers(&self, teams: &Teams, connector: &str) -> bool {
+    /// Whether the user may change this connector, and so may see its secrets.
+    pub(super) fn manages(&self, teams: &Teams, connector: &str) -> bool {
         match self {
             Self::All => true,
-            Self::Teams(own) => {
+            Self::Teams(own) | Self::Described(own) => {
                 !bus::is_router_name(connector)
                     && teams.of(connector).is_some_and(|team| own.contains(&team.guard()))
             }
@@ -59,7 +65,7 @@ impl Reach {
 
     pub(super) fn check(&self, teams: &Teams, connector: &str) -> Result<(), Error> {
         match self {
-            Self::Teams(own) if !self.covers(teams, connector) => Err(Error::Status(
+            Self::Teams(own) if !self.manages(teams, connector) => Err(Error::Status(
                 403,
                 format!("the names of your connectors begin with {}", own.join(" or ")),
             )),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use connect_model::assignment::Job;
 use connect_model::topics::{ConfigRecord, Connector, State, Status, TargetState};
+use connection::secrets::Secrets;
 use serde_json::{Value, json};
 
 use super::call::{Answer, Call, accepted, no_content, ok, reply};
@@ -16,7 +17,7 @@ pub(super) async fn of_connector(call: &Call) -> Answer {
 
 pub(super) async fn of_task(call: &Call) -> Answer {
     let (job, status) = task(call).await?;
-    ok(entry(&job, &status))
+    ok(entry(&job, &status, call.secrets(call.name(), &call.known(call.name())?.config).as_ref()))
 }
 
 pub(super) async fn aim_at(call: &Call, target: TargetState) -> Answer {
@@ -68,7 +69,8 @@ pub(super) async fn reset_topics(call: &Call) -> Answer {
 /// The body of `/status`, with `changed` in the place of the statuses in the table.
 pub(super) fn summary(call: &Call, name: &str, connector: &Connector, changed: &[(Job, Status)]) -> Value {
     let all = BTreeMap::from_iter(statuses(call, name, connector).into_iter().chain(changed.iter().cloned()));
-    let mut entries = all.iter().map(|(job, status)| entry(job, status));
+    let secrets = call.secrets(name, &connector.config);
+    let mut entries = all.iter().map(|(job, status)| entry(job, status, secrets.as_ref()));
     json!({ "name": name, "connector": entries.next(), "tasks": Value::from_iter(entries), "type": call.type_of(connector) })
 }
 
@@ -104,7 +106,8 @@ async fn ask_to_restart(call: &Call, mut chosen: Vec<(Job, Status)>) -> Result<V
     Ok(chosen)
 }
 
-fn entry(job: &Job, status: &Status) -> Value {
+fn entry(job: &Job, status: &Status, secrets: Option<&Secrets>) -> Value {
+    let shown = |text: &str| secrets.map_or_else(|| text.to_owned(), |it| it.in_text(text));
     let always = [
         ("state", status.state.name().into()),
         ("worker_id", status.worker_id.as_str().into()),
@@ -112,10 +115,10 @@ fn entry(job: &Job, status: &Status) -> Value {
     ];
     let (id, trace) = (
         job.task.map(|task| ("id", task.into())),
-        status.trace.as_deref().map(|trace| ("trace", trace.into())),
+        status.trace.as_deref().map(|trace| ("trace", shown(trace).into())),
     );
     let notices = (!status.notices.is_empty())
-        .then(|| ("notices", Value::from_iter(status.notices.iter().map(|line| line.as_str()))));
+        .then(|| ("notices", Value::from_iter(status.notices.iter().map(|line| shown(line)))));
     always.into_iter().chain(id).chain(trace).chain(notices).collect()
 }
 

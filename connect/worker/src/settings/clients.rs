@@ -40,6 +40,8 @@ pub(crate) struct Clients {
     pub(crate) producer: (ClientConfig, ProducerConfig),
     pub(crate) consumer: (ClientConfig, ConsumerConfig),
     pub(crate) admin: ClientConfig,
+    /// Whether the user has set `auto.offset.reset`. Otherwise a sink fails when records expire before it reads them.
+    pub(crate) may_skip_expired: bool,
 }
 
 impl ClientSettings {
@@ -97,8 +99,10 @@ impl ClientSettings {
 
         let group = format!("connect-{name}");
         let defaults =
-            [("group.id", &*group), ("auto.offset.reset", "earliest"), ("enable.auto.commit", "false")];
-        let (prefix, keys) = self.layered(ClientKind::Consumer, name, config, &defaults)?;
+            [("group.id", &*group), ("isolation.level", "read_committed"), ("enable.auto.commit", "false")];
+        let (prefix, mut keys) = self.layered(ClientKind::Consumer, name, config, &defaults)?;
+        let may_skip_expired = keys.contains_key("auto.offset.reset");
+        keys.entry("auto.offset.reset".into()).or_insert_with(|| "earliest".into());
         let mut consumer =
             ConsumerConfig::from_settings(pairs(&keys)).map_err(|error| problem(&prefix, error))?;
         // With Kafka's 45 seconds, a sink that has moved would wait that long for its partitions.
@@ -109,7 +113,7 @@ impl ClientSettings {
 
         let (prefix, keys) = self.layered(ClientKind::Admin, name, config, &[])?;
         let admin = ClientConfig::from_settings(pairs(&keys)).map_err(|error| problem(&prefix, error))?;
-        Ok(Clients { producer, consumer, admin })
+        Ok(Clients { producer, consumer, admin, may_skip_expired })
     }
 
     /// The prefix of the uppermost layer, for messages, and the settings of all layers.
@@ -174,8 +178,23 @@ impl ClientSettings {
 
 #[cfg(test)]
 mod tests {
+    use client::consumer::IsolationLevel::{ReadCommitted, ReadUncommitted};
+
     use super::*;
     use crate::settings::WorkerSettings;
+
+    #[test]
+    fn a_sink_reads_committed_records_unless_the_user_sets_the_isolation_level() {
+        let level = |worker: &Config, connector: &Config| {
+            let clients = WorkerSettings::read(worker, &[], &mut Vec::new()).unwrap().clients;
+            clients.of_connector("a", connector, Duration::ZERO, None).unwrap().consumer.1.isolation_level
+        };
+        let (none, set) =
+            (Config::new(), |key: &str| Config::from([(key.into(), "read_uncommitted".into())]));
+        assert_eq!(level(&none, &none), ReadCommitted);
+        assert_eq!(level(&set("consumer.isolation.level"), &none), ReadUncommitted);
+        assert_eq!(level(&none, &set("consumer.override.isolation.level")), ReadUncommitted);
+    }
 
     #[test]
     fn a_connector_inherits_a_kerberos_login_but_cannot_change_it() {
@@ -225,7 +244,8 @@ mod tests {
                 ("sasl.mechanism", "PLAIN"),
                 ("sasl.jaas.config", login),
             ];
-            let file = file.map(|(key, value)| (format!("{prefix}{key}"), value.into())).into();
+            let mut file = Config::from(file.map(|(key, value)| (format!("{prefix}{key}"), value.into())));
+            file.insert("milena.logins".into(), "never".into());
             let clients = WorkerSettings::read(&file, &[], &mut Vec::new()).unwrap().clients;
             let keeps_login = |key: &str| {
                 let mut config = Config::from([(format!("producer.override.{key}"), "other".into())]);

@@ -28,7 +28,7 @@ pub const WORKER_KEYS: &[Key] = &[
     Key::string("rest.advertised.listener", "The listener for `worker_id`.").one_of(&["http", "https"]),
     Key::string(
         LoginDemand::KEY,
-        "When users must log in. With `never`, everybody who can connect may do everything.",
+        "When callers must authenticate. With `auto`, they must if the worker has credentials of its own or listens beyond loopback. With `never`, everybody who can connect may do everything.",
     )
     .one_of(LoginDemand::VALUES)
     .default(LoginDemand::VALUES[0]),
@@ -101,7 +101,7 @@ pub const WORKER_KEYS: &[Key] = &[
     Key::int("rebalance.timeout.ms", "How long a rebalance waits for a worker.")
         .default("60000")
         .range(1, DAY_MS),
-    Key::boolean("topic.creation.enable", "Whether sources may have `topic.creation.*`.").default("true"),
+    Key::boolean("topic.creation.enable", "Whether the worker creates topics for sources: those of captured tables, and by `topic.creation.*`.").default("true"),
     Key::boolean("topic.tracking.enable", "Whether the worker notes the topics of each connector.")
         .default("true"),
     Key::boolean("topic.tracking.allow.reset", "Whether users may reset those notes.").default("true"),
@@ -121,9 +121,9 @@ pub const WORKER_KEYS: &[Key] = &[
     .default("5000,300000,1800000,7200000,18000000"),
     Key::long(
         "milena.bus.rights.interval.ms",
-        "How often the rights of the authors of rules and sources are checked.",
+        "How often the rights of the authors of rules and sources are checked, and whether these users still exist.",
     )
-    .default("60000")
+    .default("5000")
     .range(100, DAY_MS),
     Key::string(
         "milena.bus.ssl.",

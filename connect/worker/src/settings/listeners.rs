@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{Error, ErrorKind};
 use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 
-use connect_model::settings::{Config, Problems, Settings};
+use connect_model::settings::{Config, Problems, Settings, below};
 use connection::logins::{LoginDemand, LoginLimits, Logins};
 use connector::clients::check_tls_keys;
 use terminal::failure::Failure;
@@ -56,6 +56,16 @@ pub(super) fn refuse_former_keys(settings: &Settings) -> Result<(), Problems> {
     .or(())
 }
 
+/// The setting that gives the clients of tasks credentials, if the worker's own client has none.
+fn credentials_of_tasks(all: &Config, client: &Config) -> Option<&'static str> {
+    let has_credentials = |family: &str| {
+        let own = below(all, family.trim_end_matches('*'));
+        LoginDemand::has_credentials(&Vec::from_iter(client.clone().into_iter().chain(own)))
+    };
+    let family = ["producer.*", "consumer.*", "admin.*"].into_iter().find(|family| has_credentials(family));
+    family.filter(|_| !LoginDemand::has_credentials(&Vec::from_iter(client.clone())))
+}
+
 impl Listeners {
     /// `all` has every setting of the worker, and `client` those of its own client.
     pub(super) fn read(settings: &Settings, all: &Config, client: &Config) -> Result<Self, Problems> {
@@ -78,7 +88,8 @@ impl Listeners {
             exposing_key: exposed.map(|(key, ..)| *key),
             // Extensions are how Java's workers get logins, so a file with one must not give an open worker.
             securing_key: Some("rest.extension.classes")
-                .filter(|key| all.get(*key).is_some_and(|list| !list.trim().is_empty())),
+                .filter(|key| all.get(*key).is_some_and(|list| !list.trim().is_empty()))
+                .or_else(|| credentials_of_tasks(all, client)),
         };
         let named = [("client.id".to_owned(), "milena-connect".to_owned())].into_iter().chain(client.clone());
         let logins = (demand.logins(&Vec::from_iter(named), LoginLimits::default()))

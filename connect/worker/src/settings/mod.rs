@@ -269,6 +269,20 @@ mod tests {
     }
 
     #[test]
+    fn a_worker_with_credentials_authenticates_callers_on_loopback_or_does_not_start() {
+        let jaas =
+            "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"a\" password=\"b\";";
+        let read_with = |prefix: &str| {
+            let keys = ["security.protocol", "sasl.mechanism", "sasl.jaas.config"]
+                .map(|key| format!("{prefix}{key}"));
+            read(&Vec::from_iter(keys.iter().map(String::as_str).zip(["SASL_PLAINTEXT", "PLAIN", jaas])))
+        };
+        assert!(read(&[]).unwrap().listeners.logins.is_none());
+        assert!(read_with("").unwrap().listeners.logins.is_some());
+        assert!(read_with("consumer.").err().unwrap().contains("needs logins"));
+    }
+
+    #[test]
     fn a_worker_that_needs_logins_does_not_start_without_them() {
         let lines = [
             ("listeners", "http://:8083"),

@@ -13,3 +13,4 @@ mod refusals;
 mod secrets;
 mod sink_offsets;
 mod source_offsets;
+mod table_topics;

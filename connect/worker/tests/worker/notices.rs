@@ -2,6 +2,7 @@
 
 use client::admin::Admin;
 use client::{Offset, TopicPartition};
+use connect_model::topics::State;
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
@@ -33,7 +34,7 @@ async fn every_worker_shows_what_a_task_has_skipped() {
 }
 
 #[tokio::test]
-async fn records_that_expire_before_the_first_delivery_are_counted() {
+async fn records_that_expire_before_the_first_delivery_fail_the_task() {
     let mut cluster = Cluster::start().await;
     cluster.produce(&["before the sink", "b", "c"].map(Some)).await;
     expire(&cluster, 1).await;
@@ -46,7 +47,14 @@ async fn records_that_expire_before_the_first_delivery_are_counted() {
     cluster.failure("shop-0").await;
     expire(&cluster, 2).await;
     worker.restart_task().await;
-    assert!(cluster.notice("dropped 1: offsets that expired").await.contains("reset from 1 to 2"));
+    let is_expiry =
+        |trace: &str| trace.contains("from offset 1 up to 2 expired") && trace.contains("auto.offset.reset");
+    cluster
+        .find_status(|_, status| {
+            status.state == State::Failed && status.trace.as_deref().is_some_and(is_expiry)
+        })
+        .await;
+    assert_eq!(worker.committed().await, Some(1));
 }
 
 #[tokio::test]
@@ -60,11 +68,21 @@ async fn a_sink_commits_its_start_in_a_partition_without_new_records() {
 }
 
 #[tokio::test]
-async fn a_sink_counts_expired_records_even_if_none_follows() {
+async fn a_sink_fails_for_expired_records_even_if_none_follows() {
     let cluster = Cluster::start().await;
     cluster.produce(&["a", "b", "c"].map(Some)).await;
     expire(&cluster, 3).await;
-    let _worker = sink_at(&cluster, 1).await;
+    let worker = sink_at(&cluster, 1, &[]).await;
+    assert!(cluster.failure("shop-0").await.contains("from offset 1 up to 3 expired"));
+    assert_eq!(worker.committed().await, Some(1));
+}
+
+#[tokio::test]
+async fn a_sink_with_auto_offset_reset_counts_expired_records() {
+    let cluster = Cluster::start().await;
+    cluster.produce(&["a", "b", "c"].map(Some)).await;
+    expire(&cluster, 3).await;
+    let _worker = sink_at(&cluster, 1, &[("consumer.override.auto.offset.reset", "earliest")]).await;
     assert_eq!(
         cluster.notice("").await,
         "dropped 2: offsets that expired before the sink read them (last: orders-0, reset from 1 to 3)"
@@ -75,7 +93,7 @@ async fn a_sink_counts_expired_records_even_if_none_follows() {
 async fn a_sink_says_that_its_offset_was_behind_the_end() {
     let cluster = Cluster::start().await;
     cluster.produce(&[Some("a")]).await;
-    let _worker = sink_at(&cluster, 9).await;
+    let _worker = sink_at(&cluster, 9, &[]).await;
     assert!(cluster.notice("orders-0").await.contains("reset from 9 to 0"));
 }
 
@@ -105,10 +123,10 @@ async fn expire(cluster: &Cluster, before: i64) {
 }
 
 /// Starts a worker with a sink that has this committed offset.
-async fn sink_at(cluster: &Cluster, offset: i64) -> Worker {
+async fn sink_at(cluster: &Cluster, offset: i64, more: &[(&str, &str)]) -> Worker {
     let worker = Worker::start(cluster, &[("offset.flush.interval.ms", "100")]).await;
     let entry = json!({ "partition": { "kafka_topic": TOPIC, "kafka_partition": 0 }, "offset": { "kafka_offset": offset } });
-    let stopped = json!({ "name": "shop", "config": config(&[SINK]), "initial_state": "STOPPED" });
+    let stopped = json!({ "name": "shop", "config": config(&[SINK, more]), "initial_state": "STOPPED" });
     for (method, path, body) in [
         ("POST", "/connectors", stopped),
         ("PATCH", "/connectors/shop/offsets", json!({ "offsets": [entry] })),

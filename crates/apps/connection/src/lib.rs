@@ -6,6 +6,7 @@
 //! | [`client_settings`] | a file with settings of Kafka's clients, and the settings in it that a client gets |
 //! | [`librdkafka`] | the table of librdkafka's settings, and their translation for Kafka's clients |
 //! | [`logins`] | connections to a cluster as the user of an HTTP request |
+//! | [`secrets`] | what commands, the console and workers hide in the settings of connectors and rules |
 //! | [`services`] | how registries, HTTP APIs and workers announce themselves to a cluster, and are found |
 //! | [`audited`], [`own_trail`] | an HTTP request as an event of the audit trail, and the trail of a server that runs alone |
 //! | `runtime`, `randomness` | the threads and the random numbers that a client needs |
@@ -28,6 +29,7 @@ pub mod own_trail;
 mod randomness;
 pub mod retention;
 mod runtime;
+pub mod secrets;
 pub mod services;
 pub mod source_settings;
 pub mod worker_refusals;

@@ -12,7 +12,7 @@ impl Delivery<'_> {
     /// The sink is not told, because no record before a start is its own.
     pub(super) async fn commit_starts(&mut self) -> Result<(), Fault> {
         if !self.continuity.unplaced.is_empty() {
-            self.continuity.check(self.consumer);
+            self.check_continuity();
         }
         let starts = &self.continuity.starts;
         if starts.is_empty() {

@@ -6,7 +6,10 @@ use std::ops::Range;
 
 use client::consumer::Consumer;
 use client::{Offset, TopicPartition};
-use connector::{Notices, Positions};
+use connector::{Fault, Notices, Positions};
+
+const EXPIRED_REMEDY: &str = "to continue without these records, stop the connector, set its offsets, and resume it; \
+                              consumer.override.auto.offset.reset=earliest always skips expired records";
 
 pub(super) struct Continuity {
     /// Where reading should continue: at the committed offset, at that of a seek, or behind the last poll.
@@ -15,12 +18,19 @@ pub(super) struct Continuity {
     pub(super) unplaced: BTreeSet<TopicPartition>,
     /// Those starts, until an offset is committed. Without one, the next task could not tell what has expired.
     pub(super) starts: Positions,
+    may_skip_expired: bool,
     notices: Notices,
 }
 
 impl Continuity {
-    pub(super) fn new(notices: Notices) -> Self {
-        Self { expected: Positions::new(), unplaced: BTreeSet::new(), starts: Positions::new(), notices }
+    pub(super) fn new(may_skip_expired: bool, notices: Notices) -> Self {
+        Self {
+            expected: Positions::new(),
+            unplaced: BTreeSet::new(),
+            starts: Positions::new(),
+            may_skip_expired,
+            notices,
+        }
     }
 
     /// The group or the sink has this offset.
@@ -35,12 +45,23 @@ impl Continuity {
         self.starts.remove(partition);
     }
 
-    /// The consumer has read these offsets.
-    pub(super) fn follow(&mut self, partition: &TopicPartition, Range { start, end }: Range<Offset>) {
+    /// The consumer has read these offsets. Fails, also in later calls, if records before them have expired unread.
+    pub(super) fn follow(
+        &mut self,
+        partition: &TopicPartition,
+        Range { start, end }: Range<Offset>,
+    ) -> Result<(), Fault> {
         if self.unplaced.remove(partition) {
             self.starts.insert(partition.clone(), start);
         }
         let expected = self.expected.insert(partition.clone(), end).unwrap_or(start);
+        if start > expected && !self.may_skip_expired {
+            self.expected.insert(partition.clone(), expected);
+            let cause = format!(
+                "{partition}: the records from offset {expected} up to {start} expired before the sink read them"
+            );
+            return Err(Fault::lasting(cause, EXPIRED_REMEDY));
+        }
         if start > expected {
             let place = format!("{partition}, reset from {expected} to {start}");
             self.notices.dropped(
@@ -53,14 +74,16 @@ impl Continuity {
                 format!("the log has lost its end, so the offset was reset from {expected} to {start}");
             self.notices.warn(&partition.to_string(), text);
         }
+        Ok(())
     }
 
     /// Finds the starts and the resets that no record has followed.
-    pub(super) fn check(&mut self, consumer: &Consumer) {
+    pub(super) fn check(&mut self, consumer: &Consumer) -> Result<(), Fault> {
         for (partition, position) in consumer.positions() {
             if self.expected.contains_key(&partition) || self.unplaced.contains(&partition) {
-                self.follow(&partition, position.offset..position.offset);
+                self.follow(&partition, position.offset..position.offset)?;
             }
         }
+        Ok(())
     }
 }

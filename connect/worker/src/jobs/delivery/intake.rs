@@ -14,9 +14,12 @@ impl Delivery<'_> {
     pub(in crate::jobs) async fn accept(&mut self, polled: &PartitionRecords) -> Result<(), Fault> {
         self.topic_ids.check([&polled.partition])?;
         self.task.worker.track(&self.task.handle.job, &polled.partition.topic).await?;
+        if let Err(fault) = self.continuity.follow(&polled.partition, polled.position..polled.next_position) {
+            self.progress.failure.get_or_insert(fault);
+            return Ok(());
+        }
         let origins = origins(polled)?;
         self.task.handle.add(Counter::Read, origins.len());
-        self.continuity.follow(&polled.partition, polled.position..polled.next_position);
         self.progress.read.insert(polled.partition.clone(), polled.next_position);
         // The record of the last attempts can have left with its partition.
         self.registry_retry.take_if(|_| self.progress.unconverted.is_empty());

@@ -66,7 +66,10 @@ impl<'a> Delivery<'a> {
             conversion,
             dead_letters,
             progress: Progress::default(),
-            continuity: Continuity::new(task.handle.notices.clone()),
+            continuity: Continuity::new(
+                task.definition.clients.may_skip_expired,
+                task.handle.notices.clone(),
+            ),
             topic_ids: TopicIds::new(client, task.handle.notices.clone()),
             registry_retry: None,
             put,
@@ -115,7 +118,7 @@ impl<'a> Delivery<'a> {
         }
         if self.flush.at <= Instant::now() {
             self.topic_ids.check(&self.consumer.assignment())?;
-            self.continuity.check(self.consumer);
+            self.check_continuity();
             let (mut positions, mut feedback) = (self.progress.positions(), self.progress.feedback());
             let flushed = self.sink.flush(Flush::Due, &mut positions, &mut feedback).await;
             self.flush.follow(self.task, flushed, self.task.worker.settings.flush_interval)?;
@@ -174,6 +177,13 @@ impl<'a> Delivery<'a> {
     pub(super) async fn finish(mut self) -> Result<(), Fault> {
         self.give_up(&self.consumer.assignment()).await?;
         self.progress.failure.map_or(Ok(()), Err)
+    }
+
+    /// After a gap, the task still delivers and commits the records before it, which may no longer be in the topic.
+    fn check_continuity(&mut self) {
+        if let Err(fault) = self.continuity.check(self.consumer) {
+            self.progress.failure.get_or_insert(fault);
+        }
     }
 
     async fn heed(&mut self, feedback: Feedback) -> Result<(), Fault> {

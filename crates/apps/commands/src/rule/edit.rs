@@ -3,6 +3,7 @@
 use schemas::json::Json;
 
 use super::saved::{address, is_webhook};
+use super::secrets::{self, shown_address};
 use crate::bus::json::member;
 use crate::workers::{items, object, text};
 
@@ -63,6 +64,7 @@ impl Edit {
         number(&mut targets, items(present, "targets"));
         set_all(&mut rule, &self.of_rule);
         set(&mut rule, "targets", Json::Array(targets));
+        secrets::restore(&mut rule, present)?;
         Ok(rule)
     }
 
@@ -79,13 +81,22 @@ impl Edit {
             (None, all) => {
                 let (mut gone, mut new) = (std::mem::take(&mut targets), Vec::new());
                 for to in all {
-                    match gone.iter().position(|it| address(it) == to) {
+                    match gone.iter().position(|it| address(it) == to || shown_address(it) == *to) {
                         Some(at) => targets.push(gone.remove(at)),
                         None => {
                             new.push(targets.len());
                             targets.push(aimed(&Json::Null, to));
                         }
                     }
+                }
+                if let Some(twin) = gone
+                    .iter()
+                    .find(|it| shown_address(it) != address(it) && all.contains(&shown_address(it)))
+                {
+                    return Err(format!(
+                        "several targets are shown as {}: write the whole URL",
+                        shown_address(twin)
+                    ));
                 }
                 // A corrected address must not cost the events that wait for it.
                 if let ([old], &[at]) = (&gone[..], &new[..])

@@ -4,6 +4,7 @@ use schemas::json::{Comments, Json};
 
 use super::edit::Edit;
 use super::saved::address;
+use super::secrets::shown_report;
 use crate::workers::{items, text};
 
 const RULE: &str = r#"{"later":1,"targets":[{"id":"1","webhook":{"url":"http://a","headers":{"x":"1"}}},{"id":"2","topic":"t"}]}"#;
@@ -55,4 +56,27 @@ fn what_is_not_named_stays() {
 fn a_header_replaces_one_whose_name_differs_only_in_case() {
     let edit = Edit { of_webhooks: vec![("headers", json(r#"{"X":"2"}"#))], ..Edit::default() };
     assert_eq!(edit.apply(&json(RULE)), Ok(json(&RULE.replace(r#""x":"1""#, r#""X":"2""#))));
+}
+
+#[test]
+fn the_secrets_of_a_webhook_are_hidden_and_survive_a_change() {
+    let target = |id: &str, secret: &str| {
+        let url = format!("https://a.example/hook/{secret}?token={secret}");
+        format!(
+            r#"{{"id":"{id}","webhook":{{"url":"{url}","headers":{{"x-api-key":"{secret}","x-who":"ann"}}}}}}"#
+        )
+    };
+    let rule =
+        |[one, two]: [&str; 2]| format!(r#"{{"targets":[{},{}]}}"#, target("1", one), target("2", two));
+    let report = |rule: &str| json(&format!(r#"{{"rule":{rule}}}"#));
+    let (real, hidden) = (rule(["Made1up", "Made2up"]), rule(["[hidden]"; 2]));
+    assert!(shown_report(&report(&real)) == report(&hidden));
+
+    let (real, url) = (json(&real), "https://a.example/hook/[hidden]?token=[hidden]".to_owned());
+    let from_file = Edit { file: Some(json(&hidden)), ..Edit::default() };
+    assert!(from_file.apply(&real) == Ok(real.clone()));
+    assert!(from_file.apply(&Json::Null).is_err_and(|reason| reason.contains("write the secret")));
+    let to = |count: usize| Edit { to: vec![url.clone(); count], ..Edit::default() }.apply(&real);
+    assert!(to(2) == Ok(real.clone()));
+    assert!(to(1).is_err_and(|reason| reason.contains("several targets")));
 }

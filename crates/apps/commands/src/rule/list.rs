@@ -7,6 +7,7 @@ use terminal::output::{Column, Report, Value, View, column, wide};
 
 use super::RuleArguments;
 use super::saved::{address, target_in, waiting};
+use super::secrets::shown_report;
 use crate::bus::Reading;
 use crate::bus::client::{Bus, parse_name};
 use crate::bus::json::{self, count, each, member};
@@ -92,6 +93,7 @@ pub(super) async fn describe(arguments: &RuleArguments, session: Session<'_>) ->
 }
 
 fn item(bus: &Bus<'_>, report: &Json) -> Value {
+    let report = &shown_report(report);
     let (rule, targets) = (member(report, "rule"), items(report, "targets"));
     let sum = |part: fn(&Json) -> i64| Value::from(targets.iter().map(part).fold(0, i64::saturating_add));
     let row = |target: &Json| {

@@ -5,6 +5,7 @@ use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Report, words};
 
+use super::secrets::shown_address;
 use crate::bus::client::{Bus, missing, parse_name};
 use crate::bus::json::{count, line, member};
 use crate::caller::Caller;
@@ -80,9 +81,9 @@ pub(super) fn warn_of_losses(caller: &Caller<'_>, report: &Json, after: &Json) {
     for target in items(report, "targets") {
         let (old, new, id) =
             (target_in(member(report, "rule"), target), target_in(after, target), line(text(target, "id")));
-        let (from, to) = (line(address(old)), line(address(new)));
+        let (from, to) = (line(&shown_address(old)), line(&shown_address(new)));
         match (is_webhook(old), is_webhook(new)) {
-            _ if from == to => {}
+            _ if address(old) == address(new) => {}
             (true, true) => {
                 caller.warn(format!("target {id} moves to {to}, with its secret and the events that wait"))
             }

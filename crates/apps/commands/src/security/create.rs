@@ -265,7 +265,7 @@ fn write_services(directory: &Path, files: [(&str, Properties); 5]) -> Result<()
 pub(super) fn read(path: &Path) -> Result<Option<Properties>, Failure> {
     match std::fs::read(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        text => Properties::parse_unicode(&text.map_err(|error| failed(path, &error))?)
+        text => Properties::parse(&text.map_err(|error| failed(path, &error))?)
             .map(Some)
             .map_err(|error| failed(path, &error)),
     }

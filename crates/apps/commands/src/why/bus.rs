@@ -12,7 +12,8 @@ use crate::bus::json::{count, counted, line, member};
 use crate::bus::{BusArguments, router_state};
 use crate::connector::session::Session;
 use crate::rule::RuleArguments;
-use crate::rule::saved::{address, target_in, waiting};
+use crate::rule::saved::{target_in, waiting};
+use crate::rule::secrets::shown_address;
 use crate::workers::status::{FAILED, PAUSED, RUNNING, STOPPED};
 use crate::workers::{items, shortened, text};
 
@@ -141,7 +142,7 @@ fn of_rule(answer: &mut Waits, bus: &Bus<'_>, report: &Json) {
         );
     }
     for target in items(report, "targets") {
-        let to = shortened(address(target_in(member(report, "rule"), target)));
+        let to = shortened(&shown_address(target_in(member(report, "rule"), target)));
         of_target(answer, target, &format!("target {} of rule {name} ({to})", text(target, "id")), &words);
         letters -= count(target, "dead_letters");
     }

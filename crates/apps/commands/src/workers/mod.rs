@@ -7,7 +7,7 @@
 //! | `connector`, `plugins` | the routes of a connector, and those of plug-ins |
 //! | `status`, `offsets` | what workers say about a connector: pure |
 //! | `definition` | the files in which people keep connectors: pure |
-//! | `secrets`, `secret_patterns`, `topics` | what is hidden in settings, in texts, and in Connect's topics: pure |
+//! | `topics` | what is hidden in Connect's topics: pure |
 //!
 //! *Invariant:* traces and errors lose their secrets where they are read from an answer. Settings are shown only through [`Secrets`].
 //! *Invariant:* requests go only to the given addresses, whatever an answer says.
@@ -18,23 +18,19 @@ mod definition;
 pub(crate) mod offsets;
 pub(crate) mod plugins;
 mod program;
-mod secret_patterns;
-mod secrets;
-#[cfg(test)]
-mod secrets_test;
 pub(crate) mod status;
 mod topics;
 mod worker;
 
 use std::collections::BTreeMap;
 
+pub use connection::secrets::{Secrets, has_placeholder};
 use schemas::json::Json;
 
 pub(crate) use self::addresses::KIND;
 pub use self::addresses::{WorkerArguments, WorkerSettings, urls_of_shell};
 pub use self::definition::Definition;
 pub use self::program::{BUILD, program};
-pub use self::secrets::{Secrets, has_placeholder};
 pub use self::topics::without_secrets;
 pub use self::worker::Worker;
 pub(crate) use self::worker::{MEDIA_TYPE, PAUSE, if_found, segment};

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use connection::secrets::Secrets;
 use schemas::json::Json;
 use terminal::output::Value;
 use types::{ColdCollect, ColdSort};
 
-use super::secrets::Secrets;
 use super::{object, shortened};
 
 /// Partitions with their offsets, by the [`canonical`] text of the partition. A null offset removes the partition.

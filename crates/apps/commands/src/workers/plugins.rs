@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use connection::secrets::{HIDDEN, Secrets, has_placeholder};
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::suggest::{nearest, or_nearest};
 use terminal::output::{Value, words};
 use web::client::Method;
 
-use super::secrets::{HIDDEN, Secrets, has_placeholder};
 use super::worker::{Worker, segment};
 use super::{CLASS, Config, items, json_of, shortened, text};
 use crate::caller::Caller;

@@ -3,9 +3,9 @@
 use std::iter::once;
 
 use clap::ValueEnum;
+use connection::secrets::Secrets;
 use schemas::json::Json;
 
-use super::secrets::Secrets;
 use super::{items, shortened, text};
 
 pub(crate) const RUNNING: &str = "RUNNING";

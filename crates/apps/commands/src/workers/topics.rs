@@ -1,8 +1,7 @@
 //! The secrets in Connect's three topics, and in that of the buses' rules. The topics may have any names, so their records are recognised by key and shape.
 
+use connection::secrets::{HIDDEN, Secrets};
 use schemas::json::{Comments, Json};
-
-use super::secrets::{HIDDEN, Secrets};
 
 /// The value of a record with its secrets hidden; `None` if it has none, or is not a record of Connect.
 pub fn without_secrets(key: &[u8], value: &[u8]) -> Option<String> {
@@ -51,5 +50,35 @@ fn hide_in_rule(json: &mut Json, is_secret: bool) {
             }
         }
         _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `§` stands for a secret.
+    fn both(text: &str) -> [String; 2] {
+        [text.replace('§', &format!("é{}", std::process::id())), text.replace('§', HIDDEN)]
+    }
+
+    #[test]
+    fn only_records_of_connect_with_secrets_are_changed() {
+        for (key, value) in [
+            ("task-shop-0", r#"{"properties":{"user":"ann","password":"§"}}"#),
+            ("session-key", r#"{"key":"§","algorithm":"HmacSHA256"}"#),
+            ("status-task-shop-0", r#"{"trace":"no driver for a://b?password=§","worker_id":"a"}"#),
+        ] {
+            let [real, shown] = both(value);
+            assert_eq!(without_secrets(key.as_bytes(), real.as_bytes()), Some(shown));
+            assert_eq!(without_secrets(b"order-7", real.as_bytes()), None);
+        }
+        let rule = br#"{"queues":{"1":{"topic":"t","secret":"s","former":["f",7]}},"webhook":{"url":"u","login":{"header":{"value":"v"}}}}"#;
+        let shown = without_secrets(br#"{"rule":["bus","name"]}"#, rule).unwrap();
+        assert_eq!(
+            ["t", "s", "f", "u", "v"].map(|text| shown.contains(&format!("{text:?}"))),
+            [true, false, false, false, false]
+        );
+        assert_eq!(without_secrets(b"task-7", br#"{"properties": {"colour": "red"}}"#), None);
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use connection::secrets::Secrets;
 use connection::worker_refusals::{is_temporary, means_timeout};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use record_formats::registry;
@@ -14,7 +15,6 @@ use terminal::failure::{Failure, FailureClass};
 use tokio::time::{Instant, sleep};
 use web::client::{Full, Method, Pool, Request, RequestError, StatusCode, header};
 
-use super::secrets::Secrets;
 use super::text;
 use crate::registry::Registry;
 use crate::services::ServiceKind;

@@ -1,4 +1,4 @@
-//! Recognises secrets by their surroundings: the name of a setting, the user in a URL, `password=…` in a text. In doubt, too much is
+//! Recognises secrets by their surroundings: the name of a setting, the parts of a URL, `password=…` in a text. In doubt, too much is
 //! hidden. The time is linear in the length of the text.
 
 use std::ops::Range;
@@ -12,6 +12,11 @@ const SECRET_ENDS: &str = "pass sas sig signature";
 const HARMLESS_ENDS: &str =
     "class provider source type url uri endpoint path location field fields ms seconds enable enabled";
 
+/// Last words of the names of secret HTTP headers, such as `X-Auth`. In the names of settings, they are mostly harmless.
+const HEADER_ENDS: &str = "key auth";
+/// What separates the parts of a path and a query, and surrounds their variables.
+const URL_DELIMITERS: &str = "/?&=#,${}<>\u{1}";
+
 /// Takes the place of each byte of a reference to a config provider, so that its colons mean nothing.
 const FILLER: &str = "\u{1}";
 
@@ -22,6 +27,7 @@ pub(super) fn is_secret_name(name: &str) -> bool {
         (words.concat(), |ends: &str| ends.split(' ').any(|end| words.last() == Some(&end)));
     joined.len() >= 3
         && (ends_with(SECRET_ENDS)
+            || name.contains('-') && !name.contains('.') && ends_with(HEADER_ENDS)
             || SECRET_PARTS.split(' ').any(|part| joined.contains(part)) && !ends_with(HARMLESS_ENDS))
 }
 
@@ -34,7 +40,8 @@ pub(super) fn reveals_nothing(value: &str) -> bool {
 pub(super) fn find(text: &str) -> Vec<Range<usize>> {
     let text = without_references(text);
     let mut found =
-        [in_urls(&text, "://", ':'), in_urls(&text, ":thin:", '/'), in_assignments(&text)].concat();
+        [in_urls(&text, "://", ':'), in_urls(&text, ":thin:", '/'), in_paths(&text), in_assignments(&text)]
+            .concat();
     found.retain(|place| !is_blank(&text[place.clone()]));
     found
 }
@@ -68,6 +75,37 @@ fn in_urls(text: &str, opening: &str, separator: char) -> Vec<Range<usize>> {
         (!has_port && !user.contains(['/', ';', '?'])).then_some(end - password.len()..end)
     };
     text.match_indices(opening).filter_map(password).collect()
+}
+
+/// The path segments and query values of HTTP URLs that may be tokens. Many webhooks have no other credentials than their URL.
+fn in_paths(text: &str) -> Vec<Range<usize>> {
+    let mut found = Vec::new();
+    let is_http = |at: &usize| text[..*at].ends_with("http") || text[..*at].ends_with("https");
+    for start in text.match_indices("://").map(|(at, _)| at).filter(is_http).map(|at| at + "://".len()) {
+        let rest = text[start..].split("://").next().unwrap_or_default();
+        let url = rest.split([' ', '\t', '\r', '\n', '"', '\'']).next().unwrap_or_default();
+        let url = url.trim_end_matches(['.', ':', ';', ')']);
+        let Some(path_at) = url.find(['/', '?']) else { continue };
+        let (mut at, mut previous) = (start + path_at, "");
+        for part in url[path_at..].split(|letter| URL_DELIMITERS.contains(letter)) {
+            let (before, after) = (&text[..at], &text[at + part.len()..]);
+            let is_name =
+                before.ends_with(['{', '<']) || before.ends_with(['?', '&']) && after.starts_with('=');
+            if !is_name && (!is_plain(part) || before.ends_with('/') && is_secret_name(previous)) {
+                found.push(at..at + part.len());
+            }
+            (at, previous) = (at + part.len() + 1, part);
+        }
+    }
+    found
+}
+
+/// Whether a part of a URL is too simple for a token: very short like `v1`, or one or two words in lower case.
+fn is_plain(part: &str) -> bool {
+    let words = Vec::from_iter(part.split(['-', '_', '.']));
+    let are_words = words.iter().all(|word| word.bytes().all(|byte| byte.is_ascii_lowercase()));
+    part.len() <= 4
+        || part.len() <= 16 && are_words && (words.len() == 1 || words.len() == 2 && !is_secret_name(part))
 }
 
 /// The values in `NAME=VALUE`, `NAME: VALUE` and `"NAME": "VALUE"`.

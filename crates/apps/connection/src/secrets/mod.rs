@@ -1,14 +1,16 @@
 //! Hides the secrets of a connector in its settings, and in the texts of workers, which often repeat them.
 
-use std::collections::BTreeSet;
+mod patterns;
+#[cfg(test)]
+mod secrets_test;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use terminal::output::Value;
 
-use super::{Config, secret_patterns};
-
 /// What is shown for a secret, as in Kafka.
-pub(super) const HIDDEN: &str = "[hidden]";
+pub const HIDDEN: &str = "[hidden]";
 
 /// Each secret takes one search of a text. With more secrets, texts are hidden as a whole.
 const VALUES_MAX: usize = 200;
@@ -27,14 +29,19 @@ pub fn has_placeholder(value: &str) -> bool {
 
 impl Secrets {
     /// Adds the passwords among the items of `milena connector plugins CLASS`.
-    pub fn with_keys(mut self, keys: &[Value]) -> Self {
+    pub fn with_keys(self, keys: &[Value]) -> Self {
         let passwords = keys.iter().filter(|key| key.at("type") == Some(&"password".into()));
-        self.keys.extend(passwords.filter_map(|key| key.at("name")).map(Value::plain));
+        self.with_passwords(passwords.filter_map(|key| key.at("name")).map(Value::plain))
+    }
+
+    /// Adds the names of settings that are secret as a whole.
+    pub fn with_passwords(mut self, names: impl Iterator<Item = String>) -> Self {
+        self.keys.extend(names);
         self
     }
 
     /// Adds the secrets in these settings.
-    pub(super) fn with_values(mut self, config: &Config) -> Self {
+    pub fn with_values(mut self, config: &BTreeMap<String, String>) -> Self {
         for (key, value) in config {
             for place in self.places(key, value) {
                 let secret = value[place].trim();
@@ -59,20 +66,18 @@ impl Secrets {
         let values = self.values.iter().filter(|value| value.len() <= text.len());
         let known =
             values.flat_map(|value| text.match_indices(value.as_str())).map(|(at, it)| at..at + it.len());
-        let shown = hide(text, &mut known.chain(secret_patterns::find(text)));
+        let shown = hide(text, &mut known.chain(patterns::find(text)));
         shown.trim_end().replace(|it: char| it.is_control() && !"\n\t".contains(it), "")
     }
 
     /// [`Self::in_text`] as a part of one line.
-    pub(crate) fn in_line(&self, text: &str) -> String {
+    pub fn in_line(&self, text: &str) -> String {
         self.in_text(text).trim_end_matches('.').replace(['\n', '\t'], " ")
     }
 
     fn places(&self, key: &str, value: &str) -> Vec<Range<usize>> {
-        let mut places = secret_patterns::find(value);
-        if (self.keys.contains(key) || secret_patterns::is_secret_name(key))
-            && !secret_patterns::reveals_nothing(value)
-        {
+        let mut places = patterns::find(value);
+        if (self.keys.contains(key) || patterns::is_secret_name(key)) && !patterns::reveals_nothing(value) {
             places.push(0..value.len());
         }
         places
