@@ -130,18 +130,19 @@ impl Provider {
         };
         check(path)?;
         let read = |path: PathBuf| {
-            std::fs::read(&path).map_err(|source| SettingsError::Read { path: path.clone(), source })
+            std::fs::read_to_string(&path)
+                .map_err(|source| SettingsError::Read { path: path.clone(), source })
         };
         Ok(match self.source {
             Source::File => {
-                let file = Properties::parse(&read(path.to_owned())?)
+                let file = Properties::parse(read(path.to_owned())?.as_bytes())
                     .map_err(|source| SettingsError::Config { origin: None, source })?;
                 file.get(name).map(str::to_owned)
             }
             // The name of a file, not a path that leads somewhere else.
             _ if Path::new(name).components().count() == 1 && path.join(name).is_file() => {
                 check(&path.join(name))?;
-                Some(String::from_utf8_lossy(&read(path.join(name))?).into_owned())
+                Some(read(path.join(name))?)
             }
             _ => None,
         })
@@ -197,9 +198,11 @@ mod tests {
     fn references_are_replaced() {
         let directory = tempfile::tempdir().expect("a temporary directory");
         std::fs::write(directory.path().join("secrets"), "password=a:b\n").expect("written");
+        std::fs::write(directory.path().join("accents"), "password=grün").expect("written");
         let path = directory.path().display();
         let value = |text: &str| resolved(&[("k", &text.replace('@', &path.to_string()))]).expect("resolved");
         assert_eq!(value("p=\"${file:@/secrets:password}\";"), "p=\"a:b\";");
+        assert_eq!(value("${file:@/accents:password}"), "grün");
         assert_eq!(value("${dir:@:secrets}"), "password=a:b\n");
         assert_eq!(value("${env:LION}-${env:LION}"), "tiger-tiger");
         for kept in ["${env:NONE}", "${other:a:b}", "${env:LION", "${LION}", "$LION", "${dir:@:../x}"] {

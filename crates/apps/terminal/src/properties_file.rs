@@ -53,13 +53,11 @@ fn escaped(value: &str) -> String {
             '\n' => escaped.push_str("\\n"),
             '\r' => escaped.push_str("\\r"),
             ' ' if escaped.is_empty() => escaped.push_str("\\ "),
-            letter if letter.is_ascii() => escaped.push(letter),
-            letter => {
-                let mut units = [0; 2];
-                for unit in letter.encode_utf16(&mut units) {
-                    write!(escaped, "\\u{unit:04x}").expect("a string takes all");
-                }
+            // Java reads ISO 8859-1, so it needs escapes. Beyond U+FFFF these would be pairs, which our reader rejects.
+            '\u{80}'..='\u{ffff}' => {
+                write!(escaped, "\\u{:04x}", u32::from(letter)).expect("a string takes all")
             }
+            letter => escaped.push(letter),
         }
     }
     escaped
@@ -76,7 +74,7 @@ mod tests {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let path = directory.path().join("a.properties");
         let mut properties = Properties::default();
-        for (key, value) in [("a", " x = \\ \u{e9}\u{4e2d}"), ("b", "one\ntwo\r\n"), ("c", "")] {
+        for (key, value) in [("a", " x = \\ \u{e9}\u{4e2d}\u{1f98a}"), ("b", "one\ntwo\r\n"), ("c", "")] {
             properties.set(key, value);
         }
         let written = text("one line\nand another", &properties);

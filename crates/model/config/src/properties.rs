@@ -1,4 +1,4 @@
-//! The syntax of `server.properties`: Java's `.properties`.
+//! The syntax of `server.properties`: Java's `.properties`, in UTF-8. This is the only reader of such files.
 
 use types::SortedMap;
 
@@ -10,25 +10,16 @@ use crate::node_key::NodeKey;
 pub struct Properties(SortedMap<String, String>);
 
 impl Properties {
-    /// The properties in the bytes of a file (ISO 8859-1 and `\u` escapes, as Java reads them).
+    /// The properties in the bytes of a file.
     ///
     /// # Errors
-    /// [`ConfigError::Syntax`] with the line, for a malformed escape.
+    /// [`ConfigError::Syntax`] for a malformed escape, and for bytes that are not UTF-8.
     pub fn parse(bytes: &[u8]) -> Result<Self, ConfigError> {
-        Self::read(&encoding_rs::WINDOWS_1252.decode(bytes).0)
-    }
-
-    /// As [`Self::parse`], but bytes that are valid UTF-8 are read as that, which is how editors save files.
-    ///
-    /// # Errors
-    /// Those of [`Self::parse`].
-    pub fn parse_unicode(bytes: &[u8]) -> Result<Self, ConfigError> {
-        let Ok(text) = str::from_utf8(bytes) else { return Self::parse(bytes) };
-        Self::read(text.trim_start_matches('\u{feff}'))
-    }
-
-    fn read(text: &str) -> Result<Self, ConfigError> {
-        let text = with_joined_surrogates(text);
+        // The library would replace such bytes, also in a password.
+        let text = str::from_utf8(bytes).map_err(|error| {
+            let line = bytes[..error.valid_up_to()].split(|byte| *byte == b'\n').count();
+            ConfigError::Syntax { line: Some(line), reason: format!("line {line} is not UTF-8") }
+        })?;
         let mut lines =
             java_properties::PropertiesIter::new_with_encoding(text.as_bytes(), encoding_rs::UTF_8);
         let mut properties = Self::default();
@@ -87,36 +78,17 @@ impl std::fmt::Debug for Properties {
     }
 }
 
-/// Java writes a character beyond U+FFFF as two escapes, which the library refuses.
-fn with_joined_surrogates(mut rest: &str) -> String {
-    let mut joined = String::new();
-    while let Some((before, after)) = rest.split_once('\\') {
-        let unit = |at: usize| u16::from_str_radix(after.get(at..at + 5)?.strip_prefix('u')?, 16).ok();
-        let pair = unit(0).zip(unit(6)).filter(|_| after.as_bytes()[5] == b'\\');
-        let letter = pair.and_then(|pair| char::decode_utf16(<[_; 2]>::from(pair)).next()?.ok());
-        joined += before;
-        rest = match letter.filter(|it| it.len_utf16() == 2) {
-            Some(letter) => {
-                joined.push(letter);
-                &after[11..]
-            }
-            None => {
-                let is_doubled = after.starts_with('\\');
-                joined += if is_doubled { r"\\" } else { r"\" };
-                &after[usize::from(is_doubled)..]
-            }
-        };
-    }
-    joined + rest
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn two_escapes_are_one_character_as_in_java() {
-        let read = Properties::parse(b"a=\xfc \\ud83e\\udd8a \\u00e4\\u00f6 \\\\ud83e\\\\udd8a").unwrap();
-        assert_eq!(read.get("a"), Some(r"ü 🦊 äö \ud83e\udd8a"));
+    fn a_file_is_utf_8_and_no_other_encoding_is_guessed() {
+        let read = Properties::parse("\u{feff}a=grün 🦊 \\u00e4".as_bytes()).unwrap();
+        assert_eq!(read.get("a"), Some("grün 🦊 ä"));
+        assert!(matches!(
+            Properties::parse(b"a=1\nb=gr\xfcn"),
+            Err(ConfigError::Syntax { line: Some(2), .. })
+        ));
     }
 }

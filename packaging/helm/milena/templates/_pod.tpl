@@ -92,13 +92,6 @@ resources: {{ (last .).resources | default dict | toJson }}
 {{/* A properties file. JSON escapes text as such a file does, and writes 1000000000 where a template would write 1e+09. */}}
 {{- define "milena.properties" -}}
 {{- range $key, $value := . -}}
-{{- $line := print $key "=" (toRawJson $value | trimPrefix "\"" | trimSuffix "\"") -}}
-{{- /* Nodes read Latin-1, as Kafka does, so other characters become escapes of UTF-16. */ -}}
-{{- range regexFindAll "[^[:ascii:]]" $line -1 -}}
-{{- $code := printf "%+q" . | trimAll "\"" | substr 2 10 | print "0x" | int64 -}}
-{{- $pair := printf "\\u%04x\\u%04x" (div $code 1024 | add 55232) (mod $code 1024 | add 56320) -}}
-{{- $line = replace . (gt $code 65535 | ternary $pair (printf "\\u%04x" $code)) $line -}}
-{{- end -}}
-{{ $line }}
+{{ print $key "=" (toRawJson $value | trimPrefix "\"" | trimSuffix "\"") }}
 {{ end -}}
 {{- end }}

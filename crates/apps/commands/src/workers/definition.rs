@@ -3,7 +3,6 @@
 
 use clap::ValueEnum;
 use config::Properties;
-use percent_encoding::{AsciiSet, percent_decode_str, utf8_percent_encode};
 use schemas::json::{Comments, Json};
 use terminal::failure::Failure;
 use types::ColdCollect;
@@ -66,13 +65,9 @@ fn of_json(text: &str) -> Result<Definition, String> {
     })
 }
 
-/// The parser reads ISO 8859-1 like Java, but editors save UTF-8. So other characters than ASCII pass the parser as `%XX`.
 fn of_properties(text: &str) -> Result<Definition, String> {
-    const PERCENT: &AsciiSet = &AsciiSet::EMPTY.add(b'%');
-    let ascii = utf8_percent_encode(text, PERCENT).to_string();
-    let properties = Properties::parse(ascii.as_bytes()).map_err(|error| error.to_string())?;
-    let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
-    let config = properties.iter().map(|(key, value)| (decoded(key), decoded(value))).cold_collect();
+    let properties = Properties::parse(text.as_bytes()).map_err(|error| error.to_string())?;
+    let config = properties.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).cold_collect();
     Ok(Definition { config, target: None })
 }
 

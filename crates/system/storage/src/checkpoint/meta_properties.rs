@@ -4,7 +4,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use ::io::Disk;
-use types::{BrokerEpoch, NodeId, SortedMap, Uuid};
+use config::Properties;
+use types::{BrokerEpoch, NodeId, Uuid};
 
 /// The content of `meta.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,28 +72,31 @@ impl MetaProperties {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             Err(source) => return Err(MetaPropertiesError::Io { path, source }),
         };
-        let text = String::from_utf8_lossy(&content);
-        let values = parse(&text);
+        let properties = Properties::parse(&content).map_err(|error| MetaPropertiesError::Malformed {
+            path: path.clone(),
+            key: "the content",
+            value: Some(error.to_string()),
+        })?;
+        let get = |key: &str| properties.get(key).map(str::trim);
         let malformed = |key: &'static str| MetaPropertiesError::Malformed {
             path: path.clone(),
             key,
-            value: values.get(key).cloned(),
+            value: get(key).map(str::to_owned),
         };
         let guard = |version: &str| version.strip_prefix(GUARD[0])?.split(',').next()?.parse().ok();
-        let journal = match values.get("version").map(String::as_str) {
+        let journal = match get("version") {
             Some("1") => None,
             version => Some(version.and_then(guard).ok_or_else(|| malformed("version"))?),
         };
-        let cluster_id = values.get("cluster.id").cloned().ok_or_else(|| malformed("cluster.id"))?;
-        let node_id =
-            values.get("node.id").and_then(|id| id.parse().ok()).ok_or_else(|| malformed("node.id"))?;
-        let directory_id = match values.get("directory.id") {
+        let cluster_id = get("cluster.id").map(str::to_owned).ok_or_else(|| malformed("cluster.id"))?;
+        let node_id = get("node.id").and_then(|id| id.parse().ok()).ok_or_else(|| malformed("node.id"))?;
+        let directory_id = match get("directory.id") {
             None => None,
             Some(id) => Some(id.parse().map_err(|_| malformed("directory.id"))?),
         };
         // Without it, less is known after an unclean end.
-        let synced_epoch = values.get(SYNCED_EPOCH).and_then(|epoch| epoch.parse().ok()).map(BrokerEpoch);
-        let prefers_journal = values.get(PREFERS_JOURNAL).is_some_and(|value| value == "true");
+        let synced_epoch = get(SYNCED_EPOCH).and_then(|epoch| epoch.parse().ok()).map(BrokerEpoch);
+        let prefers_journal = get(PREFERS_JOURNAL).is_some_and(|value| value == "true");
         Ok(Some(Self {
             cluster_id,
             node_id: NodeId(node_id),
@@ -109,7 +113,8 @@ impl MetaProperties {
     /// If the file system fails.
     pub fn write(&self, disk: &Disk, directory: &Path) -> Result<(), MetaPropertiesError> {
         let path = directory.join(NAME);
-        let mut text = format!("#\ncluster.id={}\n", self.cluster_id);
+        let cluster_id = self.cluster_id.replace('\\', r"\\").replace('\n', r"\n").replace('\r', r"\r");
+        let mut text = format!("#\ncluster.id={cluster_id}\n");
         if let Some(directory_id) = self.directory_id {
             text.push_str(&format!("directory.id={directory_id}\n"));
         }
@@ -124,19 +129,4 @@ impl MetaProperties {
         disk.write_atomically(&path, text.as_bytes())
             .map_err(|source| MetaPropertiesError::Io { path, source })
     }
-}
-
-/// Reads `key=value` lines in the format of Java's properties, as far as this file uses it: comments, white space
-/// around the separator, backslash before a character.
-fn parse(text: &str) -> SortedMap<String, String> {
-    let mut values = SortedMap::new();
-    for line in text.lines().map(str::trim) {
-        if line.is_empty() || line.starts_with(['#', '!']) {
-            continue;
-        }
-        if let Some((key, value)) = line.split_once(['=', ':']) {
-            values.insert(key.trim().to_owned(), value.trim().replace('\\', ""));
-        }
-    }
-    values
 }
