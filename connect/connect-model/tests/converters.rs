@@ -3,12 +3,12 @@
 use connect_model::java::{DateFormat, float_text};
 use connect_model::{Data, Decimal, Logical, Type, Value};
 
-use crate::golden::{Exact, bytes, class_and_config, compare, config, converter, latin, lines, text};
+use crate::golden::{Exact, bytes, class_and_config, compare_except, config, converter, latin, lines, text};
 
 #[test]
 fn converters_write_the_bytes_of_java() {
     let mut exact = Exact::new();
-    compare(lines("writes"), |case| {
+    compare_except("writes", lines("writes"), |case| {
         let ((class, config), data) = (class_and_config(case), exact.read(text(&case["input"])).unwrap());
         converter(&class, &config).write(&data, &mut b"old".to_vec()).ok().map(latin)
     });
@@ -17,7 +17,7 @@ fn converters_write_the_bytes_of_java() {
 #[test]
 fn converters_read_what_java_reads() {
     let mut exact = Exact::new();
-    compare(lines("reads"), |case| {
+    compare_except("reads", lines("reads"), |case| {
         let (class, config) = class_and_config(case);
         exact.show(&converter(&class, &config).read(bytes(&case["input"]).as_ref()).ok()?)
     });
@@ -25,7 +25,7 @@ fn converters_read_what_java_reads() {
 
 #[test]
 fn dates_are_those_of_java() {
-    compare(lines("dates"), |case| {
+    compare_except("dates", lines("dates"), |case| {
         let format = DateFormat::new(text(&case["pattern"])).unwrap();
         match case["input"].as_i64() {
             Some(time_ms) => Some(format.format(time_ms).into()),
@@ -81,9 +81,10 @@ fn a_change_event_is_written_without_an_allocation() {
 #[test]
 fn headers_keep_what_java_loses() {
     let mut headers = converter("SimpleHeaderConverter", &config(""));
-    for text in ["12:30", "1,2", "[1] and more", "1234-56-78"] {
+    for text in ["12:30", "1,2", "[1] and more", "1234-56-78", "007", "1.50", "1e3", " 1", "null", "[1, 2]"] {
         assert_eq!(headers.read(Some(&text.into())), Ok(Data::new(Type::String, text)));
     }
+    assert_eq!(headers.read(Some(&"0.123456789".into())), Ok(Data::new(Type::Float64, 0.123_456_789)));
     let binary = bytes::Bytes::from_static(b"\xFF");
     assert_eq!(headers.read(Some(&binary)), Ok(Data::new(Type::Bytes, binary)));
     let date = Data::new(Logical::Date, Value::Date(-1));

@@ -5,13 +5,14 @@ use connect_model::settings::{Form, Key, Secret, Settings};
 use connect_model::transforms::{Chain, PREDICATES, TRANSFORMS};
 use serde_json::json;
 
-use crate::golden::{compare, config, lines, text};
+use crate::golden::{JAVA_DEFAULTS, compare, config, lines, text};
 
 const KEYS: &[Key] =
     &[Key::password("password", "").required(), Key::int("port", "").range(1, 9), Key::string("client.", "")];
 
 #[test]
-fn keys_have_the_types_and_defaults_of_java() {
+fn keys_have_the_types_and_defaults_of_java_except_for_unsafe_ones() {
+    let replaced = config(&format!("{JAVA_DEFAULTS} unix.precision=milliseconds"));
     let mut classes: Vec<_> = TRANSFORMS.iter().map(|plugin| (plugin.class, plugin.keys)).collect();
     classes.extend(PREDICATES.iter().map(|plugin| (plugin.class, plugin.keys)));
     classes.extend(Role::Header.plugins().iter().map(|plugin| (plugin.class, plugin.keys)));
@@ -19,7 +20,7 @@ fn keys_have_the_types_and_defaults_of_java() {
         let (_, keys) = classes.iter().find(|(class, _)| line["class"] == *class).unwrap();
         match keys.iter().find(|key| line["name"] == key.name) {
             Some(key) => assert_eq!(
-                (key.kind.name(), key.default),
+                (key.kind.name(), replaced.get(key.name).map(String::as_str).or(key.default)),
                 (text(&line["type"]), line["default"].as_str()),
                 "{line}"
             ),

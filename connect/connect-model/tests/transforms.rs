@@ -1,11 +1,12 @@
 //! Transforms and predicates, compared with those of Kafka and Debezium; and the chain.
 
+use connect_model::converters::JsonFormat;
 use connect_model::settings::{Config, leniently};
 use connect_model::transforms::{Chain, PREDICATES, TRANSFORMS};
 use connect_model::{Data, Header, Record, Schema, Type, Value};
 use serde_json::{Value as Json, json};
 
-use crate::golden::{Exact, class_and_config, compare, config, lines, text};
+use crate::golden::{Exact, class_and_config, compare_except, config, lines, text};
 
 /// The record that GoldenConnect.java makes of an input.
 pub fn record(input: &str, exact: &mut Exact) -> Record {
@@ -23,18 +24,41 @@ pub fn record(input: &str, exact: &mut Exact) -> Record {
 }
 
 pub fn chain(case: &Json) -> Option<Chain> {
-    let own = case["settings"]
-        .as_object()?
-        .iter()
-        .map(|(key, value)| (format!("transforms.t.{key}"), text(value).into()));
+    let (class, own) = class_and_config(case);
+    let own = own
+        .into_iter()
+        .chain([("type".into(), class)])
+        .map(|(key, value)| (format!("transforms.t.{key}"), value));
     leniently(own.chain(config("transforms=t")).collect::<Config>(), &mut Vec::new(), &mut Chain::new).ok()
 }
 
-/// Debezium fails at the truncation of an outbox, and puts in defaults against its setting when it drops fields.
+/// A chain of one transform; `settings` are a class and its keys, between spaces.
+pub fn single(settings: &str) -> Chain {
+    Chain::new(&config(&format!(
+        "transforms=t transforms.t.type={}",
+        settings.replace(' ', " transforms.t.")
+    )))
+    .unwrap()
+}
+
+/// The new value of an input as JSON, or the error.
+pub fn outcome(chain: &mut Chain, input: &str) -> Result<Json, String> {
+    let mut record = record(input, &mut Exact::new());
+    assert!(chain.apply(&mut record).map_err(|error| error.to_string())?.is_kept);
+    let mut json = Vec::new();
+    JsonFormat::default().write(record.value.schema.as_ref(), &record.value.value, &mut json).unwrap();
+    Ok(serde_json::from_slice(&json).unwrap())
+}
+
+/// Debezium fails at the truncation of an outbox, drops that of a table, and puts in defaults against its setting when it drops fields.
 fn expect_known_differences(case: &mut Json) {
     let settings = &case["settings"];
     if text(&settings["type"]).ends_with("EventRouter") && text(&case["input"]).contains(r#""op":"t""#) {
         case["result"] = "dropped".into();
+    } else if text(&settings["type"]).ends_with("NewRecordState")
+        && text(&case["input"]).contains(r#""op":"t""#)
+    {
+        case["result"] = "error".into();
     } else if settings["drop.fields.header.name"].is_string()
         && settings["replace.null.with.default"] == "false"
         && let Some(Json::String(value)) = case["result"].get_mut(4)
@@ -61,7 +85,7 @@ fn transforms_and_predicates_give_the_records_of_java() {
     }
     // A chain lives for all of its inputs, so that its caches are tested.
     let mut chains = std::collections::BTreeMap::new();
-    compare(cases, |case| {
+    compare_except("transforms", cases, |case| {
         let (mut record, (class, config)) =
             (record(text(&case["input"]), &mut exact), class_and_config(case));
         if let Some(plugin) = PREDICATES.iter().find(|plugin| plugin.class == class) {

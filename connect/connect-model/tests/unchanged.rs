@@ -1,13 +1,12 @@
-//! The hard values pass converters and transforms unchanged, except where Kafka's own class changes them.
+//! The hard values pass converters and transforms unchanged or are rejected, with the default settings.
 
 use connect_model::converters::JsonFormat;
-use connect_model::transforms::{Chain, Verdict};
+use connect_model::transforms::Verdict;
 use connect_model::{Data, Decimal, Field, Logical, Record, Schema, Type, Value};
 use types::rfc3339;
 
-use crate::golden::{config, converter};
-
-const KEEP_NULLS: &str = "replace.null.with.default=false";
+use crate::golden::{Exact, config, converter};
+use crate::transforms::{outcome, record, single};
 
 fn numbers() -> Vec<String> {
     [hard_values::integers(), hard_values::decimals()].concat()
@@ -77,9 +76,8 @@ fn event(op: &str, after: Data) -> Data {
 
 /// `settings` are a class and its keys. The record has the header `old`, which names the field `id`.
 fn transform(settings: &str) -> impl FnMut(Data) -> (Verdict, Data) + use<> {
-    let own = format!("transforms=t transforms.t.type={}", settings.replace(' ', " transforms.t."));
-    let mut chain = Chain::new(&config(&own)).unwrap();
-    let blank = crate::transforms::record("null", &mut crate::golden::Exact::new());
+    let mut chain = single(settings);
+    let blank = record("null", &mut Exact::new());
     move |value| {
         let mut record = Record { value, ..blank.clone() };
         (chain.apply(&mut record).unwrap(), record.value)
@@ -90,8 +88,8 @@ fn transform(settings: &str) -> impl FnMut(Data) -> (Verdict, Data) + use<> {
 fn each_converter_reads_what_it_has_written() {
     let samples = samples();
     for (class, keys, only) in [
-        ("Json", KEEP_NULLS, None),
-        ("Json", &format!("{KEEP_NULLS} decimal.format=NUMERIC"), None),
+        ("Json", "", None),
+        ("Json", "decimal.format=NUMERIC", None),
         ("Json", "schemas.enable=false", Some("int64")),
         ("Json", "schemas.enable=false", Some("string")),
         ("String", "", Some("string")),
@@ -126,15 +124,96 @@ fn numbers_without_a_schema_keep_their_values() {
 }
 
 #[test]
-fn converters_keep_long_integers_and_round_fractions_as_kafka_does() {
-    for (class, keys, third) in
-        [("Json", "schemas.enable=false", "0.3333333333333333"), ("SimpleHeader", "", "0.33333334")]
-    {
+fn converters_keep_the_digits_of_numbers() {
+    for (class, keys) in [("Json", "schemas.enable=false"), ("SimpleHeader", "")] {
         let mut converter = converter(class, &config(keys));
-        let mut read = |text: &str| converter.read(Some(&text.to_owned().into())).unwrap().to_string();
-        hard_values::integers().iter().for_each(|digits| assert_eq!(read(digits), *digits));
-        assert_eq!(read("0.33333333333333333333"), third);
+        for digits in
+            hard_values::integers().into_iter().chain(["19.5".into(), "1234567890.123456789".into()])
+        {
+            assert_eq!(converter.read(Some(&digits.clone().into())).unwrap().to_string(), digits);
+        }
     }
+}
+
+#[test]
+fn a_header_is_written_as_it_was_read() {
+    let mut headers = converter("SimpleHeader", &config(""));
+    let others = ["[1,2.5]", r#"{"a":1,"a":2}"#, r#"["a\\b"]"#, "2026-12-29T00:00:00.000Z", "1970-01-01"]
+        .map(String::from);
+    for text in [numbers(), hard_values::texts(), hard_values::instants(), others.into()].concat() {
+        let data = headers.read(Some(&text.clone().into())).unwrap();
+        assert_eq!(headers.write(&data, &mut Vec::new()).unwrap(), Some(text.as_bytes()));
+    }
+}
+
+#[test]
+fn a_string_converter_rejects_what_its_encoding_lacks() {
+    for (encoding, bytes) in
+        [("UTF-8", &b"\xFF"[..]), ("US-ASCII", b"\x80"), ("UTF-16", b"a"), ("UTF-16", b"\xD8\0")]
+    {
+        let mut strings = converter("String", &config(&format!("converter.encoding={encoding}")));
+        assert!(strings.read(Some(&bytes.into())).is_err(), "{encoding}");
+    }
+    let mut latin = converter("String", &config("converter.encoding=ISO-8859-1"));
+    assert!(latin.write(&string("€"), &mut Vec::new()).is_err());
+    assert_eq!(Data::schemaless(Value::Timestamp(5)).to_string(), "Thu Jan 01 00:00:00.005 UTC 1970");
+}
+
+#[test]
+fn a_default_stands_only_for_a_missing_member_of_a_required_field() {
+    let read = |optional: bool, payload: &str| {
+        let field = format!(r#"{{"field":"a","type":"int8","optional":{optional},"default":7}}"#);
+        let json = format!(r#"{{"schema":{{"type":"struct","fields":[{field}]}},"payload":{payload}}}"#);
+        converter("Json", &config(""))
+            .read(Some(&json.into()))
+            .map(|data| data.value)
+            .map_err(|it| it.to_string())
+    };
+    assert_eq!(read(true, r#"{"a":null}"#), Ok(Value::Struct(vec![Value::Null])));
+    assert_eq!(read(false, "{}"), Ok(Value::Struct(vec![Value::Int8(7)])));
+    assert!(read(false, r#"{"a":null}"#).unwrap_err().contains("replace.null.with.default"));
+    assert_eq!(read(true, r#"{"b":1}"#), Err("field b: the schema has no such field".into()));
+}
+
+#[test]
+fn a_cast_keeps_the_value_or_fails() {
+    for (kind, input, expected) in [
+        ("int8", "127", Some("127")),
+        ("int8", "128", None),
+        ("int32", "4294967297", None),
+        ("int32", "2.0", Some("2")),
+        ("int32", "19.99", None),
+        ("int64", "1e19", None),
+        ("int64", "18446744073709551617", None),
+        ("float32", "0.1", Some("0.1")),
+        ("float32", "0.123456789", None),
+        ("float32", "16777217", None),
+        ("float32", "1e300", None),
+        ("float64", r#""19.90""#, Some("19.9")),
+        ("float64", "9007199254740993", None),
+        ("float64", "1234567890.123456789", None),
+        ("boolean", "1", Some("true")),
+        ("boolean", r#""1""#, Some("true")),
+        ("boolean", "0.5", None),
+        ("boolean", r#""yes""#, None),
+    ] {
+        let cast = outcome(&mut single(&format!("Cast$Value spec={kind}")), input);
+        assert_eq!(cast.ok().map(|json| json.to_string()).as_deref(), expected, "{input} to {kind}");
+    }
+}
+
+#[test]
+fn no_field_of_a_map_is_overwritten_or_invented() {
+    for (settings, input, cause) in [
+        ("Flatten$Value", r#"{"a.b":1,"a":{"b":2}}"#, "the same name"),
+        ("ReplaceField$Value renames=a:b", r#"{"a":1,"b":2}"#, "the same name"),
+        ("InsertField$Value topic.field=a", r#"{"a":1}"#, "already has another value"),
+        ("ExtractField$Value field=b", r#"{"a":1}"#, "no field b"),
+        ("ValueToKey fields=b", r#"{"a":1}"#, "no field b"),
+    ] {
+        assert!(outcome(&mut single(settings), input).unwrap_err().contains(cause), "{settings}");
+    }
+    assert_eq!(outcome(&mut single("Flatten$Value"), r#"{"a":{}}"#).unwrap().to_string(), r#"{"a":{}}"#);
 }
 
 #[test]
@@ -157,7 +236,7 @@ fn a_transform_keeps_the_values_that_it_only_moves() {
         ("ExtractNewRecordState drop.fields.header.name=old", insert, Some("payload")),
         ("EventRouter", insert, None),
     ] {
-        let mut apply = transform(&format!("{settings} {KEEP_NULLS}"));
+        let mut apply = transform(settings);
         for data in &samples {
             let result = apply(input(data.clone())).1;
             assert_same(
@@ -170,7 +249,7 @@ fn a_transform_keeps_the_values_that_it_only_moves() {
 }
 
 #[test]
-fn a_payload_is_expanded_only_if_its_integers_keep_their_values() {
+fn a_payload_is_expanded_only_if_it_keeps_its_values() {
     let mut apply = transform("EventRouter table.expand.json.payload=true");
     for (json, expanded) in [
         ("1234567890123456789", Some(Value::Int64(1_234_567_890_123_456_789))),
@@ -178,7 +257,9 @@ fn a_payload_is_expanded_only_if_its_integers_keep_their_values() {
         ("[1,0.5]", Some(Value::Array(vec![1.0.into(), 0.5.into()]))),
         ("12345678901234567891", None),
         ("100000000000000000000", None),
-        ("0.10000000000000001", Some(0.1.into())),
+        ("0.10000000000000001", None),
+        ("null", Some(Value::Null)),
+        ("[]", Some(Value::Array(Vec::new()))),
         ("1e400", None),
         ("[9007199254740993,0.5]", None),
         (r#"[0.5,"NaN"]"#, None),
@@ -199,13 +280,19 @@ fn a_setting_lets_an_expansion_round_no_number_or_all() {
     };
     assert_eq!(expand("none", "[0.10]"), Value::Array(vec![0.1.into()]));
     assert_eq!(expand("none", "[0.10000000000000001]"), "[0.10000000000000001]".into());
+    assert_eq!(expand("approximate", "[0.10000000000000001]"), Value::Array(vec![0.1.into()]));
     assert_eq!(expand("all", "[100000000000000000001]"), Value::Array(vec![1e20.into()]));
 }
 
 #[test]
-fn a_truncation_is_a_loss_for_a_table_but_not_for_an_outbox() {
+fn a_truncated_table_and_an_updated_outbox_are_errors() {
     let truncation = event("t", Data { value: Value::Null, ..outbox_row(string("")) });
     assert_eq!(transform("EventRouter")(truncation.clone()).0, Verdict::DROP);
-    let verdict = transform("ExtractNewRecordState")(truncation).0;
-    assert!(!verdict.is_kept && verdict.warning.is_some());
+    for (class, value, key) in [
+        ("ExtractNewRecordState", truncation, "skipped.operations"),
+        ("EventRouter", event("u", outbox_row(string(""))), "table.op.invalid.behavior"),
+    ] {
+        let error = single(class).apply(&mut Record { value, ..Record::default() }).unwrap_err();
+        assert!(error.to_string().contains(key), "{error}");
+    }
 }

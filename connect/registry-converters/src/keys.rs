@@ -27,9 +27,9 @@ macro_rules! keys {
             Key::int("use.schema.id", "Without registration: write with the schema of this id.").default("-1"),
             Key::class("key.subject.name.strategy", "`TopicNameStrategy`, `RecordNameStrategy` or `TopicRecordNameStrategy`.").default("TopicNameStrategy"),
             Key::class("value.subject.name.strategy", "The strategy for the subjects of values.").default("TopicNameStrategy"),
-            Key::boolean("ignore.default.for.nullables", "Whether null is written as null, and not as the default.").default("false"),
+            Key::boolean("ignore.default.for.nullables", "Whether null is written as null, and not as the default.").default("true"),
             Key::boolean("ignore.unknown.fields", "Whether a field that the registered schema lacks is dropped. Otherwise the record is bad.").default("false"),
-            Rounding::key("The values that a registered schema of another type may change: `approximate` are floats. Others are bad records.").default("none"),
+            Rounding::key("The values that the type in a registered schema may round: `approximate` are floats. Others are bad records."),
             Key::boolean("schemas.enable", "For files that once named `JsonConverter`. A record here always has a schema."),
             Key::string("proxy.host", "A proxy for the registry. Without a value, the worker's variable `https_proxy` counts."),
             Key::int("proxy.port", "Its port."),
@@ -80,14 +80,14 @@ pub static CONVERTERS: &[Plugin<RegistryConverter>] = &[
         keys: keys![
             Key::boolean(
                 "optional.for.nullables",
-                "Whether optional fields get the label `optional`. Otherwise null becomes 0 or empty."
+                "Whether optional fields get the label `optional`. With `false`, null becomes 0 or empty where Protobuf has no null."
             )
             .default("true"),
             Key::boolean(
                 "milena.exact.times",
-                "Whether a sink reads times as Debezium's `ZonedTimestamp` and `NanoTime`. Otherwise they are cut to milliseconds, with a warning."
+                "Whether a sink reads times as Debezium's `ZonedTimestamp` and `NanoTime`. With `false`, they are cut to milliseconds and counted."
             )
-            .default("false"),
+            .default("true"),
             Key::boolean("enhanced.protobuf.schema.support", "An enum is a plain string.")
                 .refused_unless(&["false"]),
             Key::boolean("int.for.enums", "An enum is a plain string.").refused_unless(&["false"]),

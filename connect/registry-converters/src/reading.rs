@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use connect_model::{Map, Value};
+use connect_model::settings::Rounding;
+use connect_model::{Map, Type, Value};
 use schemas::json::{Comments, Json};
 
 use crate::scalars::{is_cut, to_value};
@@ -32,6 +33,16 @@ impl Reader<'_> {
         };
         match (&shape.form, json) {
             (_, Json::Null) => shape.schema.check(&Value::Null).map(|()| Value::Null),
+            // In the binary languages, a double has no other digits than its own.
+            (Form::Scalar, Json::Number(digits))
+                if self.rules.language == Language::Json
+                    && self.rules.rounding == Rounding::None
+                    && shape.schema.kind() == Type::Float64 =>
+            {
+                Value::exact_number(digits, Type::Float64).ok_or_else(|| {
+                    failed("a float64 cannot hold the number; milena.rounding=approximate rounds it")
+                })
+            }
             (Form::Scalar | Form::Fixed(_), _) => {
                 if self.rules.language == Language::Protobuf && is_cut(&shape.schema, json) {
                     *self.cut_times += 1;

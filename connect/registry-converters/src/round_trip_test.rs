@@ -14,7 +14,7 @@ use crate::{reading, writing};
 pub(crate) fn rules(language: Language) -> Rules {
     Rules {
         language,
-        nulls: Nulls::Replace,
+        nulls: Nulls::Keep,
         drops_unknown: false,
         rounding: Rounding::None,
         has_labels: true,

@@ -31,7 +31,7 @@ pub(crate) struct Rules {
     pub(crate) rounding: Rounding,
     /// For Avro.
     pub(crate) has_labels: bool,
-    /// For Protobuf.
+    /// For Protobuf: whether null must stay null.
     pub(crate) marks_optional: bool,
     /// For Protobuf: whether times have Debezium's types, which keep nanoseconds.
     pub(crate) has_exact_times: bool,

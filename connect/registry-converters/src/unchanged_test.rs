@@ -1,7 +1,7 @@
 //! A value arrives unchanged, or is refused.
 
-use connect_model::settings::Rounding;
-use connect_model::{Decimal, Field, Logical, Nulls, Schema, Type, Value};
+use connect_model::settings::{Config, Rounding, Settings};
+use connect_model::{Decimal, Field, Logical, Schema, Type, Value};
 use types::rfc3339;
 
 use crate::converter::{shape_of, text_of};
@@ -16,7 +16,6 @@ fn round_trip(rules: Rules, own: &Schema, registered: &Schema, values: &[Value])
     let row = |field: &Schema| {
         Schema::structure((0..values.len()).map(|at| Field::new(format!("c{at}"), field.clone())))
     };
-    let rules = Rules { nulls: Nulls::Keep, ..rules };
     let language = rules.language;
     let text = text_of(rules, &row(registered)?)?.text;
     let shape = shape_of(rules, &text, &[], &[])?;
@@ -113,12 +112,37 @@ fn json_is_read_by_its_value_and_into_the_branch_that_keeps_it() {
         assert_eq!(read(r#"{"type":"integer"}"#, json), Some(Value::Int64(1000)));
     }
     assert_eq!(read(r#"{"type":"integer"}"#, "1.5"), None);
-    assert_eq!(read(r#"{"type":"number"}"#, "1e400"), None);
+    assert_eq!(read(r#"{"type":"number"}"#, "19.50"), Some(Value::Float64(19.5)));
+    for json in ["1e400", "1234567890.123456789", "9007199254740993"] {
+        assert_eq!(read(r#"{"type":"number"}"#, json), None);
+    }
     let union =
         r#"{"anyOf":[{"properties":{"a":{"type":"string"}}},{"properties":{"b":{"type":"string"}}}]}"#;
     let branch = || Value::Struct(vec!["x".into()]);
     assert_eq!(read(union, r#"{"b":"x"}"#), Some(Value::Struct(vec![Value::Null, branch()])));
     assert_eq!(read(union, r#"{"a":"x","c":1}"#), Some(Value::Struct(vec![branch(), Value::Null])));
+}
+
+#[test]
+fn protobuf_writes_an_empty_array_for_null_only_on_request() {
+    let (schema, rules) = (Schema::array(Type::Int32).optional(), rules(Language::Protobuf));
+    let written = |rules| round_trip(rules, &schema, &schema, &[Value::Null]);
+    assert!(written(rules).unwrap_err().to_string().contains("optional.for.nullables=false"));
+    assert_eq!(
+        written(Rules { marks_optional: false, ..rules }),
+        Ok(Value::Struct(vec![Value::Array(Vec::new())]))
+    );
+}
+
+#[test]
+fn the_defaults_keep_nulls_digits_and_nanoseconds() {
+    let [avro, json, protobuf] =
+        [0, 1, 2].map(|at| Settings::read(crate::CONVERTERS[at].keys, &Config::new()).unwrap());
+    for settings in [&avro, &json, &protobuf] {
+        assert_eq!(settings.text("ignore.default.for.nullables"), Some("true"));
+        assert_eq!(settings.text(Rounding::KEY), Some("none"));
+    }
+    assert_eq!(protobuf.text("milena.exact.times"), Some("true"));
 }
 
 #[test]

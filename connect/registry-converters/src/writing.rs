@@ -86,7 +86,14 @@ fn structure(rules: Rules, members: &[Member], mut unwritten: Fields<'_>) -> Out
     for Member { name, json_name, shape, default } in members {
         let json = match unwritten.remove(name.as_str()) {
             Some((schema, value)) => {
-                write(rules, shape, schema, value).map_err(|error| error.in_field(name))?
+                let json = write(rules, shape, schema, value).map_err(|error| error.in_field(name))?;
+                let reads_as_zero = rules.language == Language::Protobuf && *default != Json::Null;
+                if reads_as_zero && json == Json::Null && rules.marks_optional {
+                    let reason =
+                        "Protobuf has no null for it; optional.for.nullables=false writes 0 or empty";
+                    return Err(failed(reason).in_field(name));
+                }
+                json
             }
             None if rules.language == Language::Avro => default.clone(),
             None => continue,

@@ -6,7 +6,7 @@ from decimal import Decimal
 from typing import Any
 
 from harness.checks import case, equal, true
-from suites.connect.iceberg.house import EVOLVING, PARTITION_BY, House
+from suites.connect.iceberg.house import EVOLVING, PARTITION_BY, WITHOUT_TOMBSTONES, House
 from suites.connect.lake.site import struct, typed
 from suites.connect.parts import plain
 
@@ -44,7 +44,8 @@ def types(house: House) -> None:
         schema = struct(id=INT, **{name: it[0] | {"optional": True} for name, it in TYPES.items()})
         written, read = ({"id": 0} | {name: it[at] for name, it in TYPES.items()} for at in (1, 2))
         house.produce("types", [typed(schema, written), None, typed(schema, {"id": 1})])
-        house.copy("types", "types", house.sink("types") | SCHEMAS | {"iceberg.tables.default-id-columns": "id"})
+        config = house.sink("types") | SCHEMAS | WITHOUT_TOMBSTONES | {"iceberg.tables.default-id-columns": "id"}
+        house.copy("types", "types", config)
         equal(house.rows("types"), [read, {"id": 1} | dict.fromkeys(TYPES)], "the rows")
         equal(house.table("types").schema().identifier_field_names(), {"id"}, "the identifiers")
 
@@ -58,7 +59,7 @@ def types(house: House) -> None:
     with case("plain JSON takes the types of an existing table, and a misfit fails the task at its record"):
         key = uuid.uuid4()
         house.create("plain", {"id": "int", "key": "uuid", "at": "timestamptz", "price": "decimal(5,2)", "rest": "string"})
-        first = {"id": "0", "key": str(key), "at": "1970-01-01T01:00:00+01:00", "price": 1.5, "rest": {"a": 1}, "other": 1}
+        first = {"id": "0", "key": str(key), "at": "1970-01-01T01:00:00+01:00", "price": 1.5, "rest": {"a": 1}}
         house.produce("plain", [first, {"id": 1.5}, {"id": 2}])
         house.fails("plain", "plain", house.sink("plain"), "db.plain: field id: this float64 does not fit the type int")
         equal(house.rows("plain"), [{"id": 0, "key": key, "at": EPOCH, "price": Decimal("1.50"), "rest": '{"a":1}'}], "the rows")

@@ -18,6 +18,8 @@ INTERVAL = "iceberg.control.commit.interval-ms"
 PARTITION_BY = "iceberg.tables.default-partition-by"
 URI = "iceberg.catalog.uri"
 EVOLVING = {"iceberg.tables.evolve-schema-enabled": "true"}
+DROPPING_FIELDS = {"iceberg.tables.evolve-schema-enabled": "false"}
+WITHOUT_TOMBSTONES = {"transforms": "tombstones", "transforms.tombstones.type": "TombstoneHandler"}
 
 
 class House(Site):

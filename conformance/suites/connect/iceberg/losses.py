@@ -1,4 +1,4 @@
-"""What does not reach a table, or vanishes from it, shows in the status."""
+"""What does not reach a table, or vanishes from it, is a bad record or shows in the status."""
 
 import json
 
@@ -6,7 +6,7 @@ from harness.checks import case, equal, true
 from harness.connect import workers
 from harness.connect.rest import path_of
 from harness.services.iceberg_catalog import Gate
-from suites.connect.iceberg.house import EVOLVING, URI, House
+from suites.connect.iceberg.house import DROPPING_FIELDS, EVOLVING, URI, House
 from suites.connect.iceberg.offsets import set_offset
 from suites.connect.parts import plain
 
@@ -25,14 +25,23 @@ def await_notice(house: House, name: str, text: str) -> None:
 
 
 def drops(house: House) -> None:
-    name = "narrow"
-    house.create(name, {"id": "long", "part": "float", "at": "timestamptz"})
-    house.produce(name, [{"id": 0, "to": "here", "part": 1 / 3, "at": "1970-01-01T00:00:00.000000001Z"}, {"to": "there"}])
-    with (
-        case("the status counts rounded values, fields without a column, and records without a table"),
-        house.connector(name, name, house.sink(name) | ROUTED | {f"iceberg.table.db.{name}.route-regex": "here"}),
+    for name, value, cause in (
+        ("rounded", {"part": 1 / 3}, "does not fit the type float"),
+        ("truncated", {"at": "1970-01-01T00:00:00.000000001Z"}, "does not fit the type timestamptz"),
+        ("unmatched", {"other": 1}, "evolve-schema-enabled"),
+        ("deleted", None, "TombstoneHandler"),
     ):
-        for text in ("2: digits", "1: fields without a column", "1: records that match no route-regex"):
+        with case(f"a record is bad if the table would lose a part of it: {name}"):
+            house.create(name, {"id": "long", "part": "float", "at": "timestamptz"})
+            house.produce(name, [value])
+            house.fails(name, name, house.sink(name), cause)
+
+    name = "narrow"
+    house.create(name, {"id": "long"})
+    house.produce(name, [{"id": 0, "to": "here"}, {"to": "there"}])
+    config = house.sink(name) | ROUTED | DROPPING_FIELDS | {f"iceberg.table.db.{name}.route-regex": "here"}
+    with case("the status counts the fields and records that the settings drop"), house.connector(name, name, config):
+        for text in ("1: fields without a column", "1: records that match no route-regex"):
             await_notice(house, name, f"dropped {text}")
 
 

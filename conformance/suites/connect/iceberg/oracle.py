@@ -32,7 +32,7 @@ def compare(house: House, java: workers.Worker) -> None:
     fields = {name: it[0] | {"optional": True} for name, it in TYPES.items()}
     first, wider = struct(id=INT, **fields), struct(id=INT, **fields, added=TEXT | {"optional": True})
     full = {name: it[1] for name, it in TYPES.items()}
-    house.produce(TOPIC, [typed(first, full | {"id": 0}), None, typed(first, {"id": 1}), typed(wider, {"id": 2, "added": "a"})])
+    house.produce(TOPIC, [typed(first, full | {"id": 0}), typed(first, {"id": 1}), typed(wider, {"id": 2, "added": "a"})])
     own = {"topics": TOPIC, "value.converter": JSON, INTERVAL: "2000", PARTITION_BY: "day(moment),bucket(id, 4)"}
     config = lambda table: house.sink(table) | SCHEMAS | EVOLVING | own
 

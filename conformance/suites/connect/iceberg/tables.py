@@ -39,7 +39,7 @@ def routes(house: House) -> None:
         house.connector("late", "late", dynamic | {CREATE: "false", "errors.tolerance": "all"}),
     ):
         house.await_end("late", "late")
-        house.create("late", {"id": "long"})
+        house.create("late", {"id": "long", "to": "string"})
         house.produce("late", [{"id": 1, "to": {"name": "db.late"}}])
         house.await_end("late", "late")
         equal(house.ids("late"), [1], "the rows")

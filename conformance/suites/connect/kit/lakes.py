@@ -31,7 +31,6 @@ def lines(content: bytes) -> list[Row]:
 class Directory(Sink):
     connector = "milena.DirectorySinkConnector"
     exempt = {"absent": "a directory has no service"}
-    strict = {"behavior.on.null.values": "fail"}
     format, read = "JsonFormat", staticmethod(lines)
 
     def prepare(self) -> Config:
@@ -52,7 +51,6 @@ class Avro(Parquet):
 
 
 class InBucket(Sink):
-    strict = Directory.strict
     # With `<url>` for the address of the mock.
     own: Config
 
@@ -104,7 +102,7 @@ class Iceberg(Sink):
     # Each case has its own catalog, whose warehouse is in the worker's directory.
     server = contextlib.nullcontext
     bad = typed(None, {"id": "no number"})
-    lax = {}
+    lax = house.WITHOUT_TOMBSTONES
 
     def prepare(self) -> Config:
         self.catalog = self.ending.enter_context(Catalog(f"file://{self.path}"))

@@ -171,8 +171,9 @@ def tombstones(site: Site) -> None:
         search("behavior.on.null.values", site.rest.await_trace("fail", "FAILED"))
         equal((json_rows(site.objects("fail")), site.committed("fail")), ([1], 1), "rows and offset")
 
-    with case("bytes with a separator and gzip; tombstones are skipped"):
+    with case("bytes with a separator and gzip; tombstones are skipped on request"):
         config = {"format.class": "ByteArrayFormat", "format.bytearray.separator": "\\r\\n", "file.compression.type": "gzip"}
+        config |= {"behavior.on.null.values": "ignore"}
         files = site.to_directory("bytes", "graves", config | {"value.converter": "ByteArrayConverter", "flush.size": "2"})
         equal(gzip.decompress(files["graves/partition=0/graves+0+0000000000.bin.gz"]), b"1\r\n3\r\n", "the content")
 

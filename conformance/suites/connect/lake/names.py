@@ -93,7 +93,7 @@ def page(site: Site) -> None:
     directory, bucket = (dict(line.split("=", 1) for line in block.splitlines()) | TYPED for block in blocks)
     site.produce("orders", [typed(struct(id={"type": "int32"}), {"id": 7}), None])
     with case("the page: Parquet in a directory appears without further records"):
-        site.copy(directory["name"], "orders", directory)
+        site.copy(directory["name"], "orders", directory | {"behavior.on.null.values": "ignore"})
         equal(read.query(f"select id from '{site.node.scratch}/lake/orders/*/*.parquet'"), [(7,)], "the rows")
 
     with case("the page: a bucket, with TLS"):

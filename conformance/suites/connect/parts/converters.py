@@ -80,12 +80,11 @@ def fine_times(node: Node, rest: Rest, registry: Registry) -> None:
     kcat.run(node, "-P", "-t", "times", "-D", "END", stdin=number.to_bytes(5, "big") + bytes.fromhex("00 0a02 1001"))
     sink = {"topics": "times"} | converter("PROTOBUF", registry)
 
-    with case("the status counts the times of Protobuf that are cut to milliseconds"):
-        rest.create(plain.connector("cut", "FileStreamSink", sink | {"file": "cut"}))
-        rest.wait_until("cut", lambda: "cut to milliseconds, 1 so far" in str(rest.statuses("cut")), "the warning")
-
-    with case("milena.exact.times keeps their nanoseconds"):
-        exact = {"file": "exact", "value.converter.milena.exact.times": "true"}
-        rest.create(plain.connector("exact", "FileStreamSink", sink | exact))
+    with case("the times of Protobuf keep their nanoseconds"):
+        rest.create(plain.connector("exact", "FileStreamSink", sink | {"file": "exact"}))
         rest.wait_until("exact", lambda: plain.lines(node.scratch / "exact"), "the line")
         equal(plain.lines(node.scratch / "exact"), ["Struct{at=1970-01-01T00:00:00.000000001Z}"], "the file")
+
+    with case("with milena.exact.times=false, the status counts the times that are cut to milliseconds"):
+        rest.create(plain.connector("cut", "FileStreamSink", sink | {"file": "cut", "value.converter.milena.exact.times": "false"}))
+        rest.wait_until("cut", lambda: "cut to milliseconds, 1 so far" in str(rest.statuses("cut")), "the warning")

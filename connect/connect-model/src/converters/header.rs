@@ -1,11 +1,13 @@
-//! `SimpleHeaderConverter`: text whose type is inferred. A text gets a type only if all of it has that type; Kafka reads `12:30` as 12.
+//! `SimpleHeaderConverter`: text whose type is inferred. A header gets a type only if writing the value gives the same text again;
+//! Kafka reads `007` as 7, and `12:30` as 12.
 
 use std::io::Write;
 
 use bytes::Bytes;
+use smol_str::ToSmolStr;
 
-use super::Converter;
-use crate::data::text::{ISO, Printed, Style};
+use super::{Converter, numbers};
+use crate::data::text::ISO;
 use crate::error::Outcome;
 use crate::java::{DAY_MS, trim};
 use crate::json::DEPTH_MAX;
@@ -18,10 +20,9 @@ impl Converter for SimpleHeader {
         Ok(match &data.value {
             Value::Null => None,
             Value::String(text) => Some(text.as_bytes()),
-            value => {
+            _ => {
                 buffer.clear();
-                write!(buffer, "{}", Printed(Style::Header, data.schema.as_ref(), value))
-                    .expect("a vector grows");
+                write!(buffer, "{}", data.as_header()).expect("a vector grows");
                 Some(buffer)
             }
         })
@@ -35,8 +36,8 @@ impl Converter for SimpleHeader {
 
 /// The value that a text looks like, or the text itself.
 pub(crate) fn infer(text: &str) -> Data {
-    let mut reader = Reader(text);
-    reader.value(0).filter(|_| trim(reader.0).is_empty()).unwrap_or_else(|| Data::new(Type::String, text))
+    let is_faithful = |data: &Data| !data.value.is_null() && data.as_header().to_smolstr() == text;
+    Reader(text).value(0).filter(is_faithful).unwrap_or_else(|| Data::new(Type::String, text))
 }
 
 /// The text that has not been read.
@@ -125,23 +126,15 @@ fn temporal(text: &str) -> Option<Data> {
     }
 }
 
-/// The narrowest type whose range has the number.
+/// The narrowest integer, a decimal for a larger one, or a float64.
 fn number(text: &str) -> Option<Data> {
-    let integer = |text: &str| {
-        Type::PRIMITIVES[..4]
-            .iter()
-            .find_map(|kind| Value::parse_number(text, *kind).map(|value| Data::new(*kind, value)))
-    };
-    integer(text).or_else(|| {
-        let number = Decimal::parse(text)?;
-        let (scale, float, double) = (number.scale(), text.parse::<f32>().ok()?, text.parse::<f64>().ok()?);
-        Some(match number.with_scale(0).and_then(|whole| integer(&whole.unscaled()?.to_string())) {
-            Some(whole) => whole,
-            None if scale != 0 && float.is_finite() => Data::new(Type::Float32, float),
-            None if scale != 0 && double.is_finite() => Data::new(Type::Float64, double),
-            None => Data::new(Logical::Decimal { scale }, number),
-        })
-    })
+    if !numbers::is_integer(text) {
+        return text.parse::<f64>().ok().filter(|it| it.is_finite()).map(|it| Data::new(Type::Float64, it));
+    }
+    let narrowest = Type::PRIMITIVES[..4]
+        .iter()
+        .find_map(|kind| Value::parse_number(text, *kind).map(|value| Data::new(*kind, value)));
+    narrowest.or_else(|| Decimal::parse(text).map(|number| Data::new(Logical::Decimal { scale: 0 }, number)))
 }
 
 /// The schema that all items share, if there is one, and their values; numbers get the widest type. Kafka refuses null among items

@@ -81,7 +81,7 @@ macro_rules! binary {
 static CONVERTERS: &[Plugin<Box<dyn Converter>>] = &[
     Plugin {
         class: "org.apache.kafka.connect.storage.SimpleHeaderConverter",
-        summary: "Headers as text. Reading infers numbers, booleans, times, arrays and maps.",
+        summary: "Headers as text. Reading infers numbers, booleans, times, arrays and maps where that preserves the text.",
         keys: &[],
         create: |_| Ok(Box::new(header::SimpleHeader)),
     },

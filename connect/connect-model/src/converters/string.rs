@@ -1,12 +1,11 @@
-//! `StringConverter`, with the six encodings that every Java has. As in Java, invalid bytes are read as U+FFFD, and a character that
-//! the encoding lacks is written as `?`.
+//! `StringConverter`, with the six encodings that every Java has. Where Java substitutes U+FFFD or `?`, the record is rejected.
 
 use std::borrow::Cow;
 
 use bytes::Bytes;
 
 use super::Converter;
-use crate::error::Outcome;
+use crate::error::{Outcome, fail};
 use crate::settings::{Key, Problems, Settings};
 use crate::{Data, Schema, Text, Type, Value};
 
@@ -54,9 +53,10 @@ impl Converter for StringConverter {
         buffer.clear();
         match self.encoding {
             Encoding::Utf8 => buffer.extend_from_slice(text.as_bytes()),
-            Encoding::UpTo(last) => {
-                buffer.extend(text.chars().map(|letter| if letter <= last { letter as u8 } else { b'?' }))
+            Encoding::UpTo(last) if text.chars().any(|letter| letter > last) => {
+                return fail("the string has a character that converter.encoding cannot represent");
             }
+            Encoding::UpTo(_) => buffer.extend(text.chars().map(|letter| letter as u8)),
             Encoding::Utf16 | Encoding::Utf16Be => buffer.extend(units.flat_map(u16::to_be_bytes)),
             Encoding::Utf16Le => buffer.extend(units.flat_map(u16::to_le_bytes)),
         }
@@ -64,22 +64,27 @@ impl Converter for StringConverter {
     }
 
     fn read(&mut self, bytes: Option<&Bytes>) -> Outcome<Data> {
-        let text = bytes.map(|bytes| match (self.encoding, &bytes[..]) {
-            (Encoding::Utf8, bytes) => String::from_utf8_lossy(bytes),
+        let Some(bytes) = bytes else { return Ok(Data::new(self.schema.clone(), Value::Null)) };
+        let text = match (self.encoding, &bytes[..]) {
+            (Encoding::Utf8, bytes) => str::from_utf8(bytes).ok().map(Cow::Borrowed),
             (Encoding::UpTo(last), bytes) => {
-                let letters = bytes.iter().map(|byte| char::from(*byte));
-                letters.map(|letter| if letter <= last { letter } else { '\u{FFFD}' }).collect()
+                bytes.iter().map(|byte| Some(char::from(*byte)).filter(|letter| *letter <= last)).collect()
             }
             (Encoding::Utf16, [0xFF, 0xFE, bytes @ ..]) | (Encoding::Utf16Le, bytes) => {
                 utf16(bytes, u16::from_le_bytes)
             }
             (Encoding::Utf16, [0xFE, 0xFF, bytes @ ..]) | (_, bytes) => utf16(bytes, u16::from_be_bytes),
-        });
-        Ok(Data::new(self.schema.clone(), text.map(Text::new)))
+        };
+        let Some(text) = text else {
+            return fail(
+                "the bytes are not valid text in converter.encoding; ByteArrayConverter accepts any bytes",
+            );
+        };
+        Ok(Data::new(self.schema.clone(), Text::new(text)))
     }
 }
 
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Cow<'_, str> {
-    let units = bytes.chunks(2).map(|pair| pair.try_into().map_or(0xFFFD, unit));
-    char::decode_utf16(units).map(|letter| letter.unwrap_or('\u{FFFD}')).collect()
+fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Option<Cow<'_, str>> {
+    let (pairs, []) = bytes.as_chunks::<2>() else { return None };
+    char::decode_utf16(pairs.iter().copied().map(unit)).map(Result::ok).collect()
 }

@@ -75,19 +75,6 @@ impl Decimal {
         self.with_scale(other.scale).as_ref() == Some(other)
     }
 
-    /// `longValue`: the low 64 bits of the whole part.
-    pub(crate) fn wrapped(&self) -> i64 {
-        let low = |number: &BigInt| {
-            let bits = number.iter_u64_digits().next().unwrap_or(0) as i64;
-            if number.sign() == Sign::Minus { bits.wrapping_neg() } else { bits }
-        };
-        match self.scale.unsigned_abs() {
-            shift if self.scale <= 0 => low(&self.unscaled).wrapping_mul(10_i64.wrapping_pow(shift)),
-            shift if u64::from(shift) > self.unscaled.bits() => 0,
-            shift => low(&(&self.unscaled / BigInt::from(10).pow(shift))),
-        }
-    }
-
     pub(super) fn size_bytes(&self) -> usize {
         self.unscaled.bits() as usize / 8
     }

@@ -3,15 +3,17 @@
 use std::fmt::{self, Display, Formatter};
 use std::sync::LazyLock;
 
-use super::record::{Data, Nulls};
+use super::record::Data;
 use super::schema::Schema;
 use super::value::Value;
-use crate::java::{DAY_MS, DateFormat, float_text};
+use crate::java::{DateFormat, float_text};
 
 /// The formats of a time, a date and a timestamp in headers.
 pub(crate) static ISO: LazyLock<[DateFormat; 3]> =
     LazyLock::new(|| ["HH:mm:ss.SSS'Z'", "yyyy-MM-dd", "yyyy-MM-dd'T'HH:mm:ss.SSS'Z'"].map(constant));
-static JAVA_DATE: LazyLock<DateFormat> = LazyLock::new(|| constant("EEE MMM dd HH:mm:ss zzz y"));
+/// Java's `Date.toString`, and a form of it for times whose milliseconds it would drop.
+static JAVA_DATES: LazyLock<[DateFormat; 2]> =
+    LazyLock::new(|| ["EEE MMM dd HH:mm:ss zzz y", "EEE MMM dd HH:mm:ss.SSS zzz y"].map(constant));
 
 fn constant(pattern: &str) -> DateFormat {
     DateFormat::new(pattern).expect("the pattern is valid")
@@ -37,6 +39,13 @@ impl Display for Data {
     }
 }
 
+impl Data {
+    /// The text that `SimpleHeaderConverter` writes.
+    pub fn as_header(&self) -> impl Display {
+        Printed(Style::Header, self.schema.as_ref(), &self.value)
+    }
+}
+
 impl Display for Printed<'_> {
     fn fmt(&self, out: &mut Formatter<'_>) -> fmt::Result {
         let Self(style, schema, value) = *self;
@@ -56,9 +65,7 @@ impl Display for Printed<'_> {
             Value::Decimal(number) => number.fmt(out),
             Value::String(text) => string(style, text, out),
             Value::Bytes(bytes) => string(style, &types::base64::encode(bytes), out),
-            Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => {
-                time(style, value.as_time_ms().expect("the value is a time")).fmt(out)
-            }
+            Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => time(style, value).fmt(out),
             Value::Array(values) => list(out, ["[", comma, "]"], values, |value, out| item(value).fmt(out)),
             Value::Map(map) => list(out, ["{", comma, "}"], map.iter(), |(key, value), out| {
                 write!(out, "{}{colon}{}", Printed(inner, schema.and_then(Schema::keys), key), item(value))
@@ -67,7 +74,6 @@ impl Display for Printed<'_> {
                 let shown = fields.zip(values).filter(|(_, value)| style != Style::Java || !value.is_null());
                 let start = if style == Style::Java { "Struct{" } else { "{" };
                 list(out, [start, ",", "}"], shown, |(field, value), out| {
-                    let value = Nulls::Replace.resolve(field.schema(), value);
                     string(inner, field.name(), out)?;
                     write!(out, "{colon}{}", Printed(inner, Some(field.schema()), value))
                 })
@@ -76,13 +82,13 @@ impl Display for Printed<'_> {
     }
 }
 
-/// Kafka selects the format by the number, not by the type. It prints only the time of day before 1970; here the date is kept.
-fn time(style: Style, time_ms: i64) -> String {
-    let [time, date, timestamp] = &*ISO;
-    let format = match time_ms {
-        _ if style == Style::Java => &JAVA_DATE,
-        0..DAY_MS => time,
-        _ if time_ms % DAY_MS == 0 => date,
+/// Kafka selects the format by the number, so that it prints 1 January 1970 as a time of day. Here the type selects it.
+fn time(style: Style, value: &Value) -> String {
+    let ([time, date, timestamp], time_ms) = (&*ISO, value.as_time_ms().expect("the value is a time"));
+    let format = match value {
+        _ if style == Style::Java => &JAVA_DATES[usize::from(time_ms % 1000 != 0)],
+        Value::Time(_) => time,
+        Value::Date(_) => date,
         _ => timestamp,
     };
     format.format(time_ms)

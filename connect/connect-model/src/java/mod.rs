@@ -7,6 +7,7 @@ use std::fmt::UpperExp;
 use std::str::FromStr;
 
 pub use date_format::DateFormat;
+pub(crate) use date_format::MILLI_NS;
 pub use pattern::{Pattern, Rewrite};
 use smol_str::format_smolstr;
 pub(crate) use types::java_dates::calendar::DAY_MS;

@@ -32,6 +32,11 @@ impl Json<'_> {
         if let Self::Number(text) = self { text.parse().ok() } else { None }
     }
 
+    /// Null or `[]`, from which no schema can be inferred.
+    pub(crate) fn is_empty(&self) -> bool {
+        matches!(self, Self::Null) || matches!(self, Self::Array(items) if items.is_empty())
+    }
+
     pub(crate) fn is_true(&self) -> bool {
         matches!(self, Self::Boolean(true))
     }

@@ -10,12 +10,12 @@ pub(crate) const DEPTH_MAX: usize = 128;
 
 pub(crate) type Parser<'a> = Reader<'a, Connect>;
 
-/// What Kafka's `JsonConverter` accepts.
+/// What Kafka's `JsonConverter` accepts, except for unpaired surrogates, which UTF-8 cannot hold.
 pub(crate) struct Connect;
 
 impl Dialect for Connect {
     const DEPTH_MAX: usize = DEPTH_MAX;
-    const HALF_SURROGATES: HalfSurrogates = HalfSurrogates::Replaced;
+    const HALF_SURROGATES: HalfSurrogates = HalfSurrogates::Refused;
     const ALLOWS_BYTE_ORDER_MARK: bool = true;
     const ALLOWS_LEADING_ZEROS: bool = true;
 

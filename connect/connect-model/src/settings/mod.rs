@@ -52,4 +52,4 @@ pub fn below(config: &Config, prefix: &str) -> Config {
 
 pub(crate) const NULLS: Key =
     Key::boolean("replace.null.with.default", "Whether null becomes the default of its schema.")
-        .default("true");
+        .default("false");

@@ -17,9 +17,9 @@ impl Rounding {
     /// The name of the setting.
     pub const KEY: &str = "milena.rounding";
 
-    /// The definition of the setting, with the default `approximate`.
+    /// The definition of the setting, with the default `none`.
     pub const fn key(doc: &'static str) -> Key {
-        Key::string(Self::KEY, doc).one_of(&["none", "approximate", "all"]).default("approximate")
+        Key::string(Self::KEY, doc).one_of(&["none", "approximate", "all"]).default("none")
     }
 }
 

@@ -1,4 +1,4 @@
-//! `Cast`: fields, or the whole key or value, get another primitive type.
+//! `Cast`: fields, or the whole key or value, get another primitive type. A value that the type cannot hold is an error.
 
 use smol_str::ToSmolStr;
 
@@ -69,7 +69,7 @@ fn whole(kind: Type, side: Side) -> Created {
             // The name of a logical type would not fit the new value.
             let labelled =
                 |new: Schema| if schema.logical().is_some() { new } else { new.labelled_as(schema) };
-            *schema = schemas.get(schema, || cast_schema(schema, kind).map(labelled))?.clone();
+            *schema = schemas.get(schema, || Outcome::Ok(labelled(cast_schema(schema, kind))))?.clone();
         }
         cast(&mut data.value, kind)
     })
@@ -79,23 +79,25 @@ fn plan(schema: &Schema, casts: &[(Text, Type)]) -> Outcome<(Schema, Vec<usize>)
     let (mut fields, mut positions) = (schema.fields().to_vec(), Vec::new());
     for (name, kind) in casts {
         if let Some((at, old)) = schema.field(name) {
-            fields[at] =
-                Field::new(name.clone(), cast_schema(old, *kind).map_err(|error| error.in_field(name))?);
+            fields[at] = Field::new(name.clone(), cast_schema(old, *kind));
             positions.push(at);
         }
     }
     Ok((schema.with_fields(fields)?.optional_if(schema.is_optional()), positions))
 }
 
-fn cast_schema(schema: &Schema, kind: Type) -> Outcome<Schema> {
-    let mut default = schema.default_value().clone();
-    cast(&mut default, kind)?;
-    Ok(Schema::from(kind).optional_if(schema.is_optional()).with_default(default))
+fn cast_schema(schema: &Schema, kind: Type) -> Schema {
+    // A default that the type cannot hold is no reason to reject records with other values.
+    Schema::from(kind).optional_if(schema.is_optional()).with_default(converted(schema.default_value(), kind))
 }
 
 fn cast(value: &mut Value, kind: Type) -> Outcome<()> {
     *value = converted(value, kind).ok_or_else(|| {
-        DataError::new(format!("this {} cannot be cast to {}", value.type_name(), kind.name()))
+        DataError::new(format!(
+            "this {} cannot be cast to {} without changing its value",
+            value.type_name(),
+            kind.name()
+        ))
     })?;
     Ok(())
 }
@@ -105,9 +107,17 @@ fn converted(value: &Value, kind: Type) -> Option<Value> {
         (Value::Null, _) => Some(Value::Null),
         (Value::Array(_) | Value::Map(_) | Value::Struct(_), _) => None,
         (_, Type::String) => Some(Printed(Style::Header, None, value).to_smolstr().into()),
-        (Value::String(text), Type::Boolean) => Some(text.eq_ignore_ascii_case("true").into()),
-        (Value::String(text), _) => Value::parse_number(text, kind),
-        (_, Type::Boolean) => Some((converted(value, Type::Int64)? != Value::Int64(0)).into()),
+        (Value::String(text), Type::Boolean) if text == "1" || text.eq_ignore_ascii_case("true") => {
+            Some(true.into())
+        }
+        (Value::String(text), Type::Boolean) => {
+            (text == "0" || text.eq_ignore_ascii_case("false")).then_some(false.into())
+        }
+        (Value::String(text), _) => Value::exact_number(text, kind),
+        (_, Type::Boolean) => {
+            let number = converted(value, Type::Int64)?.as_i64()?;
+            matches!(number, 0 | 1).then_some((number == 1).into())
+        }
         (Value::Boolean(value), _) => Value::Int8((*value).into()).to_number(kind),
         (Value::Date(number) | Value::Time(number), _) => Value::Int32(*number).to_number(kind),
         (Value::Timestamp(number), _) => Value::Int64(*number).to_number(kind),

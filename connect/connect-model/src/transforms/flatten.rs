@@ -2,7 +2,7 @@
 
 use std::mem::take;
 
-use super::shape::{Shape, shape, values};
+use super::shape::{Shape, shape, values, with_distinct_names};
 use super::{Created, Side};
 use crate::error::{Outcome, fail};
 use crate::settings::{Key, NULLS, Settings};
@@ -23,7 +23,7 @@ pub(super) fn create(settings: &Settings, side: Side) -> Created {
             Shape::Map(map) => {
                 let mut entries = Vec::new();
                 names.entries("", take(map), &mut entries)?;
-                *map = Map::from_iter(entries);
+                *map = with_distinct_names(entries)?;
             }
             Shape::Struct(schema, values) => {
                 let new = schemas.get(schema, || {
@@ -54,14 +54,14 @@ impl Names<'_> {
         Ok(if parent.is_empty() { name.into() } else { [parent, self.delimiter, name].into_iter().collect() })
     }
 
-    fn entries(&mut self, parent: &str, map: Map, flat: &mut Vec<(Text, Value)>) -> Outcome<()> {
+    fn entries(&mut self, parent: &str, map: Map, flat: &mut Vec<(Value, Value)>) -> Outcome<()> {
         for (key, value) in map {
             let Some(name) = key.as_str() else {
                 return fail("a map whose keys are not strings cannot be flattened");
             };
             match (self.joined(parent, name)?, value) {
-                (name, Value::Map(inner)) => self.entries(&name, inner, flat)?,
-                entry => flat.push(entry),
+                (name, Value::Map(inner)) if !inner.is_empty() => self.entries(&name, inner, flat)?,
+                (name, value) => flat.push((name.into(), value)),
             }
         }
         Ok(())

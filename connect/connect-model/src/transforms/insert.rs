@@ -69,7 +69,16 @@ pub(super) fn create(settings: &Settings, side: Side) -> Created {
         match shape(side.of(record), nulls)? {
             Shape::Map(map) => edit(map, |map| {
                 for (field, value) in new.filter(|(_, value)| !value.is_null()) {
-                    *map.entry(field.name()) = value;
+                    let entry = map.entry(field.name());
+                    let is_same =
+                        *entry == value || entry.as_i64().is_some() && entry.as_i64() == value.as_i64();
+                    if !entry.is_null() && !is_same {
+                        return fail(format!(
+                            "the field {} already has another value; remove it first with ReplaceField",
+                            field.name()
+                        ));
+                    }
+                    *entry = value;
                 }
                 Ok(())
             }),

@@ -1,5 +1,6 @@
 //! `MaskField`: fields get an empty value of their type, or a replacement.
 
+use super::hidden::{Hidden, at_place};
 use super::shape::{Shape, edit, shape};
 use super::{Created, Side};
 use crate::error::{DataError, Outcome};
@@ -7,7 +8,11 @@ use crate::settings::{Key, NULLS, Settings};
 use crate::{Decimal, Map, SchemaCache, Text, Type, Value};
 
 pub(super) const KEYS: &[Key] = &[
-    Key::list("fields", "The fields to mask.").required(),
+    Key::list(
+        "fields",
+        "The fields to mask. Dots lead into nested fields. [Each name must match](#hiding-fields).",
+    )
+    .required(),
     Key::string(
         "replacement",
         "The new value of strings and numbers. Without it, fields become 0, false or empty.",
@@ -16,23 +21,27 @@ pub(super) const KEYS: &[Key] = &[
 ];
 
 pub(super) fn create(settings: &Settings, side: Side) -> Created {
-    let names: Vec<Text> = settings.get("fields")?;
+    let mut hidden = Hidden::new(settings, "fields")?;
     let masks = masks(settings.text("replacement").map(|_| settings.filled("replacement")).transpose()?);
-    let mask = move |name: &str, value: &mut Value| {
+    let mask = move |value: &mut Value| {
         let found = masks.iter().find(|mask| std::mem::discriminant(*mask) == std::mem::discriminant(value));
-        *value = found.cloned().ok_or_else(|| {
-            DataError::new(format!("there is no mask of the type {}", value.type_name())).in_field(name)
-        })?;
-        Ok(())
+        *value = found
+            .cloned()
+            .ok_or_else(|| DataError::new(format!("there is no mask of the type {}", value.type_name())))?;
+        Outcome::Ok(())
     };
-    let (nulls, mut plans) = (settings.get(NULLS.name)?, SchemaCache::<Vec<usize>>::default());
-    side.always(move |data| match shape(data, nulls)? {
-        Shape::Map(map) => edit(map, |map| names.iter().try_for_each(|name| mask(name, map.entry(name)))),
+    let (nulls, mut plans) = (settings.get(NULLS.name)?, SchemaCache::default());
+    side.in_topic(move |topic, data| match shape(data, nulls)? {
+        Shape::Map(map) => edit(map, |map| {
+            hidden
+                .in_map(topic, map, &|map, name| mask(map.entry(name)).map_err(|error| error.in_field(name)))
+        }),
         Shape::Struct(schema, values) => {
-            let positions = plans.get(schema, || {
-                Outcome::Ok(names.iter().filter_map(|name| Some(schema.field(name)?.0)).collect())
-            })?;
-            positions.iter().try_for_each(|at| mask(schema.fields()[*at].name(), &mut values[*at]))
+            let places = plans.get(schema, || hidden.locate(schema))?;
+            places.iter().try_for_each(|place| {
+                at_place(values, place, &|values, at| mask(&mut values[at]))
+                    .map_err(|error| error.in_field(schema.fields()[place[0]].name()))
+            })
         }
     })
 }

@@ -11,6 +11,7 @@ mod debezium;
 mod extract;
 mod flatten;
 mod headers;
+mod hidden;
 mod insert;
 mod mask;
 mod path;
@@ -27,7 +28,7 @@ pub use predicates::PREDICATES;
 
 use crate::error::Outcome;
 use crate::settings::Problems;
-use crate::{Data, DataError, Record};
+use crate::{Data, DataError, Record, Text};
 
 /// Changes a record. After an error, the record is changed in part.
 pub type Transform = Box<dyn FnMut(&mut Record) -> Result<Verdict, DataError> + Send>;
@@ -51,7 +52,7 @@ impl Verdict {
     /// The record is dropped, as the settings ask.
     pub const DROP: Self = Self { is_kept: false, warning: None };
 
-    /// The record is dropped, although no setting asks for that.
+    /// The record is dropped and counted, as the settings ask.
     fn lost(reason: &'static str) -> Self {
         Self { is_kept: false, warning: Some(reason) }
     }
@@ -82,6 +83,14 @@ impl Side {
     /// A transform of this side alone.
     fn always(self, mut change: impl FnMut(&mut Data) -> Outcome<()> + Send + 'static) -> Created {
         keeping(move |record| change(self.of(record)))
+    }
+
+    /// As [`Side::unless_null`], for a change that also needs the topic.
+    fn in_topic(self, mut change: impl FnMut(&Text, &mut Data) -> Outcome<()> + Send + 'static) -> Created {
+        keeping(move |Record { topic, key, value, .. }| {
+            let data = if matches!(self, Self::Key) { key } else { value };
+            if data.value.is_null() { Ok(()) } else { change(topic, data) }
+        })
     }
 
     /// A transform of this side that leaves null as it is.

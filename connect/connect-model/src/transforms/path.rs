@@ -1,7 +1,7 @@
 //! The way to a field, which can be nested (KIP-821).
 
 use super::shape::without_fields;
-use crate::error::Outcome;
+use crate::error::{DataError, Outcome};
 use crate::settings::{Key, Problems, Settings};
 use crate::{Nulls, Schema, Value};
 
@@ -34,17 +34,20 @@ impl Path {
         Ok((positions, schema.clone()))
     }
 
-    /// The field in nested maps; null if it is missing.
+    /// The field in nested maps; null if a map on the way is null. A missing field is an error, because null would be a tombstone
+    /// as a value, and would merge unrelated records as a key.
     pub(super) fn in_map<'a>(&self, value: &'a Value) -> Outcome<&'a Value> {
         self.0.iter().try_fold(value, |value, name| match value {
-            Value::Map(map) => Ok(map.get(name).unwrap_or(&Value::Null)),
+            Value::Map(map) => {
+                map.get(name).ok_or_else(|| DataError::new(format!("the record has no field {name}")))
+            }
             Value::Null => Ok(value),
             _ => without_fields(value),
         })
     }
 }
 
-/// The field at `positions` of this schema; null if a struct on the way is null. `nulls` applies to the last step.
+/// The field at `positions` of this schema; null if a struct on the way is null.
 pub(super) fn follow<'a>(
     positions: &[usize],
     schema: &'a Schema,
@@ -55,8 +58,7 @@ pub(super) fn follow<'a>(
     schema.check(value)?;
     let Value::Struct(values) = value else { return without_fields(value) };
     let schema = schema.fields()[*at].schema();
-    let value = if rest.is_empty() { nulls } else { Nulls::Replace }.resolve(schema, &values[*at]);
-    follow(rest, schema, value, nulls)
+    follow(rest, schema, nulls.resolve(schema, &values[*at]), nulls)
 }
 
 /// A backtick opens a name after a dot, and closes it before a dot, unless it follows a backslash.

@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 
-use super::shape::{Selection, Shape, shape};
+use super::hidden::{Hidden, at_place, without};
+use super::shape::{Selection, Shape, shape, with_distinct_names};
 use super::{Created, Side};
 use crate::error::{Outcome, fail};
 use crate::settings::{Key, NULLS, Problems, Settings};
 use crate::{Nulls, Schema, SchemaCache, Text, Value};
 
 pub(super) const FIELD_KEYS: &[Key] = &[
-    Key::list("exclude", "The fields to remove, even if `include` has them.").default(""),
+    Key::list("exclude", "The fields to remove, even if `include` has them. Dots lead into nested fields. [Each name must match](#hiding-fields).").default(""),
     Key::list("include", "If not empty, the only fields to keep.").default(""),
     Key::list("renames", "Entries `old:new`.").default(""),
     Key::original("former\n  whitelist=include blacklist=exclude"),
@@ -20,46 +21,58 @@ pub(super) const METADATA_KEYS: &[Key] =
     &[Key::string("schema.name", "The new name."), Key::int("schema.version", "The new version."), NULLS];
 
 struct Rules {
-    exclude: BTreeSet<Text>,
     include: BTreeSet<Text>,
     renames: BTreeMap<Text, Text>,
 }
 
 impl Rules {
     fn new_name<'a>(&'a self, name: &'a str) -> Option<&'a str> {
-        let is_kept =
-            !self.exclude.contains(name) && (self.include.is_empty() || self.include.contains(name));
+        let is_kept = self.include.is_empty() || self.include.contains(name);
         is_kept.then(|| self.renames.get(name).map_or(name, Text::as_str))
     }
 }
 
 pub(super) fn fields(settings: &Settings, side: Side) -> Created {
-    let set = |key| settings.get::<Vec<Text>>(key).map(BTreeSet::from_iter);
+    let mut excluded = Hidden::new(settings, "exclude")?;
     let renames =
         settings.get::<Vec<Text>>("renames")?.into_iter().map(|entry| match entry.split_once(':') {
             Some((old, new)) if !new.is_empty() && !new.contains(':') => Ok((old.into(), new.into())),
             _ => Err(Problems::of("renames", "each entry must be old:new")),
         });
     let rules = Rules {
-        exclude: set("exclude")?,
-        include: set("include")?,
+        include: BTreeSet::from_iter(settings.get::<Vec<Text>>("include")?),
         renames: renames.collect::<Result<_, _>>()?,
     };
     let (nulls, mut plans) = (settings.get(NULLS.name)?, SchemaCache::default());
-    side.unless_null(move |data| {
+    side.in_topic(move |topic, data| {
         match shape(data, nulls)? {
             Shape::Map(map) => {
                 let capacity = map.len();
+                excluded.in_map(topic, map, &|map, name| {
+                    map.remove(name);
+                    Ok(())
+                })?;
                 let renamed = take(map).into_iter().filter_map(|(key, value)| match key.as_str() {
                     Some(name) => Some((rules.new_name(name)?.into(), value)),
                     None => rules.include.is_empty().then_some((key, value)),
                 });
-                *map = renamed.collect();
+                *map = with_distinct_names(renamed.collect())?;
                 map.reorder(capacity);
             }
-            Shape::Struct(schema, values) => plans
-                .get(schema, || Selection::new(schema, |field| rules.new_name(field.name())))?
-                .apply(schema, values),
+            Shape::Struct(schema, values) => {
+                let (places, selection) = plans.get(schema, || {
+                    let places = excluded.locate(schema)?;
+                    let rest = places.iter().try_fold(schema.clone(), |rest, place| without(&rest, place))?;
+                    Selection::new(&rest, |field| rules.new_name(field.name())).map(|it| (places, it))
+                })?;
+                for place in places {
+                    at_place(values, place, &|values, at| {
+                        values.remove(at);
+                        Ok(())
+                    })?;
+                }
+                selection.apply(schema, values);
+            }
         }
         Ok(())
     })

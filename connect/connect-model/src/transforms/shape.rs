@@ -50,6 +50,13 @@ pub(super) fn edit(map: &mut Map, change: impl FnOnce(&mut Map) -> Outcome<()>) 
     Ok(())
 }
 
+/// A map of entries that have new names. Fails if one would replace another.
+pub(super) fn with_distinct_names(entries: Vec<(Value, Value)>) -> Outcome<Map> {
+    let count = entries.len();
+    let map = Map::from_iter(entries);
+    if map.len() == count { Ok(map) } else { fail("two fields would get the same name") }
+}
+
 /// Some of the fields of a struct, perhaps with other names.
 pub(super) struct Selection {
     schema: Schema,

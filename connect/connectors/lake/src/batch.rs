@@ -11,8 +11,9 @@ use types::Offset;
 
 use crate::formats::{Writer, schema_of};
 use crate::layout::{Layout, Output};
-use crate::naming::Moment;
+use crate::naming::{Moment, check_directories};
 use crate::projection::project;
+use crate::views::{Part, View};
 
 pub(crate) struct Batch {
     pub(crate) cut: Cut,
@@ -141,6 +142,9 @@ impl Batch {
     ) -> Result<Fit, DataError> {
         let Some((output, others)) = outputs.split_first() else { return Ok(Fit::Added) };
         let (group, data) = (output.name.group(record, moment)?, output.view.of(record)?);
+        let is_bare_json =
+            matches!(&output.view, View::Json { parts, has_envelope: false } if parts[0] == Part::Value);
+        check_directories(&group, if is_bare_json { &record.record.value } else { &data })?;
         let (mut file, is_new) = match self.files.remove(&group) {
             Some(file) => (file, false),
             None => {

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use connect_model::{Data, DataError, Text, Value};
+use connect_model::{Data, DataError, Field, Schema, Text, Value};
 use connector::SinkRecord;
 use remote_storage::Key;
 use types::calendar::Date;
@@ -86,6 +86,28 @@ impl Template {
         }
         Ok(name)
     }
+}
+
+/// Fails if readers would see another value in a field of `row`: they take it from a directory `NAME=VALUE` of that name, in any case.
+pub(crate) fn check_directories(path: &str, row: &Data) -> Result<(), DataError> {
+    for (column, shown) in path.rsplit('/').skip(1).filter_map(|directory| directory.split_once('=')) {
+        let is_hidden = |name: &&str| name.eq_ignore_ascii_case(column);
+        let field = match (&row.value, &row.schema) {
+            (Value::Map(map), _) => map.iter().filter_map(|(key, _)| key.as_str()).find(is_hidden),
+            (_, schema) => schema.iter().flat_map(Schema::fields).map(Field::name).find(is_hidden),
+        };
+        let Some(field) = field else { continue };
+        let mut own = String::new();
+        let is_text = text_of(row, field).map(|text| escape(&text, &mut own)).is_ok();
+        let is_same_number =
+            || shown.parse().is_ok_and(|it| row.field(field).and_then(Value::as_i64) == Some(it));
+        if !(is_text && own == shown || is_same_number()) {
+            let reason = "readers would take its value from the directory with that name; rename it with \
+                          ReplaceField, or choose another partitioner.class";
+            return Err(DataError::new(reason).in_field(field));
+        }
+    }
+    Ok(())
 }
 
 fn key_of(name: String) -> Option<Key> {

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use connect_model::settings::{Config, Settings};
-use connect_model::{Data, Map, Record, Value};
+use connect_model::{Data, Header, Map, Record, Value};
 use connector::{Directories, Fault, Feedback, Flush, Notes, Notices, Origin, Positions, Sink, SinkRecord};
 use io::{Clock, Entropy};
 use types::{Offset, TopicPartition};
@@ -15,6 +15,7 @@ use crate::classes::{CLASSES, confluent_layout};
 use crate::formats::Compression;
 use crate::sink::LakeSink;
 use crate::store::Target;
+use crate::views::{Part, View};
 
 const BY_FIELD: &str = "partitioner.class=FieldPartitioner partition.field.name=kind";
 
@@ -249,9 +250,45 @@ async fn a_replaced_task_does_not_repeat_a_file_with_fewer_records() {
 }
 
 #[tokio::test]
+async fn a_record_that_readers_would_miss_or_misread_is_rejected() {
+    let row = |name: &str, number: i64| Value::from(Map::from_iter([(name, number)]));
+    let daily = "partitioner.class=DailyPartitioner timestamp.extractor=Record";
+    for (settings, value, cause) in [
+        ("", Value::Null, Some("behavior.on.null.values=ignore")),
+        ("format.class=ByteArrayFormat", "a\nb".into(), Some("format.bytearray.separator")),
+        ("", row("partition", 7), Some("field partition: readers")),
+        ("", row("Partition", 7), Some("field Partition: readers")),
+        ("", row("partition", 0), None),
+        ("", row("year", 1999), None),
+        (daily, row("year", 1999), Some("field year: readers")),
+        (daily, row("month", 1), None),
+        (BY_FIELD, Map::from_iter([("kind", "a/b")]).into(), None),
+    ] {
+        let root = tempfile::tempdir().unwrap();
+        let mut task = Task::start(root.path(), settings, &Clock::simulated(0), Commit::default()).await;
+        let mut first = record(0);
+        first.record.value.value = value;
+        let error = task.put([first]).await.rejected.pop().map(|(_, error)| error.to_string());
+        assert_eq!(error.is_some(), cause.is_some(), "{settings}: {error:?}");
+        assert!(error.unwrap_or_default().contains(cause.unwrap_or_default()), "{cause:?}");
+    }
+}
+
+#[test]
+fn headers_keep_their_text_and_a_map_rejects_repeated_ones() {
+    let header = Header { name: "h".into(), data: Data::schemaless(Value::Date(1)) };
+    let (mut record, view) = (record(0), View::Only(Part::Headers));
+    record.record.headers.push(header.clone());
+    assert_eq!(view.of(&record).unwrap().to_string(), "{h=1970-01-02}");
+    record.record.headers.push(header);
+    assert!(view.of(&record).is_err() && View::HeaderList.of(&record).is_ok());
+}
+
+#[tokio::test]
 async fn a_skipped_tombstone_and_a_value_with_the_separator_are_shown() {
     let root = tempfile::tempdir().unwrap();
-    let settings = "format.class=ByteArrayFormat";
+    let settings =
+        r"format.class=ByteArrayFormat format.bytearray.separator=\n behavior.on.null.values=ignore";
     let mut task = Task::start(root.path(), settings, &Clock::simulated(0), Commit::default()).await;
     let mut records = [0, 1, 2].map(record);
     for (each, value) in records.iter_mut().zip([Value::Null, "a\nb".into(), "c".into()]) {

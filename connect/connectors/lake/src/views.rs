@@ -1,6 +1,7 @@
 //! What of a record is written: one part, or several parts in one of Aiven's envelopes.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use bytes::Bytes;
@@ -46,6 +47,14 @@ pub(crate) enum Part {
 impl View {
     pub(crate) fn of<'a>(&self, record: &'a SinkRecord) -> Result<Cow<'a, Data>, DataError> {
         let line = |bytes: Vec<u8>| Data::schemaless(Bytes::from(bytes));
+        let has_map_of_headers = match self {
+            Self::Only(part) => *part == Part::Headers,
+            Self::Struct(parts) => parts.contains(&Part::Headers),
+            Self::HeaderList | Self::Json { .. } | Self::Csv { .. } => false,
+        };
+        if has_map_of_headers {
+            check_distinct(&record.record.headers)?;
+        }
         Ok(Cow::Owned(match self {
             Self::Only(part) => return Ok(part.of(record)),
             Self::HeaderList => header_list(&record.record.headers),
@@ -112,7 +121,8 @@ impl Part {
     fn cell(self, record: &SinkRecord) -> Result<String, DataError> {
         let header = |header: &Header| {
             let value = bytes_of(&header.data.value).map(base64::encode);
-            let value = value.unwrap_or_else(|_| base64::encode(header.data.to_string().as_bytes()));
+            let value =
+                value.unwrap_or_else(|_| base64::encode(header.data.as_header().to_string().as_bytes()));
             format!("{}:{value};", base64::encode(header.name.as_bytes()))
         };
         Ok(match self {
@@ -130,6 +140,16 @@ impl FromSetting for Part {
         let all = [Self::Key, Self::Value, Self::Offset, Self::Timestamp, Self::Headers];
         all.into_iter().find(|part| part.name() == text).ok_or_else(|| "is not a part of a record".into())
     }
+}
+
+fn check_distinct(headers: &[Header]) -> Result<(), DataError> {
+    let mut names = BTreeSet::new();
+    headers.iter().find(|header| !names.insert(&header.name)).map_or(Ok(()), |Header { name, .. }| {
+        Err(DataError::new(format!(
+            "the header {name:.200} is repeated, and this format holds one value for each name; write JSON or CSV, \
+             or remove the header with DropHeaders"
+        )))
+    })
 }
 
 fn listed(
@@ -164,5 +184,5 @@ fn header_list(headers: &[Header]) -> Data {
 }
 
 fn text_of(header: &Header) -> Value {
-    (!header.data.value.is_null()).then(|| header.data.to_string()).into()
+    (!header.data.value.is_null()).then(|| header.data.as_header().to_string()).into()
 }

@@ -10,11 +10,6 @@ pub(super) fn exact(text: &str) -> Option<Value> {
     exact_double(text).map(Value::Float64).or_else(|| Decimal::parse(text).map(Value::Decimal))
 }
 
-/// As in Kafka's `JsonConverter`, a number with a fraction or an exponent is the nearest float64.
-pub(super) fn rounded(text: &str) -> Option<Value> {
-    if is_integer(text) { integer(text) } else { text.parse().ok().map(Value::Float64) }
-}
-
 fn integer(text: &str) -> Option<Value> {
     text.parse().ok().map(Value::Int64).or_else(|| Decimal::parse(text).map(Value::Decimal))
 }
@@ -25,8 +20,13 @@ pub(crate) fn exact_double(text: &str) -> Option<f64> {
     if text.len() <= f64::DIGITS as usize && double.is_normal() {
         return Some(double);
     }
-    let written = crate::java::float_text(double);
-    (written == text || Decimal::parse(&written)?.has_value_of(&Decimal::parse(text)?)).then_some(double)
+    is_same_number(&crate::java::float_text(double), text).then_some(double)
+}
+
+/// Whether two texts are one number, as `1.50` and `15e-1` are.
+pub(crate) fn is_same_number(one: &str, other: &str) -> bool {
+    one == other
+        || Decimal::parse(one).zip(Decimal::parse(other)).is_some_and(|(one, other)| one.has_value_of(&other))
 }
 
 pub(crate) fn is_integer(text: &str) -> bool {

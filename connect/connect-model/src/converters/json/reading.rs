@@ -15,21 +15,19 @@ impl JsonFormat {
     /// # Errors
     /// The bytes are not JSON, are nested more than 128 levels deep, or do not fit the schema.
     pub fn read(self, schema: Option<&Schema>, bytes: &[u8]) -> Result<Value, DataError> {
-        let mut reader = Reader { untyped_number: numbers::exact, ..Reader::new(self.nulls, bytes.len()) };
-        reader.value(schema, &json::parse(bytes)?)
+        Reader::new(self.nulls, bytes.len()).value(schema, &json::parse(bytes)?)
     }
 }
 
 pub(super) struct Reader {
     nulls: Nulls,
-    untyped_number: fn(&str) -> Option<Value>,
     /// What defaults and missing fields may still add. Without a limit, a large schema and many `{}` would need quadratic memory.
     budget_bytes: usize,
 }
 
 impl Reader {
     pub(super) fn new(nulls: Nulls, input_bytes: usize) -> Self {
-        Self { nulls, untyped_number: numbers::rounded, budget_bytes: (4 << 20) + 64 * input_bytes }
+        Self { nulls, budget_bytes: (4 << 20) + 64 * input_bytes }
     }
 
     pub(super) fn value(&mut self, schema: Option<&Schema>, json: &Json<'_>) -> Outcome<Value> {
@@ -37,7 +35,7 @@ impl Reader {
         let is = |kind| schema.is_none_or(|schema| schema.kind() == kind);
         let has_names = keys.is_none_or(|keys| keys.kind() == Type::String);
         match (json, schema) {
-            (Json::Null, Some(schema)) => self.null(schema),
+            (Json::Null, Some(schema)) => self.null(schema, self.nulls),
             (Json::Object(members), Some(schema)) if is(Type::Struct) => self.structure(schema, members),
             (Json::Object(members), _) if is(Type::Map) && has_names => {
                 let mut entries = Vec::with_capacity(members.len());
@@ -63,7 +61,7 @@ impl Reader {
             (Json::Boolean(value), None) => Ok((*value).into()),
             (Json::String(text), None) => Ok((&**text).into()),
             (Json::Number(text), None) => {
-                (self.untyped_number)(text).ok_or_else(|| DataError::new("a number is too long"))
+                numbers::exact(text).ok_or_else(|| DataError::new("a number is too long"))
             }
             (_, None) => Ok(Value::Null),
         }
@@ -76,20 +74,31 @@ impl Reader {
             // Members are nearly always in the order of the fields.
             let in_order =
                 fields.get(index).filter(|field| field.name() == name).map(|field| (index, field.schema()));
-            if let Some((at, schema)) = in_order.or_else(|| schema.field(name)) {
-                values[at] = self.value(Some(schema), json).map_err(|error| error.in_field(name))?;
+            match in_order.or_else(|| schema.field(name)) {
+                Some((at, schema)) => {
+                    values[at] = self.value(Some(schema), json).map_err(|error| error.in_field(name))?
+                }
+                None if json.is_empty() => {}
+                None => return Err(DataError::new("the schema has no such field").in_field(name)),
             }
         }
         for (field, value) in fields.iter().zip(&mut values).filter(|(_, value)| value.is_null()) {
             self.spend(field.name().len())?;
-            *value = self.null(field.schema()).map_err(|error| error.in_field(field.name()))?;
+            // A required field is still null only if its member is missing, which is what its default is for.
+            let nulls = if field.schema().is_optional() { self.nulls } else { Nulls::Replace };
+            *value = self.null(field.schema(), nulls).map_err(|error| error.in_field(field.name()))?;
         }
         Ok(Value::Struct(values))
     }
 
-    fn null(&mut self, schema: &Schema) -> Outcome<Value> {
+    fn null(&mut self, schema: &Schema, nulls: Nulls) -> Outcome<Value> {
         self.spend(schema.default_value().size_bytes())?;
-        let value = self.nulls.resolve(schema, &Value::Null);
+        let value = nulls.resolve(schema, &Value::Null);
+        if value.is_null() && !schema.is_optional() && !schema.default_value().is_null() {
+            return fail(
+                "the schema does not allow null; replace.null.with.default=true replaces it with the default",
+            );
+        }
         schema.check(value).map(|()| value.clone())
     }
 

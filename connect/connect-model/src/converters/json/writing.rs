@@ -66,10 +66,9 @@ impl JsonFormat {
         for (key, value) in map.iter() {
             out.extend((!is_object).then_some(b'['));
             if is_object && key.is_null() {
-                write_string("null", out)
-            } else {
-                self.write(keys, key, out)?
+                return fail("a JSON object cannot have null as a key");
             }
+            self.write(keys, key, out)?;
             out.push(if is_object { b':' } else { b',' });
             self.write(items, value, out)?;
             out.extend_from_slice(if is_object { b"," } else { b"]," });

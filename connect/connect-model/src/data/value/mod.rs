@@ -1,6 +1,7 @@
 //! Values. They do not point to their schemas, so a row is one allocation.
 
 mod map;
+mod numbers;
 
 use bytes::Bytes;
 pub use map::Map;
@@ -116,42 +117,6 @@ impl Value {
                 Self::Map(map) => map.iter().map(|(key, value)| key.size_bytes() + value.size_bytes()).sum(),
                 _ => 0,
             }
-    }
-
-    /// The number as one of the type `kind`, by Java's casts: integers wrap, and fractions are cut off.
-    pub(crate) fn to_number(&self, kind: Type) -> Option<Self> {
-        let of_float = |number: f64| (number as i32, number as i64, number as f32, number);
-        let (int, long, float, double) = match self {
-            Self::Float32(number) => of_float((*number).into()),
-            Self::Float64(number) => of_float(*number),
-            Self::Decimal(number) => {
-                let (whole, text) = (number.wrapped(), number.to_string());
-                (whole as i32, whole, text.parse().ok()?, text.parse().ok()?)
-            }
-            _ => self.as_i64().map(|number| (number as i32, number, number as f32, number as f64))?,
-        };
-        Some(match kind {
-            Type::Int8 => Self::Int8(int as i8),
-            Type::Int16 => Self::Int16(int as i16),
-            Type::Int32 => Self::Int32(int),
-            Type::Int64 => Self::Int64(long),
-            Type::Float32 => Self::Float32(float),
-            Type::Float64 => Self::Float64(double),
-            _ => return None,
-        })
-    }
-
-    /// A number in decimal notation as one of the type `kind`, if it fits.
-    pub(crate) fn parse_number(text: &str, kind: Type) -> Option<Self> {
-        match kind {
-            Type::Int8 => text.parse().ok().map(Self::Int8),
-            Type::Int16 => text.parse().ok().map(Self::Int16),
-            Type::Int32 => text.parse().ok().map(Self::Int32),
-            Type::Int64 => text.parse().ok().map(Self::Int64),
-            Type::Float32 => crate::java::parse_float(text).map(Self::Float32),
-            Type::Float64 => crate::java::parse_float(text).map(Self::Float64),
-            _ => None,
-        }
     }
 }
 

@@ -1,10 +1,10 @@
-//! Reads times as leniently as Java: 32 January is 1 February, and text after the pattern is ignored.
+//! Reads times strictly. Java reads 32 January as 1 February, and ignores text after the pattern, such as a zone.
 
 use types::calendar::{MONTHS, WEEKDAYS, weekday};
 use types::java_dates::Part;
 use types::java_dates::calendar::{self, DAY_MS};
 
-use super::DateFormat;
+use super::{DateFormat, MILLI_NS};
 
 /// Names of zones, and their hours east of UTC.
 const ZONES: [(&str, i64); 15] = [
@@ -26,10 +26,18 @@ const ZONES: [(&str, i64); 15] = [
 ];
 
 impl DateFormat {
-    /// Milliseconds since 1970; `None` if the text does not fit the pattern. A year of two digits is from 1950 to 2049.
-    pub fn parse(&self, mut text: &str) -> Option<i64> {
-        let mut fields = Vec::with_capacity(self.0.parts().len());
-        for (index, part) in self.0.parts().iter().enumerate() {
+    /// As [`DateFormat::parse_ns`], rounded down to milliseconds.
+    pub fn parse(&self, text: &str) -> Option<i64> {
+        self.parse_ns(text)?.div_euclid(MILLI_NS).try_into().ok()
+    }
+
+    /// Nanoseconds since 1970; `None` unless all of the text fits the pattern and the time exists. A year of two digits is from 1950
+    /// to 2049.
+    pub fn parse_ns(&self, mut text: &str) -> Option<i128> {
+        let parts = self.read.parts();
+        let has_half_days = parts.iter().any(|part| matches!(part, Part::Field('a', _)));
+        let mut fields = Vec::with_capacity(parts.len());
+        for (index, part) in parts.iter().enumerate() {
             let (letter, count) = match *part {
                 Part::Literal(letter) => {
                     text = text.strip_prefix(letter)?;
@@ -39,9 +47,11 @@ impl DateFormat {
             };
             text = text.trim_start_matches([' ', '\t']);
             // The count limits the digits only where two numbers touch.
-            let touches = self.0.parts().get(index + 1).is_some_and(|next| next.is_number());
+            let touches = parts.get(index + 1).is_some_and(|next| next.is_number());
+            let length_max = if touches { count } else { usize::MAX };
             let (value, rest) = match letter {
-                _ if part.is_number() => number(text, if touches { count } else { usize::MAX })?,
+                'S' => fraction_ns(text, length_max)?,
+                _ if part.is_number() => number(text, length_max).filter(|it| is_in_range(letter, it.0))?,
                 'G' => word(text, &["BC", "AD"])?,
                 'a' => word(text, &["AM", "PM"])?,
                 'E' => word(text, &WEEKDAYS)?,
@@ -55,16 +65,37 @@ impl DateFormat {
                 'L' => ('M', value),
                 'u' => ('E', value % 7),
                 'k' => ('H', if value == 24 { 0 } else { value }),
-                'h' => ('K', if value == 12 { 0 } else { value }),
+                'h' if has_half_days && value == 12 => ('H', 0),
+                'h' | 'K' => ('H', value),
                 'z' | 'X' => ('Z', value),
                 _ => (letter, value),
             });
             text = rest;
         }
-        time_ms(|letter| fields.iter().rfind(|field| field.0 == letter).map(|field| field.1))
+        let field = |letter: char| fields.iter().rfind(|field| field.0 == letter).map(|field| field.1);
+        // `Z` says UTC, which is assumed anyway.
+        let time_ms = time_ms(field).filter(|_| matches!(text.trim(), "" | "Z"))?;
+        Some(i128::from(time_ms) * MILLI_NS + i128::from(field('S').unwrap_or(0)))
     }
 }
 
+fn is_in_range(letter: char, value: i64) -> bool {
+    let range = match letter {
+        'M' | 'L' => 1..=12,
+        'd' => 1..=31,
+        'D' => 1..=366,
+        'w' => 1..=53,
+        'W' | 'F' => 1..=6,
+        'u' => 1..=7,
+        'H' | 'h' | 'K' => 0..=23,
+        'k' => 1..=24,
+        'm' | 's' => 0..=59,
+        _ => return true,
+    };
+    range.contains(&value)
+}
+
+/// The time in whole seconds.
 fn time_ms(field: impl Fn(char) -> Option<i64>) -> Option<i64> {
     let or = |letter, default| field(letter).unwrap_or(default);
     let year = if field('G') == Some(0) { 1 - or('y', 1970) } else { or('y', 1970) };
@@ -85,8 +116,20 @@ fn time_ms(field: impl Fn(char) -> Option<i64>) -> Option<i64> {
     } else {
         first_of_month
     };
-    let minutes = or('H', or('K', 0) + 12 * or('a', 0)) * 60 + or('m', 0) - or('Z', 0);
-    days.checked_mul(DAY_MS)?.checked_add((minutes * 60 + or('s', 0)) * 1000 + or('S', 0))
+    let date = calendar::date(days);
+    if field('M').is_some_and(|month| month != date.month) || field('D').is_some() && date.year != year {
+        return None;
+    }
+    let hour = if field('a') == Some(1) { or('H', 0) % 12 + 12 } else { or('H', 0) };
+    let minutes = hour * 60 + or('m', 0) - or('Z', 0);
+    days.checked_mul(DAY_MS)?.checked_add((minutes * 60 + or('s', 0)) * 1000)
+}
+
+/// Digits after the ninth are dropped: no target is finer than nanoseconds.
+fn fraction_ns(text: &str, length_max: usize) -> Option<(i64, &str)> {
+    let length = text.bytes().take(length_max).take_while(u8::is_ascii_digit).count();
+    let kept = length.min(9);
+    Some((text[..kept].parse::<i64>().ok()? * 10_i64.pow(9 - kept as u32), &text[length..]))
 }
 
 fn number(text: &str, length_max: usize) -> Option<(i64, &str)> {

@@ -1,4 +1,4 @@
-//! `ExtractNewRecordState`: a change event becomes its row. Events without a row, such as truncations, are dropped.
+//! `ExtractNewRecordState`: a change event becomes its row. An event without a row, such as a truncation, is an error.
 
 use std::mem::take;
 
@@ -175,7 +175,10 @@ impl Rules {
         let is_delete = parts[plan.after.at].is_null();
         let row = if is_delete { &plan.before } else { &plan.after };
         if parts[row.at].is_null() {
-            return Ok(Verdict::lost("a change event without a row, such as a truncation"));
+            return fail(
+                "the change event has no row, as in a truncation, so its target would keep deleted rows; \
+                 skipped.operations=t on the source omits truncations",
+            );
         }
         if is_delete && self.deletes == Deletes::Drop {
             return Ok(Verdict::DROP);

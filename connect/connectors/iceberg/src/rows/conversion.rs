@@ -16,27 +16,19 @@ pub(crate) struct Row {
     pub(crate) size_bytes: usize,
     /// The values of the record that have found no column.
     pub(crate) omitted: u64,
-    /// The values that are more precise than their column.
-    pub(crate) rounded: u64,
 }
 
 struct Conversion<'a> {
     matching: &'a Matching,
     size_bytes: usize,
     omitted: u64,
-    rounded: u64,
 }
 
 impl Row {
     pub(crate) fn of(data: &Data, schema: &Schema, matching: &Matching) -> Result<Self, DataError> {
-        let mut conversion = Conversion { matching, size_bytes: CELL_BYTES, omitted: 0, rounded: 0 };
+        let mut conversion = Conversion { matching, size_bytes: CELL_BYTES, omitted: 0 };
         let cells = conversion.structure(Part::of(data), schema.as_struct())?;
-        Ok(Self {
-            cells,
-            size_bytes: conversion.size_bytes,
-            omitted: conversion.omitted,
-            rounded: conversion.rounded,
-        })
+        Ok(Self { cells, size_bytes: conversion.size_bytes, omitted: conversion.omitted })
     }
 }
 
@@ -46,6 +38,11 @@ impl Conversion<'_> {
         let (mut found, mut likely) = (vec![None; columns.len()], 0);
         for (name, member) in part.members().ok_or_else(|| part.misfit("struct"))? {
             let Some(at) = self.matching.find(columns, name, likely) else {
+                if !self.matching.allows_unmatched && !member.value.is_null() {
+                    let reason = "the table has no such column; iceberg.tables.evolve-schema-enabled=true adds \
+                                  it, and false drops the field";
+                    return Err(DataError::new(reason).in_field(name));
+                }
                 self.omitted += u64::from(!member.value.is_null());
                 continue;
             };
@@ -84,9 +81,7 @@ impl Conversion<'_> {
 
     fn literal(&mut self, part: Part<'_>, kind: &Type) -> Result<Literal, DataError> {
         match (kind, part.value) {
-            (Type::Primitive(kind), _) => {
-                scalar(part, kind, &mut self.rounded).ok_or_else(|| part.misfit(kind))
-            }
+            (Type::Primitive(kind), _) => scalar(part, kind).ok_or_else(|| part.misfit(kind)),
             (Type::Struct(kind), _) => self.structure(part, kind).map(Literal::Struct),
             (Type::List(kind), Value::Array(values)) => {
                 let cells = values.iter().map(|value| self.cell(Some(part.item(value)), &kind.element_field));

@@ -24,6 +24,8 @@ pub(crate) use self::partition::Partitioner;
 pub(crate) struct Matching {
     pub(crate) ignores_case: bool,
     pub(crate) forces_optional: bool,
+    /// Whether a field without a column is counted, to be added or dropped. Otherwise its record is bad.
+    pub(crate) allows_unmatched: bool,
     pub(crate) nulls: Nulls,
     /// The table's name mapping: further names by the ids of columns.
     pub(crate) aliases: BTreeMap<i32, Vec<String>>,

@@ -11,6 +11,7 @@ fn matching() -> Matching {
     Matching {
         ignores_case: true,
         forces_optional: false,
+        allows_unmatched: false,
         nulls: Nulls::Keep,
         aliases: [(1, vec!["former".into()])].into(),
     }
@@ -47,11 +48,18 @@ fn a_value_is_converted_unless_it_loses_digits() {
         ("date", r#""1969-12-31""#, Some(Literal::date(-1))),
         ("time", r#""00:01""#, Some(Literal::long(60_000_000))),
         ("time", "86400000", None),
-        ("timestamp", r#""1970-01-01 00:00:01+01:00""#, Some(Literal::long(1_000_000))),
+        ("timestamp", r#""1970-01-01 00:00:01Z""#, Some(Literal::long(1_000_000))),
+        ("timestamp", r#""1970-01-01 00:00:01+01:00""#, None),
+        ("date", r#""1970-01-01T00:00:01""#, None),
+        ("float", "0.1", Some(Literal::float(0.1_f32))),
+        ("float", "0.30000000000000004", None),
+        ("double", "9007199254740993", None),
+        ("double", r#""1.10""#, Some(Literal::double(1.1))),
+        ("double", "1234567890.123456789", None),
         ("timestamptz", r#""1970-01-01T01:00:01+0100""#, Some(Literal::long(1_000_000))),
         ("timestamptz", "1800000000000000", None),
         ("decimal(38,18)", "1.123456789012345678", Some(Literal::decimal(1_123_456_789_012_345_678))),
-        ("decimal(38,18)", "1.1234567890123457", None),
+        ("decimal(38,18)", "1.1234567890123457", Some(Literal::decimal(1_123_456_789_012_345_700))),
         ("timestamp_ns", "2", Some(Literal::long(2_000_000))),
         ("string", r#"{"b":[1]}"#, Some(Literal::string(r#"{"b":[1]}"#))),
         ("fixed[2]", r#""AQ==""#, None),
@@ -62,19 +70,23 @@ fn a_value_is_converted_unless_it_loses_digits() {
 }
 
 #[test]
-fn each_loss_of_a_row_is_counted() {
-    let losses = |kind: &str, value: &str| {
-        let row = Row::of(&data(&format!(r#"{{"a":{value}}}"#)), &schema(kind), &matching()).unwrap();
-        (row.omitted, row.rounded)
-    };
-    assert_eq!(losses("float", r#"0.1,"b":false,"c":null"#), (1, 0));
-    assert_eq!(losses("float", "0.30000000000000004"), (0, 1));
-    assert_eq!(losses("double", "9007199254740993"), (0, 1));
-    assert_eq!(losses("double", r#""1.10""#), (0, 0));
-    assert_eq!(losses("double", r#""9007199254740993.5""#), (0, 1));
+fn a_time_finer_than_its_column_is_rejected() {
     for text in hard_values::instants() {
-        assert_eq!(losses("timestamptz", &format!("{text:?}")), (0, u64::from(text.len() > 27)), "{text}");
+        assert_eq!(row("timestamptz", &format!(r#"{{"a":{text:?}}}"#)).is_none(), text.len() > 27, "{text}");
     }
+}
+
+#[test]
+fn a_field_without_a_column_is_dropped_only_on_request() {
+    let omitted = |allows_unmatched, json: &str| {
+        let matching = Matching { allows_unmatched, ..matching() };
+        Row::of(&data(json), &schema("int"), &matching)
+            .map(|row| row.omitted)
+            .map_err(|error| error.to_string())
+    };
+    assert_eq!(omitted(false, r#"{"a":1,"c":null}"#), Ok(0));
+    assert!(omitted(false, r#"{"a":1,"b":false}"#).unwrap_err().contains("evolve-schema-enabled"));
+    assert_eq!(omitted(true, r#"{"a":1,"b":false,"c":null}"#), Ok(1));
 }
 
 #[test]
@@ -105,14 +117,13 @@ fn debezium_names_the_unit_of_a_time() {
     let cell = super::scalars::scalar(
         super::Part::of(&Data::new(micros, 7_i64)),
         &iceberg::spec::PrimitiveType::Timestamp,
-        &mut 0,
     );
     assert_eq!(cell, Some(Literal::long(7)));
 }
 
 #[test]
 fn a_column_takes_one_field_by_any_of_its_names() {
-    let found = [r#"{"A":1}"#, r#"{"x":1,"former":1}"#, r#"{"a":1,"A":1}"#, "{}", "1"]
+    let found = [r#"{"A":1}"#, r#"{"x":null,"former":1}"#, r#"{"a":1,"A":1}"#, "{}", "1"]
         .map(|json| row("int", json).is_some());
     assert_eq!(found, [true, true, false, false, false]);
 }

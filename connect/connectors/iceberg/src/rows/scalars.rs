@@ -1,4 +1,4 @@
-//! Values for columns of primitive types. An integer or a decimal that would lose digits does not fit.
+//! Values for columns of primitive types. A number or a time that would lose digits does not fit.
 
 use std::ops::Range;
 
@@ -15,15 +15,12 @@ const DAY_NS: i128 = 86_400_000 * MILLI_NS;
 const YEARS_1_TO_9999: Range<i128> = -719_162 * DAY_NS..2_932_897 * DAY_NS;
 const EPOCH: DateTime = date(1970, 1, 1).at(0, 0, 0, 0);
 
-/// `None` if the value does not fit. As in Java's sink, floats and times are rounded to their column, which `rounded` counts.
-pub(super) fn scalar(part: Part<'_>, kind: &PrimitiveType, rounded: &mut u64) -> Option<Literal> {
+/// `None` if the value does not fit.
+pub(super) fn scalar(part: Part<'_>, kind: &PrimitiveType) -> Option<Literal> {
     use PrimitiveType as To;
     let long = |number: i128| i64::try_from(number).ok().map(Literal::long);
     let int = |number: i128| i32::try_from(number).ok().map(Literal::int);
-    let mut in_units = |time_ns: i128, unit_ns: i128| {
-        *rounded += u64::from(time_ns % unit_ns != 0);
-        time_ns.div_euclid(unit_ns)
-    };
+    let in_units = |time_ns: i128, unit_ns: i128| (time_ns % unit_ns == 0).then_some(time_ns / unit_ns);
     match (kind, part.value) {
         (To::Boolean, Value::Boolean(truth)) => Some(Literal::bool(*truth)),
         (To::Boolean, value) => value.as_str()?.to_ascii_lowercase().parse::<bool>().ok().map(Literal::bool),
@@ -31,21 +28,18 @@ pub(super) fn scalar(part: Part<'_>, kind: &PrimitiveType, rounded: &mut u64) ->
         (To::Long, _) => long(digits(part, 0)?),
         (To::Float, _) => {
             let number = float(part).filter(|wide| wide.is_finite() == (*wide as f32).is_finite())?;
-            *rounded += u64::from(!is_kept(part, number as f32));
-            Some(Literal::float(number as f32))
+            is_kept(part, number as f32).then(|| Literal::float(number as f32))
         }
-        (To::Double, _) => {
-            let number = float(part)?;
-            *rounded += u64::from(!is_kept(part, number));
-            Some(Literal::double(number))
-        }
+        (To::Double, _) => float(part).filter(|number| is_kept(part, *number)).map(Literal::double),
         (To::Decimal { precision, scale }, _) => {
             let limit = 10_u128.checked_pow(*precision)?;
             digits(part, *scale as i32).filter(|it| it.unsigned_abs() < limit).map(Literal::decimal)
         }
-        (To::Date, _) => int(in_units(nanoseconds(part, kind)?, DAY_NS)),
-        (To::Time, _) => long(in_units(nanoseconds(part, kind).filter(|ns| (0..DAY_NS).contains(ns))?, 1000)),
-        (To::Timestamp | To::Timestamptz, _) => long(in_units(nanoseconds(part, kind)?, 1000)),
+        (To::Date, _) => int(in_units(nanoseconds(part, kind)?, DAY_NS)?),
+        (To::Time, _) => {
+            long(in_units(nanoseconds(part, kind).filter(|ns| (0..DAY_NS).contains(ns))?, 1000)?)
+        }
+        (To::Timestamp | To::Timestamptz, _) => long(in_units(nanoseconds(part, kind)?, 1000)?),
         (To::TimestampNs | To::TimestamptzNs, _) => long(nanoseconds(part, kind)?),
         (To::String, _) => part.text().map(|text| Literal::Primitive(PrimitiveLiteral::String(text))),
         (To::Uuid, value) => value.as_str()?.parse().ok().map(Literal::uuid),
@@ -70,12 +64,6 @@ fn decimal(part: Part<'_>) -> Option<Decimal> {
         (Value::Struct(fields), "data.VariableScaleDecimal") => {
             let [Value::Int32(scale), Value::Bytes(digits)] = &fields[..] else { return None };
             Decimal::from_bytes(digits, *scale)
-        }
-        // The converter may have rounded a longer number of plain JSON.
-        (Value::Float64(number), _)
-            if part.schema.is_none() && format!("{number:.14e}").parse() != Ok(*number) =>
-        {
-            None
         }
         _ => Decimal::parse(&part.text()?),
     }
@@ -135,12 +123,13 @@ fn nanoseconds(part: Part<'_>, kind: &PrimitiveType) -> Option<i128> {
         return Some(text.parse::<Time>().ok()?.duration_since(Time::MIN).as_nanos());
     }
     let pieces = Pieces::parse(text).ok()?;
-    // As in Java, a column without a zone gets the time as it is written.
-    let offset = pieces
-        .to_numeric_offset()
-        .filter(|_| matches!(kind, PrimitiveType::Timestamptz | PrimitiveType::TimestamptzNs));
+    let offset_seconds = pieces.to_numeric_offset().map_or(0, |offset| offset.seconds());
+    // A column without a zone would lose the offset.
+    if offset_seconds != 0 && !matches!(kind, PrimitiveType::Timestamptz | PrimitiveType::TimestamptzNs) {
+        return None;
+    }
     let local = pieces.date().to_datetime(pieces.time().unwrap_or(Time::MIN)).duration_since(EPOCH);
-    Some(local.as_nanos() - i128::from(offset.map_or(0, |it| it.seconds())) * 1000 * MILLI_NS)
+    Some(local.as_nanos() - i128::from(offset_seconds) * 1000 * MILLI_NS)
 }
 
 fn debezium_type(part: Part<'_>) -> &str {

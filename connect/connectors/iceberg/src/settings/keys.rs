@@ -37,9 +37,8 @@ pub(crate) const KEYS: &[Key] = &[
     ),
     Key::boolean(
         "iceberg.tables.evolve-schema-enabled",
-        "Whether columns are added, widened and made optional.",
-    )
-    .default("false"),
+        "Whether columns are added, widened and made optional. With `false`, a field that has no column is dropped. Unless the key is set, its record is bad.",
+    ),
     Key::boolean("iceberg.tables.schema-force-optional", "Whether all new columns are optional.")
         .default("false"),
     Key::boolean("iceberg.tables.schema-case-insensitive", "Whether a field finds its column in any case.")
@@ -48,7 +47,7 @@ pub(crate) const KEYS: &[Key] = &[
         "iceberg.tables.replace-null-with-default",
         "Whether null becomes the default of the record's schema.",
     )
-    .default("true"),
+    .default("false"),
     Key::string(
         "iceberg.tables.write-props.write.parquet.compression-codec",
         "The compression. The default is the table's property, or zstd.",

@@ -59,6 +59,7 @@ impl Rules {
             }
             tables.insert(name.clone(), TableRules::read(settings, Some(&name))?);
         }
+        let evolves: Option<bool> = settings.optional("iceberg.tables.evolve-schema-enabled")?;
         let connector: String = settings.filled("name")?;
         Ok(Self {
             offsets_property: format!("milena.offsets.{connector}"),
@@ -67,11 +68,12 @@ impl Rules {
             matching: Matching {
                 ignores_case: settings.get("iceberg.tables.schema-case-insensitive")?,
                 forces_optional: settings.get("iceberg.tables.schema-force-optional")?,
+                allows_unmatched: evolves.is_some(),
                 nulls: settings.get("iceberg.tables.replace-null-with-default")?,
                 aliases: BTreeMap::new(),
             },
             creates: settings.get("iceberg.tables.auto-create-enabled")?,
-            evolves: settings.get("iceberg.tables.evolve-schema-enabled")?,
+            evolves: evolves == Some(true),
             write_properties: settings.family("iceberg.tables.write-props."),
             commit_interval: Duration::from_millis(settings.get("iceberg.control.commit.interval-ms")?),
             bytes_max: settings.get("milena.buffer.bytes")?,

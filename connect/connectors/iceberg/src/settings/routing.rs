@@ -61,7 +61,9 @@ impl Routing {
                 .ok_or_else(|| DataError::new(format!("{FIELD} needs a value")).in_field(field))
         };
         match self {
-            _ if data.value.is_null() => Ok(Vec::new()),
+            _ if data.value.is_null() => Err(DataError::new(
+                "the record is a tombstone, and the sink cannot delete rows; the transform TombstoneHandler drops tombstones",
+            )),
             Self::All(tables) => Ok(tables.clone()),
             Self::Patterns(field, tables, patterns) => {
                 let (route, mut chosen) = (route(field)?, Vec::new());

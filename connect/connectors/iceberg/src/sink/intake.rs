@@ -101,16 +101,9 @@ impl IcebergSink {
         // An earlier task may have rejected this record, so dedupe must not count its id as delivered.
         feedback.dropped.extend((rows.is_empty() && !names.is_empty()).then(|| origin.clone()));
         let place = format_args!("{} at offset {}", origin.partition, origin.offset);
-        let reason =
-            if record.value.value.is_null() { "tombstones" } else { "records that match no route-regex" };
-        self.notices.dropped(reason, names.is_empty().into(), place);
+        self.notices.dropped("records that match no route-regex", names.is_empty().into(), place);
         for (name, partition, row) in rows {
             self.notices.dropped("fields without a column", row.omitted, format_args!("{place} for {name}"));
-            self.notices.dropped(
-                "digits of values that their column rounds",
-                row.rounded,
-                format_args!("{place} for {name}"),
-            );
             let draft = self.drafts.get_mut(name).expect("the draft has made the row");
             draft.push(input, origin, partition, row)?;
             if self.stage == Stage::Filling(None) {

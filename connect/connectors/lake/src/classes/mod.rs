@@ -47,7 +47,7 @@ const AVRO_CODEC: Key = Key::string("avro.codec", "The compression of Avro's blo
     .default("null");
 const OWN_KEYS: &[Key] = &[
     Rounding::key(
-        "With `none`, a time that Parquet's microseconds would cut is a bad record. Otherwise the status warns.",
+        "With `none`, a time that Parquet's microseconds would truncate is a bad record. Otherwise it is truncated, and the status says so.",
     ),
     Key::long(
         "milena.buffer.bytes",

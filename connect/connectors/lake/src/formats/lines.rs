@@ -1,7 +1,7 @@
 //! Rows of JSON or of plain bytes, with a separator between them.
 
 use connect_model::converters::JsonFormat;
-use connect_model::{Data, DataError, Schema, Text};
+use connect_model::{Data, DataError, Schema, Text, Value};
 
 use super::{Compression, Writer, bytes_of};
 
@@ -9,6 +9,8 @@ use super::{Compression, Writer, bytes_of};
 pub(crate) struct Lines {
     /// `None` writes bytes and strings as they are.
     pub(crate) json: Option<JsonFormat>,
+    /// Whether plain bytes must not contain the separator, at which readers would split them.
+    pub(crate) rejects_separator: bool,
     pub(crate) opening: Text,
     pub(crate) separator: Text,
     pub(crate) closing: Text,
@@ -23,6 +25,13 @@ pub(super) struct LinesFile {
 }
 
 impl Lines {
+    /// Whether plain bytes contain the separator. The search for single bytes comes first, because it is much faster.
+    pub(crate) fn splits(&self, value: &Value) -> bool {
+        let (bytes, separator) = (bytes_of(value).unwrap_or_default(), self.separator.as_bytes());
+        separator.iter().all(|byte| bytes.contains(byte))
+            && bytes.windows(separator.len()).any(|part| part == separator)
+    }
+
     pub(super) fn file(&self) -> LinesFile {
         LinesFile { format: self.clone(), content: self.opening.as_bytes().to_vec(), last_row_at: 0 }
     }
@@ -37,6 +46,11 @@ impl Writer for LinesFile {
         self.last_row_at = self.content.len();
         match self.format.json {
             Some(json) => json.write(data.schema.as_ref(), &data.value, &mut self.content)?,
+            None if self.format.rejects_separator && self.format.splits(&data.value) => {
+                return Err(DataError::new(
+                    "the bytes contain a line feed, so readers would see several records; set format.bytearray.separator",
+                ));
+            }
             None => self.content.extend(bytes_of(&data.value)?),
         }
         self.content.extend(self.format.separator.as_bytes());

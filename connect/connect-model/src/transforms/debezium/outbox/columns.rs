@@ -25,17 +25,20 @@ pub(in crate::transforms) const KEYS: &[Key] = &[
     Key::string("table.field.additional.missing", "What happens if such a column is missing.")
         .default("error")
         .one_of(&["error", "ignore"]),
-    Key::string("table.op.invalid.behavior", "`fatal` fails for an update; the others log and drop it.")
-        .default("warn")
+    Key::string("table.op.invalid.behavior", "`fatal` fails for an update; the others drop and count it.")
+        .default("fatal")
         .one_of(&["warn", "error", "fatal"]),
     Key::boolean("table.expand.json.payload", "Whether JSON in the payload becomes a struct.")
         .default("false"),
-    Key::string("table.json.payload.null.behavior", "What null in that JSON becomes.")
-        .default("ignore")
+    Key::string("table.json.payload.null.behavior", "Whether null in that JSON is dropped or kept.")
+        .default("optional_bytes")
         .one_of(&["ignore", "optional_bytes"]),
-    Key::string("table.json.payload.empty.array.behavior", "What an empty array in that JSON becomes.")
-        .default("ignore")
-        .one_of(&["ignore", "optional_string"]),
+    Key::string(
+        "table.json.payload.empty.array.behavior",
+        "Whether an empty array in that JSON is dropped or kept.",
+    )
+    .default("optional_string")
+    .one_of(&["ignore", "optional_string"]),
     Rounding::key(
         "The numbers in that JSON that a float64 may round: `approximate` are fractions. With others, the payload stays a string.",
     ),

@@ -45,7 +45,9 @@ pub(in crate::transforms) fn create(settings: &Settings) -> Created {
         match record.value.field("op").and_then(Value::as_str) {
             Some("d" | "t") => return Ok(Verdict::DROP),
             Some("u") if refuses_updates => {
-                return fail("a row of the outbox table was updated, and table.op.invalid.behavior is fatal");
+                return fail(
+                    "a row of the outbox table was updated; table.op.invalid.behavior=warn drops updates",
+                );
             }
             Some("u") => return Ok(Verdict::lost("an update of the outbox table")),
             _ => {}

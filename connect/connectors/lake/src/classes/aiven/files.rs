@@ -108,7 +108,14 @@ fn content(settings: &Settings) -> Result<(View, Format), Problems> {
     let compression = settings.get(COMPRESSION.name)?;
     let lines = |marks: [&str; 3]| {
         let [opening, separator, closing] = marks.map(Text::from);
-        Format::Lines(Lines { json: None, opening, separator, closing, compression })
+        Format::Lines(Lines {
+            json: None,
+            rejects_separator: false,
+            opening,
+            separator,
+            closing,
+            compression,
+        })
     };
     let typed = if has_envelope { View::Struct(parts.clone()) } else { View::Only(parts[0]) };
     Ok(match settings.text(TYPE) {

@@ -38,7 +38,10 @@ pub(super) const KEYS: &[Key] = &[
         .one_of(&["BASE64", "NUMERIC"])
         .default("BASE64"),
     Key::string("format.bytearray.extension", "The end of the names of files with bytes.").default(".bin"),
-    Key::string(SEPARATOR, "What follows the bytes of each record, with the escapes of JSON.").default("\\n"),
+    Key::string(
+        SEPARATOR,
+        "What follows the bytes of each record, with the escapes of JSON. Unless it is set, it is a line feed, and a value that contains one is a bad record.",
+    ),
     Key::boolean("store.kafka.keys", "Whether the keys go into a second file, with `.keys` in its name.")
         .default("false"),
     Key::class("keys.format.class", "The format of the keys.").default("AvroFormat"),
@@ -134,9 +137,16 @@ fn format(
     part: Part,
     compression: Compression,
 ) -> Result<(Format, String), Problems> {
+    let rejects_separator = settings.text(SEPARATOR).is_none();
     let lines = |json, separator: Text, extension: &str| {
-        let lines =
-            Lines { json, opening: Text::default(), closing: separator.clone(), separator, compression };
+        let lines = Lines {
+            json,
+            rejects_separator,
+            opening: Text::default(),
+            closing: separator.clone(),
+            separator,
+            compression,
+        };
         (Format::Lines(lines), format!("{extension}{}", compression.extension()))
     };
     Ok(match class_in(settings, key) {
@@ -180,7 +190,7 @@ fn format(
 
 /// Settings are trimmed, so a real line feed arrives as an empty text.
 fn separator(settings: &Settings) -> Result<Text, Problems> {
-    let quoted = format!("\"{}\"", settings.text(SEPARATOR).unwrap_or_default());
+    let quoted = format!("\"{}\"", settings.text(SEPARATOR).unwrap_or("\\n"));
     let value = JsonFormat::default().read(None, quoted.as_bytes()).unwrap_or_default();
     let text = value.as_str().filter(|text| !text.is_empty());
     text.map(Text::from)

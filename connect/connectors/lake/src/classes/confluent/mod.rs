@@ -39,8 +39,6 @@ const LICENCE: &[Key] = &[
     Key::password("confluent.license", "No licence is needed.").idle(),
     Key::password("confluent.topic.", "No licence is stored.").idle(),
 ];
-/// The default converter would infer types, whose text differs from that of the header.
-const DEFAULTS: &[(&str, &str)] = &[("header.converter", "org.apache.kafka.connect.storage.StringConverter")];
 
 const fn compression(name: &'static str) -> Key {
     Key::string(name, "The compression of JSON and of bytes.")
@@ -88,7 +86,7 @@ pub(super) static DIRECTORY: Class = Class {
                 FLUSH_SIZE,
                 SCHEDULE.default("10000"),
                 TOPICS_DIR.default(""),
-                TOMBSTONES.default("ignore"),
+                TOMBSTONES.default("fail"),
                 DEBEZIUM.default("true"),
             ],
             SHARED,
@@ -100,7 +98,7 @@ pub(super) static DIRECTORY: Class = Class {
     },
     kind: Kind::Sink,
     task_class: "milena.DirectorySinkTask",
-    defaults: DEFAULTS,
+    defaults: &[],
 };
 
 pub(super) static S3: Class = Class {
@@ -160,7 +158,7 @@ pub(super) static S3: Class = Class {
     },
     kind: Kind::Sink,
     task_class: "io.confluent.connect.s3.S3SinkTask",
-    defaults: DEFAULTS,
+    defaults: &[],
 };
 
 pub(super) static GCS: Class = Class {
@@ -193,7 +191,7 @@ pub(super) static GCS: Class = Class {
     },
     kind: Kind::Sink,
     task_class: "io.confluent.connect.gcs.GcsSinkTask",
-    defaults: DEFAULTS,
+    defaults: &[],
 };
 
 pub(super) static AZURE: Class = Class {
@@ -233,7 +231,7 @@ pub(super) static AZURE: Class = Class {
     },
     kind: Kind::Sink,
     task_class: "io.confluent.connect.azure.blob.AzureBlobStorageSinkTask",
-    defaults: DEFAULTS,
+    defaults: &[],
 };
 
 /// The class in a setting, without its package if that is Confluent's.

@@ -22,7 +22,9 @@ impl FineTimes {
     /// Notes that a time is cut, or refuses that.
     pub(super) fn cut(&self) -> Result<(), DataError> {
         if self.rounding == Rounding::None {
-            return Err(DataError::new("the time is finer than microseconds, and milena.rounding is none"));
+            return Err(DataError::new(
+                "the time is finer than microseconds; milena.rounding=approximate truncates it",
+            ));
         }
         self.has_cut.store(true, Relaxed);
         Ok(())

@@ -92,8 +92,6 @@ impl Tree {
         mut levels: Levels,
         columns: &mut [Column],
     ) -> Result<(), DataError> {
-        let value =
-            if value.is_null() && !self.schema.is_optional() { self.schema.default_value() } else { value };
         self.schema.check(value)?;
         levels.definition += i16::from(self.schema.is_optional() && !value.is_null());
         let of_entry = |at| Levels {

@@ -1,0 +1,182 @@
+//! Finds the fields that `MaskField` and `ReplaceField` hide. A name that matches nothing is an error, because the data that it was
+//! meant for would pass.
+//!
+//! A name is a field, or a path with dots that also leads through arrays. In a change event, `email` and `after.email` both name
+//! the column in `before` and in `after`.
+
+use std::collections::BTreeSet;
+
+use super::shape::without_fields;
+use crate::error::{Outcome, fail};
+use crate::settings::{Problems, Settings};
+use crate::{Field, Map, Schema, Text, Type, Value};
+
+/// The positions that lead to a field through nested structs.
+pub(super) type Place = Vec<usize>;
+
+/// The names in one setting.
+pub(super) struct Hidden {
+    key: &'static str,
+    names: Vec<Name>,
+}
+
+struct Name {
+    text: Text,
+    /// The paths of the column in the two rows of a change event.
+    in_rows: [Text; 2],
+    /// The topics in which a record without a schema has had the field. Other records of these topics may omit it.
+    topics: BTreeSet<Text>,
+}
+
+impl Hidden {
+    pub(super) fn new(settings: &Settings, key: &'static str) -> Result<Self, Problems> {
+        let name = |text: Text| {
+            let column = text.strip_prefix("after.").unwrap_or(&text);
+            let in_rows = ["before.", "after."].map(|row| Text::from_iter([row, column]));
+            Name { text, in_rows, topics: BTreeSet::new() }
+        };
+        Ok(Self { key, names: settings.get::<Vec<Text>>(key)?.into_iter().map(name).collect() })
+    }
+
+    /// The places of the fields, last first, so that removing one does not move the next.
+    pub(super) fn locate(&self, schema: &Schema) -> Outcome<Vec<Place>> {
+        // Heartbeats, transaction markers and schema changes have no rows.
+        let is_metadata = schema.name().is_some_and(|name| name.starts_with("io.debezium.connector."));
+        let mut places = BTreeSet::new();
+        for name in &self.names {
+            let paths = name.paths(|field| schema.field(field).is_some());
+            let found = Vec::from_iter(paths.filter_map(|path| place_of(schema, path)));
+            if found.is_empty() && !is_metadata {
+                return fail(format!(
+                    "the schema has no field {}, which the setting {} should hide; correct the name, or limit the \
+                     transform to some topics with the predicate TopicNameMatches",
+                    name.text, self.key
+                ));
+            }
+            places.extend(found);
+        }
+        Ok(places.into_iter().rev().collect())
+    }
+
+    /// Calls `hide` with each map that has one of the fields, and with the key in that map.
+    pub(super) fn in_map(
+        &mut self,
+        topic: &Text,
+        map: &mut Map,
+        hide: &impl Fn(&mut Map, &str) -> Outcome<()>,
+    ) -> Outcome<()> {
+        // All fields are found first, because hiding one can remove what identifies a change event, or the parent of another field.
+        let mut paths = Vec::with_capacity(self.names.len());
+        for name in &mut self.names {
+            let earlier = paths.len();
+            paths.extend(
+                name.paths(|field| map.get(field).is_some()).filter(|path| has_path(map, path)).cloned(),
+            );
+            match (paths.len() > earlier, name.topics.contains(topic)) {
+                (_, true) => {}
+                (true, false) => _ = name.topics.insert(topic.clone()),
+                (false, false) => {
+                    return fail(format!(
+                        "no record of this topic has had the field {}, which the setting {} should hide; correct the \
+                         name, or select the records that have the field with the predicate Cel",
+                        name.text, self.key
+                    ));
+                }
+            }
+        }
+        paths.iter().try_for_each(|path| at_path(map, path, hide))
+    }
+}
+
+impl Name {
+    /// `has` tells the top-level fields of the record.
+    fn paths(&self, has: impl Fn(&str) -> bool) -> impl Iterator<Item = &Text> {
+        let is_column = !has(&self.text) && has("op") && (has("before") || has("after"));
+        std::iter::once(&self.text).chain(self.in_rows.iter().filter(move |_| is_column))
+    }
+}
+
+fn place_of(schema: &Schema, path: &str) -> Option<Place> {
+    if schema.kind() == Type::Array {
+        return place_of(schema.items()?, path);
+    }
+    schema.field(path).map(|(at, _)| vec![at]).or_else(|| {
+        let (first, rest) = path.split_once('.')?;
+        let (at, inner) = schema.field(first)?;
+        Some([vec![at], place_of(inner, rest)?].concat())
+    })
+}
+
+/// Calls `hide` with the values of each struct that has the field at `place`, and with the position of the field.
+pub(super) fn at_place(
+    values: &mut Vec<Value>,
+    place: &[usize],
+    hide: &impl Fn(&mut Vec<Value>, usize) -> Outcome<()>,
+) -> Outcome<()> {
+    match place {
+        [at] if *at < values.len() => hide(values, *at),
+        [at, rest @ ..] if *at < values.len() => below_place(&mut values[*at], rest, hide),
+        _ => fail("a struct has fewer values than fields"),
+    }
+}
+
+fn below_place(
+    value: &mut Value,
+    place: &[usize],
+    hide: &impl Fn(&mut Vec<Value>, usize) -> Outcome<()>,
+) -> Outcome<()> {
+    match value {
+        Value::Null => Ok(()),
+        Value::Struct(values) => at_place(values, place, hide),
+        Value::Array(items) => items.iter_mut().try_for_each(|item| below_place(item, place, hide)),
+        other => without_fields(other),
+    }
+}
+
+/// The schema without the field at `place`.
+pub(super) fn without(schema: &Schema, place: &[usize]) -> Outcome<Schema> {
+    let mut fields = schema.fields().to_vec();
+    let new = match (schema.items(), place) {
+        (Some(items), _) => Schema::array(without(items, place)?).labelled_as(schema),
+        (None, [at]) => {
+            fields.remove(*at);
+            schema.with_fields(fields)?
+        }
+        (None, _) => {
+            let field = &mut fields[place[0]];
+            *field = Field::new(field.name(), without(field.schema(), &place[1..])?);
+            schema.with_fields(fields)?
+        }
+    };
+    Ok(new.optional_if(schema.is_optional()))
+}
+
+fn has_path(map: &Map, path: &str) -> bool {
+    fn below(value: &Value, path: &str) -> bool {
+        match value {
+            Value::Map(map) => has_path(map, path),
+            Value::Array(items) => items.iter().any(|item| below(item, path)),
+            _ => false,
+        }
+    }
+    map.get(path).is_some()
+        || path.split_once('.').is_some_and(|(first, rest)| map.get(first).is_some_and(|it| below(it, rest)))
+}
+
+fn at_path(map: &mut Map, path: &str, hide: &impl Fn(&mut Map, &str) -> Outcome<()>) -> Outcome<()> {
+    if map.get(path).is_some() {
+        hide(map, path)?;
+    }
+    match path.split_once('.') {
+        Some((first, rest)) if map.get(first).is_some() => below_path(map.entry(first), rest, hide),
+        _ => Ok(()),
+    }
+}
+
+fn below_path(value: &mut Value, path: &str, hide: &impl Fn(&mut Map, &str) -> Outcome<()>) -> Outcome<()> {
+    match value {
+        Value::Map(map) => at_path(map, path, hide),
+        Value::Array(items) => items.iter_mut().try_for_each(|item| below_path(item, path, hide)),
+        _ => Ok(()),
+    }
+}
