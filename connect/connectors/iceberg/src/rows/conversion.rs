@@ -38,7 +38,13 @@ impl Conversion<'_> {
         let (mut found, mut likely) = (vec![None; columns.len()], 0);
         for (name, member) in part.members().ok_or_else(|| part.misfit("struct"))? {
             let Some(at) = self.matching.find(columns, name, likely) else {
-                if !self.matching.allows_unmatched && !member.value.is_null() {
+                // Like null, these have no data, and no type from which a column could have been created.
+                let is_empty = match member.value {
+                    Value::Array(items) => items.is_empty(),
+                    Value::Map(entries) => entries.is_empty(),
+                    other => other.is_null(),
+                };
+                if !self.matching.allows_unmatched && !is_empty {
                     let reason = "the table has no such column; iceberg.tables.evolve-schema-enabled=true adds \
                                   it, and false drops the field";
                     return Err(DataError::new(reason).in_field(name));
