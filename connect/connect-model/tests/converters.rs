@@ -25,7 +25,14 @@ fn converters_read_what_java_reads() {
 
 #[test]
 fn dates_are_those_of_java() {
-    compare_except("dates", lines("dates"), |case| {
+    // Java's dates are Julian until 1582, and its `Y` without `w` is the year of a week. `times.rs` tests ours.
+    const YEAR_1583_MS: i64 = -12_212_553_600_000;
+    let is_julian = |time: &serde_json::Value| time.as_i64().is_some_and(|time_ms| time_ms < YEAR_1583_MS);
+    let mut cases = lines("dates");
+    cases.retain(|case| {
+        !is_julian(&case["input"]) && !is_julian(&case["result"]) && case["pattern"] != "YYYY-MM-dd"
+    });
+    compare_except("dates", cases, |case| {
         let format = DateFormat::new(text(&case["pattern"])).unwrap();
         match case["input"].as_i64() {
             Some(time_ms) => Some(format.format(time_ms).into()),

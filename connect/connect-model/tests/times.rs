@@ -11,6 +11,7 @@ fn a_string_is_read_exactly_or_not_at_all() {
         ("yyyy-MM-dd HH:mm:ss.SSSSSS", "2026-11-21 15:00:00.123456", Some(1_795_273_200_123)),
         ("ss.SSS", "01.5", Some(1500)),
         ("yyyy-MM-dd", "2024-02-29", Some(1_709_164_800_000)),
+        ("yyyy-MM-dd", "0001-01-01", Some(-719_162 * 86_400_000)),
         ("yyyy-MM-dd", "2026-02-30", None),
         ("yyyy-MM-dd", "2026-13-01", None),
         ("yyyy-MM-DD", "2026-03-05", None),
@@ -30,6 +31,7 @@ fn a_string_is_read_exactly_or_not_at_all() {
 fn a_fraction_and_a_year_are_written_as_readers_expect() {
     let format = DateFormat::new("YYYY-MM-dd 'S' ss.S ss.SSSSSS").unwrap();
     assert_eq!(format.format(1_798_574_400_045), "2026-12-29 S 00.0 00.045000");
+    assert!(format.format(-719_162 * 86_400_000).starts_with("0001-01-01"));
 }
 
 #[test]
@@ -41,6 +43,7 @@ fn a_time_keeps_the_precision_of_its_target() {
         ("unix format=s.S unix.precision=microseconds", r#""1.234567""#, Some(json!(1_234_567))),
         ("unix unix.precision=nanoseconds", &zoned, Some(json!(1_000_000_002))),
         ("string format=s.SSSSSS", &micros, Some(json!("1.234567"))),
+        ("string format=yyyy", "-62135596800001", None),
         ("Timestamp", &micros, Some(json!(1234))),
         ("unix format=yyyy unix.precision=nanoseconds", r#""9999""#, None),
     ] {

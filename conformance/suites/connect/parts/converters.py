@@ -86,5 +86,6 @@ def fine_times(node: Node, rest: Rest, registry: Registry) -> None:
         equal(plain.lines(node.scratch / "exact"), ["Struct{at=1970-01-01T00:00:00.000000001Z}"], "the file")
 
     with case("with milena.exact.times=false, the status counts the times that are cut to milliseconds"):
-        rest.create(plain.connector("cut", "FileStreamSink", sink | {"file": "cut", "value.converter.milena.exact.times": "false"}))
+        cut = {"file": "cut", "value.converter.milena.exact.times": "false"}
+        rest.create(plain.connector("cut", "FileStreamSink", sink | cut))
         rest.wait_until("cut", lambda: "cut to milliseconds, 1 so far" in str(rest.statuses("cut")), "the warning")

@@ -154,6 +154,9 @@ impl Conversion {
             }
             (Some(Logical::Time), _) => Value::Time(time_ms.rem_euclid(DAY_MS) as i32),
             (Some(_), _) => Value::Timestamp(time_ms),
+            (None, Type::String) if self.format()?.loses_era(time_ms) => {
+                return fail("the time is before the year 1, and the setting format has no era (G)");
+            }
             (None, Type::String) => {
                 self.format()?.format_finely(time_ms, time_ns.rem_euclid(MILLI_NS) as i64).into()
             }

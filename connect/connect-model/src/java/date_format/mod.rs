@@ -5,11 +5,12 @@
 
 mod parsing;
 
-use types::java_dates::{DatePattern, InvalidPattern};
+use types::java_dates::{DatePattern, InvalidPattern, Part};
 
 use crate::error::{DataError, Outcome, fail};
 
 pub(crate) const MILLI_NS: i128 = 1_000_000;
+const YEAR_1_MS: i64 = -62_135_596_800_000;
 /// Stands for an `S` until the fraction is filled in. It is a noncharacter, which no text has.
 const DIGIT: &str = "\u{FFFF}";
 
@@ -34,6 +35,14 @@ impl DateFormat {
     /// The text of a time in milliseconds since 1970.
     pub fn format(&self, time_ms: i64) -> String {
         self.format_finely(time_ms, 0)
+    }
+
+    /// Whether the pattern would write a year before Christ as the same year after Christ.
+    pub(crate) fn loses_era(&self, time_ms: i64) -> bool {
+        let has = |letter| {
+            self.read.parts().iter().any(|part| matches!(part, Part::Field(own, _) if *own == letter))
+        };
+        time_ms < YEAR_1_MS && has('y') && !has('G')
     }
 
     /// As [`DateFormat::format`], for a time that is `nanos` after that millisecond.

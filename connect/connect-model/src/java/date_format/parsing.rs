@@ -1,6 +1,6 @@
 //! Reads times strictly. Java reads 32 January as 1 February, and ignores text after the pattern, such as a zone.
 
-use types::calendar::{MONTHS, WEEKDAYS, weekday};
+use types::calendar::{Date, MONTHS, WEEKDAYS, weekday};
 use types::java_dates::Part;
 use types::java_dates::calendar::{self, DAY_MS};
 
@@ -116,7 +116,7 @@ fn time_ms(field: impl Fn(char) -> Option<i64>) -> Option<i64> {
     } else {
         first_of_month
     };
-    let date = calendar::date(days);
+    let date = Date::of_days(days);
     if field('M').is_some_and(|month| month != date.month) || field('D').is_some() && date.year != year {
         return None;
     }

@@ -62,7 +62,7 @@ impl DatePattern {
     pub fn format(&self, time_ms: i64, minutes_east: i32) -> String {
         let local_ms = time_ms.saturating_add(i64::from(minutes_east) * 60_000);
         let days = local_ms.div_euclid(DAY_MS);
-        let moment = Moment { days, date: calendar::date(days), ms: local_ms.rem_euclid(DAY_MS) };
+        let moment = Moment { days, date: Date::of_days(days), ms: local_ms.rem_euclid(DAY_MS) };
         let mut text = String::with_capacity(32);
         for part in &self.0 {
             let written = match *part {
@@ -118,7 +118,7 @@ impl Moment {
         let Self { days, date, ms } = *self;
         let hour = ms / 3_600_000;
         let shortened = |year: i64| if count == 2 { year % 100 } else { year };
-        let week_year = || calendar::date(calendar::sunday(days) + 6).year;
+        let week_year = || Date::of_days(calendar::sunday(days) + 6).year;
         let week_since = |first_day| (days - calendar::sunday(first_day)) / 7 + 1;
         match letter {
             'y' => shortened(date.year.max(1 - date.year)),
