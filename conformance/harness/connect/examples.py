@@ -42,6 +42,7 @@ class Terminal:
         (programs / "milena-connect").symlink_to(workers.binary())
         self.environment = {**variables, "PATH": f"{programs}:{variables['PATH']}", "XDG_CONFIG_HOME": str(node.scratch)}
         self.type(f"milena ctx set here -b {node.bootstrap}", "")
+        self.type("milena ctx use here", "")
 
     def follow(self, name: str, addresses: Mapping[str, str] | None = None) -> None:
         """Runs an example. `addresses` replace those of the page; localhost:8083 is the worker that the example starts."""

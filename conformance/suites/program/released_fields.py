@@ -55,6 +55,7 @@ def printed_fields(world: Any, commands: list[str]) -> Iterator[tuple[str, set[s
         node, url = both
         with buses.worker(node, {"offset.flush.interval.ms": 500}) as worker:
             tell(node, "ctx", "set", "node", "--bootstrap-server", node.bootstrap, "--connect", worker.id)
+            tell(node, "ctx", "use", "node")
             fill(node, url)
             fill_worker(node)
             for command in (it for it in commands if it not in tokens):
@@ -72,6 +73,7 @@ def printed_after_login(world: Any, commands: list[str]) -> Iterator[tuple[str, 
         module = protection.module("PLAIN", username="ann", password=password)
         login.write_text(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config={module}\n")
         tell(node, "ctx", "set", "ann", "-b", f"127.0.0.1:{node.ports['USERS']}", "--command-config", str(login))
+        tell(node, "ctx", "use", "ann")
         for command in commands:
             yield command, names(objects(ask(node, *command.split()).stdout.decode()))
 

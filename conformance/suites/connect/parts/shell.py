@@ -19,7 +19,8 @@ class Shell:
         self.cluster, self.old, self.new, self.secret = cluster, old, new, secret
         self.environment = {"PATH": os.environ["PATH"], "XDG_CONFIG_HOME": str(cluster.scratch)}
         context = ["ctx", "set", "here", "-b", cluster.bootstrap, "--connect", f"{old.id},{new.id}"]
-        processes.run([brokers.Milena.binary(), *context], environment=self.environment)
+        for words in (context, ["ctx", "use", "here"]):
+            processes.run([brokers.Milena.binary(), *words], environment=self.environment)
 
     def command(self, line: str) -> list[str]:
         words = [{"OLD": self.old.id, "NEW": self.new.id}.get(word, word) for word in line.split()]

@@ -14,8 +14,8 @@ use super::fixed_completion;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Cluster")]
 pub struct ClusterArguments {
-    /// Brokers for the first connection, separated by commas [default: those of the context, else of
-    /// --command-config, else 127.0.0.1:9092].
+    /// Brokers for the first connection, separated by commas [default: those of --context or
+    /// --command-config, else of the current context, else 127.0.0.1:9092].
     #[arg(short, long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub bootstrap_server: Vec<String>,
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::io::{self, BufRead, IsTerminal, Read, Write};
 
 use client::Secret;
 use client::admin::Admin;
@@ -16,6 +17,9 @@ use types::Mutex;
 use crate::arguments::AskArguments;
 use crate::last_moves;
 use crate::workers::Worker;
+
+/// The most that is read of a typed answer.
+const ANSWER_BYTES_MAX: u64 = 4_096;
 
 /// Who has called a verb.
 pub enum Caller<'a> {
@@ -137,6 +141,23 @@ impl Caller<'_> {
             Self::Shell => log_output::print(format_args!("warning: {warning}")),
             Self::Program(program) => program.warnings.lock().push(warning),
         }
+    }
+
+    /// Asks a person at a terminal for confirmation. Scripts and programs are not asked.
+    ///
+    /// # Errors
+    /// `yes`, with the message `declined`, unless the answer is `y` or `yes`.
+    pub(crate) fn confirm(&self, question: &str, declined: &str) -> Result<(), Failure> {
+        if !(matches!(self, Self::Shell) && io::stdin().is_terminal() && io::stderr().is_terminal()) {
+            return Ok(());
+        }
+        let mut answer = String::new();
+        let asked = write!(io::stderr(), "{question} [y/N] ")
+            .and_then(|()| io::stdin().lock().take(ANSWER_BYTES_MAX).read_line(&mut answer));
+        if asked.is_ok() && ["y", "yes"].iter().any(|word| answer.trim().eq_ignore_ascii_case(word)) {
+            return Ok(());
+        }
+        Err(Failure::usage("yes", declined))
     }
 
     /// As a warning, for what needs no action.

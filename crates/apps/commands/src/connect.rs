@@ -72,25 +72,18 @@ fn servers(arguments: &ClusterArguments) -> Result<Vec<String>, Failure> {
     Ok(named_servers(arguments)?.unwrap_or_else(|| vec![DEFAULT_SERVER.to_owned()]))
 }
 
-/// The servers of the command line, the context or the file of `--command-config`; `None` if none of them names any.
+/// The servers of `-b`, `--context`, the file of `--command-config`, or the current context; `None` if none of them names any.
 pub fn named_servers(arguments: &ClusterArguments) -> Result<Option<Vec<String>>, Failure> {
     if !arguments.bootstrap_server.is_empty() {
         return Ok(Some(arguments.bootstrap_server.clone()));
     }
-    let of_file = arguments.command_config.as_deref().map(client_settings::servers).transpose()?.flatten();
-    let Some(context) = context(arguments)? else { return Ok(of_file) };
-    let parsed = |servers: &[String]| {
-        servers.iter().map(|server| broker_address::parse(server).ok()).collect::<Vec<_>>()
-    };
-    if let Some(of_file) = of_file.filter(|of_file| parsed(of_file) != parsed(&context.bootstrap_server)) {
-        let (asked, left_out) = (context.bootstrap_server.join(","), of_file.join(","));
-        tracing::warn!(
-            asked,
-            left_out,
-            "the context and the file of --command-config name different brokers"
-        );
-    }
-    Ok(Some(context.bootstrap_server))
+    let of_file = servers_of_file(arguments)?;
+    let of_context = context_for(arguments, of_file.as_deref())?.map(|context| context.bootstrap_server);
+    Ok(if arguments.context.is_some() { of_context } else { of_file.or(of_context) })
+}
+
+fn servers_of_file(arguments: &ClusterArguments) -> Result<Option<Vec<String>>, Failure> {
+    Ok(arguments.command_config.as_deref().map(client_settings::servers).transpose()?.flatten())
 }
 
 /// The settings of the command line; those of the context if the servers are the context's, too.
@@ -120,11 +113,40 @@ impl Connection {
     }
 }
 
-/// The context of the command line, the shell or the user.
+/// The context of the command line, the shell or the user; `None` also if an option names another cluster.
 pub(crate) fn context(arguments: &ClusterArguments) -> Result<Option<Context>, Failure> {
+    if !arguments.bootstrap_server.is_empty() {
+        return Ok(None);
+    }
+    // A pipe can be read only once.
+    let is_file = arguments.command_config.as_ref().is_some_and(|path| path.is_file());
+    context_for(arguments, if is_file { servers_of_file(arguments)? } else { None }.as_deref())
+}
+
+/// `of_file`: the servers in the file of `--command-config`. They are the context's cluster if the two have a broker in common.
+fn context_for(arguments: &ClusterArguments, of_file: Option<&[String]>) -> Result<Option<Context>, Failure> {
     let of_shell = || std::env::var(contexts::VARIABLE).ok().filter(|name| !name.is_empty());
     let named = arguments.context.clone().or_else(of_shell);
-    Ok(Contexts::load()?.chosen(named.as_deref())?.cloned())
+    let Some(context) = Contexts::load()?.chosen(named.as_deref())?.cloned() else { return Ok(None) };
+    let parsed = |servers: &[String]| {
+        Vec::from_iter(servers.iter().filter_map(|server| broker_address::parse(server).ok()))
+    };
+    let own = parsed(&context.bootstrap_server);
+    let of_other_cluster =
+        of_file.filter(|servers| !parsed(servers).iter().any(|server| own.contains(server)));
+    match (of_other_cluster, &arguments.context) {
+        (None, _) => Ok(Some(context)),
+        (Some(_), None) => Ok(None),
+        (Some(servers), Some(name)) => Err(Failure::usage(
+            "setting",
+            format!(
+                "the context {name} has the brokers {}, but the file of --command-config has {}: leave out one of the two \
+                 options, or use --bootstrap-server in place of --context",
+                context.bootstrap_server.join(","),
+                servers.join(",")
+            ),
+        )),
+    }
 }
 
 /// A client of the same cluster with short timeouts, for requests to every node: missing nodes must not delay the answer.

@@ -18,7 +18,7 @@ use crate::workers::WorkerSettings;
 
 #[derive(Args, Clone, Debug)]
 pub struct SetArguments {
-    /// The context; the first one becomes the current one.
+    /// The context. It becomes the current one only with milena ctx use.
     #[arg(add = completion::contexts())]
     pub name: String,
 
@@ -83,7 +83,6 @@ pub(crate) fn set(arguments: &SetArguments) -> Result<(), Failure> {
             None => {}
         }
         contexts.contexts.insert(arguments.name.clone(), context);
-        contexts.current.get_or_insert_with(|| arguments.name.clone());
         Ok(())
     })
 }

@@ -19,10 +19,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use client::ClientError;
 use client::admin::{Admin, Effect, OffsetSpec, Outcomes, TopicDescription};
 use client::consumer::IsolationLevel;
+use terminal::failure::Failure;
 use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
 
 use self::amount::Cut;
 pub(crate) use self::settings::warn_of_settings;
+use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::refusals;
 
@@ -31,14 +33,33 @@ pub(crate) async fn warn_of_deletion(admin: &Admin, caller: &Caller<'_>, topics:
     warn(admin, caller, topics, &|_| Some(Cut::All)).await;
 }
 
-/// Warns of the loss, and deletes the records before an offset in each partition; `None` is the end of the partition. Returns the
-/// offsets at which the partitions then begin. DeleteRecords has no validation mode, so [`Effect::ValidateOnly`] predicts the outcomes.
+/// Asks a person at a terminal before a deletion, unless this is a dry run or `yes` is set. The question names the cluster.
+pub(crate) fn confirm(
+    admin: &Admin,
+    caller: &Caller<'_>,
+    change: &ChangeArguments,
+    yes: bool,
+    what: &str,
+) -> Result<(), Failure> {
+    if yes || change.dry_run {
+        return Ok(());
+    }
+    let servers = admin.client().config().bootstrap_servers.join(",");
+    caller.confirm(
+        &format!("Delete {what} at {servers}?"),
+        &format!("not confirmed; --yes deletes {what} without the question"),
+    )
+}
+
+/// Warns of the loss, asks for confirmation, and deletes the records before an offset in each partition; `None` is its end. Returns the
+/// offsets at which the partitions then begin. DeleteRecords has no validation mode, so a dry run predicts the outcomes.
 pub(crate) async fn delete_records(
     admin: &Admin,
     caller: &Caller<'_>,
     cuts: &BTreeMap<TopicPartition, Option<Offset>>,
-    effect: Effect,
-) -> Result<Outcomes<TopicPartition, Offset>, ClientError> {
+    change: &ChangeArguments,
+    yes: bool,
+) -> Result<Outcomes<TopicPartition, Offset>, Failure> {
     if cuts.is_empty() {
         return Ok(Outcomes::new());
     }
@@ -47,6 +68,11 @@ pub(crate) async fn delete_records(
     let allowed: Vec<_> = topics.values().flatten().collect();
     warn(admin, caller, &allowed, &|partition| Some(cuts.get(partition)?.map_or(Cut::All, Cut::Before)))
         .await;
+    if !allowed.is_empty() {
+        let names = Vec::from_iter(allowed.iter().map(|topic| topic.name.as_str())).join(", ");
+        confirm(admin, caller, change, yes, &format!("records of {names}"))?;
+    }
+    let effect = change.effect();
     let mut outcomes = match effect {
         Effect::Apply => admin.delete_records(cuts).await?,
         Effect::ValidateOnly => within_logs(admin, cuts).await?,

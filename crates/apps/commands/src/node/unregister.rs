@@ -110,7 +110,8 @@ async fn check_broker(
     if arguments.yes || arguments.change.dry_run {
         return Ok(());
     }
-    only_replicas::confirm(caller, node)?;
+    let declined = format!("node {node} stays registered; --yes unregisters it without the question");
+    caller.confirm(&format!("Unregister node {node} anyway?"), &declined)?;
     // The node may have been started while the question was open.
     expect_stopped(&admin.describe_cluster(FencedBrokers::Included).await?, node)
 }

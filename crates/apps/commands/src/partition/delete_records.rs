@@ -24,6 +24,10 @@ pub struct DeleteRecordsArguments {
     )]
     pub before: Vec<(TopicPartition, Option<i64>)>,
 
+    /// Do not ask for confirmation at a terminal.
+    #[arg(long)]
+    pub yes: bool,
+
     #[command(flatten)]
     pub change: ChangeArguments,
 }
@@ -35,7 +39,7 @@ pub(crate) fn delete_records(arguments: &DeleteRecordsArguments, caller: &Caller
         let (known, mut failures) = known::split(admin, before.keys()).await?;
         let cut = |partition: &TopicPartition| before.get(partition).copied().flatten().map(Offset);
         let cuts = known.iter().map(|partition| (partition.clone(), cut(partition))).cold_collect();
-        let deleted = loss::delete_records(admin, caller, &cuts, arguments.change.effect()).await;
+        let deleted = loss::delete_records(admin, caller, &cuts, &arguments.change, arguments.yes).await;
         let deleted = missing::done(admin, deleted?, &mut failures).await;
         let items = deleted.iter().map(|(partition, begins)| item(partition, *begins, &outcome)).collect();
         Ok((items, failures))

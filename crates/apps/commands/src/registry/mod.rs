@@ -31,8 +31,9 @@ pub(crate) const KIND: ServiceKind = ServiceKind {
 /// How to reach a schema registry.
 #[derive(Args, Clone, Debug)]
 pub struct RegistryArguments {
-    /// The schema registry; commas separate its nodes [default: MILENA_REGISTRY, else that of the context, else
-    /// schema.registry.url of --command-config, else the one that the cluster knows, else port 8081 at the bootstrap servers].
+    /// The schema registry; commas separate its nodes [default: that of --context, else schema.registry.url of
+    /// --command-config, else MILENA_REGISTRY, else that of the current context,
+    /// else the one that the cluster knows, else port 8081 at the bootstrap servers].
     #[arg(long, alias = "schema-registry", value_name = "URL", value_hint = ValueHint::Url, help_heading = "Cluster")]
     pub registry: Option<String>,
 }
@@ -59,13 +60,12 @@ impl RegistryArguments {
         typed: &[(String, String)],
     ) -> Result<Vec<(String, String)>, Failure> {
         let of_file = of_file(cluster)?;
-        let of_context = of_context(cluster)?;
-        let is_kept = of_context.is_some() || of_file.iter().any(|(key, _)| key == Settings::URL);
-        // The registry of a context on the command line wins over that of the shell.
-        let of_shell = std::env::var(VARIABLE)
-            .ok()
-            .filter(|url| !url.is_empty())
-            .filter(|_| cluster.context.is_none() || !is_kept);
+        let is_in_file = of_file.iter().any(|(key, _)| key == Settings::URL);
+        // What the command line names wins over the shell and the current context.
+        let is_file_named = is_in_file && cluster.command_config.is_some();
+        let of_context = of_context(cluster)?.filter(|_| cluster.context.is_some() || !is_file_named);
+        let is_named = is_file_named || cluster.context.is_some() && (is_in_file || of_context.is_some());
+        let of_shell = std::env::var(VARIABLE).ok().filter(|url| !url.is_empty() && !is_named);
         let later =
             of_shell.map(url).into_iter().chain(typed.iter().cloned()).chain(self.registry.clone().map(url));
         login::merged(of_file, of_context.map(url), later.collect())
@@ -114,8 +114,7 @@ pub(crate) fn of_file(cluster: &ClusterArguments) -> Result<Vec<(String, String)
 }
 
 fn of_context(cluster: &ClusterArguments) -> Result<Option<String>, Failure> {
-    let context = if cluster.bootstrap_server.is_empty() { connect::context(cluster)? } else { None };
-    Ok(context.and_then(|context| context.registry))
+    Ok(connect::context(cluster)?.and_then(|context| context.registry))
 }
 
 pub(crate) fn url(urls: String) -> (String, String) {

@@ -19,7 +19,7 @@ pub struct DeleteArguments {
     #[arg(long)]
     pub if_exists: bool,
 
-    /// Delete all topics that a pattern means.
+    /// Do not ask for confirmation at a terminal, and delete all topics that a pattern matches.
     #[arg(long)]
     pub yes: bool,
 
@@ -51,7 +51,13 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
         {
             return Err(Failure::from(error.clone()).with("no topic is deleted"));
         }
-        loss::warn_of_deletion(admin, caller, &Vec::from_iter(expected.values().flatten())).await;
+        let found = Vec::from_iter(expected.values().flatten());
+        loss::warn_of_deletion(admin, caller, &found).await;
+        if !found.is_empty() {
+            let names = Vec::from_iter(found.iter().map(|topic| topic.name.as_str())).join(", ");
+            let what = format!("{} {names}", if found.len() == 1 { "topic" } else { "topics" });
+            loss::confirm(admin, caller, &arguments.change, arguments.yes, &what)?;
+        }
         let outcomes = match arguments.change.dry_run {
             false => admin.delete_topics(&topics).await?,
             true => expected.into_iter().map(|(name, topic)| (name, topic.map(drop))).cold_collect(),

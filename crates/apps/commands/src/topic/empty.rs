@@ -24,6 +24,10 @@ pub struct EmptyArguments {
     #[arg(long, value_name = "TIME", value_parser = record_formats::datetime::parse_ms)]
     pub before: Option<i64>,
 
+    /// Do not ask for confirmation at a terminal.
+    #[arg(long)]
+    pub yes: bool,
+
     #[command(flatten)]
     pub change: ChangeArguments,
 }
@@ -65,7 +69,8 @@ pub(crate) fn empty(arguments: &EmptyArguments, caller: &Caller<'_>) -> Result<(
                 ..*extent
             };
             let records = extents.iter().map(deleted).map(Extent::records).sum::<i64>();
-            let outcomes = loss::delete_records(admin, caller, &kept_from, arguments.change.effect()).await?;
+            let outcomes =
+                loss::delete_records(admin, caller, &kept_from, &arguments.change, arguments.yes).await?;
             if missing::done(admin, outcomes, &mut failures).await.len() < kept_from.len() {
                 continue;
             }

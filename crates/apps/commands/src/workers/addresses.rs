@@ -161,8 +161,7 @@ pub fn urls_of_shell() -> Vec<String> {
 }
 
 fn urls_of_context(cluster: &ClusterArguments) -> Result<Vec<String>, Failure> {
-    let context = if cluster.bootstrap_server.is_empty() { connect::context(cluster)? } else { None };
-    Ok(context.map(|context| context.connect).unwrap_or_default())
+    Ok(connect::context(cluster)?.map(|context| context.connect).unwrap_or_default())
 }
 
 /// Names the keys as the user has written them.

@@ -31,7 +31,7 @@ fn contexts_are_set_used_listed_and_deleted() {
     done(home, &["set", "alpha", "-b", "h:1,h:2"], "context alpha set\n");
     done(home, &["set", "b", "-b", "i:1"], "context b set\n");
     let list = ["list", "-o", "template={name} {current} {bootstrap_server}"];
-    done(home, &list, "alpha true h:1,h:2\nb false i:1\n");
+    done(home, &list, "alpha false h:1,h:2\nb false i:1\n");
     done(home, &["use", "b", "--dry-run"], "context b would be used from now on\n");
     done(home, &["use", "b"], "context b used from now on\n");
     done(home, &list, "alpha false h:1,h:2\nb true i:1\n");
@@ -76,6 +76,7 @@ fn a_command_asks_the_cluster_that_is_named_nearest() {
     let nobody = &ports::reserve().to_string();
     done(home, &["set", "nobody", "-b", nobody], "context nobody set\n");
     done(home, &["set", "here", "-b", &node.bootstrap], "context here set\n");
+    done(home, &["use", "nobody"], "context nobody used from now on\n");
     let list = ["topic", "list", "-o", "name", "--timeout", "300ms"];
     let ask =
         |variable: &str, words: &[&str]| run(of(home, &list).env("MILENA_CONTEXT", variable).args(words));
@@ -93,9 +94,9 @@ fn a_command_asks_the_cluster_that_is_named_nearest() {
     assert!(no_port.code == Some(2) && no_port.err.contains("expected HOST:PORT"), "{no_port:?}");
 }
 
-/// An application's file names its cluster. A command that is given the file must not go to another one without a word.
+/// An application's file names its cluster. A command that is given the file must not go to another one.
 #[test]
-fn the_file_of_an_application_names_the_cluster_unless_a_context_does() {
+fn the_file_of_an_application_names_the_cluster_whatever_the_current_context_is() {
     let home = tempfile::tempdir().expect("a temporary directory");
     let home = home.path();
     let node = Node::start();
@@ -107,9 +108,13 @@ fn the_file_of_an_application_names_the_cluster_unless_a_context_does() {
         let told = run(&mut of(home, &list));
         assert_eq!((told.code, told.out.as_str()), (Some(0), "here\n"), "{key}: {}", told.err);
     }
-    done(home, &["set", "a", "-b", &node.bootstrap], "context a set\n");
-    std::fs::write(&file, "bootstrap.servers=other.invalid:1\n").expect("written");
-    let told = run(&mut of(home, &list));
-    assert_eq!(told.out, "here\n");
-    assert!(told.err.contains("other.invalid:1"), "{}", told.err);
+    done(home, &["set", "a", "-b", &ports::reserve().to_string()], "context a set\n");
+    done(home, &["use", "a"], "context a used from now on\n");
+    for of_shell in ["", "a"] {
+        assert_eq!(run(of(home, &list).env("MILENA_CONTEXT", of_shell)).out, "here\n");
+    }
+    let both = run(of(home, &list).args(["--context", "a"]));
+    assert!(both.code == Some(2) && both.err.contains("leave out one of the two"), "{both:?}");
+    done(home, &["set", "same", "-b", &node.bootstrap], "context same set\n");
+    assert_eq!(run(of(home, &list).args(["--context", "same"])).out, "here\n");
 }

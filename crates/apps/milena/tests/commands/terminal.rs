@@ -1,4 +1,4 @@
-//! Commands that change the terminal restore it, however they end.
+//! Commands that change the terminal restore it, however they end. Commands that delete records ask there first.
 
 use std::fs::File;
 use std::io::{Read, Write};
@@ -142,5 +142,26 @@ fn a_person_is_asked_before_the_node_with_an_only_replica_is_unregistered() {
         assert!(terminal.until("[y/N] ").contains("the only complete replica of 1 partition"));
         terminal.person.write_all(answer.as_bytes()).expect("somebody reads");
         assert_eq!(command.wait().expect("it is ours").code(), Some(code));
+    }
+}
+
+#[test]
+fn a_deletion_at_a_terminal_needs_confirmation() {
+    let node = Node::start();
+    node.done(&["topic", "create", "orders"]);
+    for (line, what) in [
+        ("topic empty orders", "records of orders"),
+        ("partition delete-records orders-0=end", "records of orders"),
+        ("topic delete orders", "topic orders"),
+    ] {
+        for (answer, code) in [("\n", 2), ("y\n", 0)] {
+            let mut terminal = Terminal::new();
+            let end = || Stdio::from(terminal.program.try_clone().expect("a descriptor is free"));
+            let mut command = node.command(&Vec::from_iter(line.split(' ')));
+            let mut child = command.stdin(end()).stderr(end()).spawn().expect("the binary runs");
+            terminal.until(&format!("Delete {what} at {}? [y/N]", node.bootstrap));
+            terminal.person.write_all(answer.as_bytes()).expect("typed");
+            assert_eq!(child.wait().expect("it is ours").code(), Some(code), "{line}");
+        }
     }
 }

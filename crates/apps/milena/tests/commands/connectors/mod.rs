@@ -24,6 +24,7 @@ impl Site {
         let site =
             Self { home: tempfile::tempdir().expect("made"), old: Worker::start(), new: Worker::start() };
         site.ends(&format!("ctx set here -b {} --connect OLD,NEW", ports::reserve()), 0, "");
+        site.ends("ctx use here", 0, "");
         site.ends("connector create shop connector.class=Shop pin=PIN --connect OLD", 0, "created");
         site.old.state.lock().offset = json!({"at": 7});
         site

@@ -6,7 +6,7 @@ use crate::commands::ports;
 use crate::polling::pause;
 
 #[test]
-fn the_option_comes_before_the_variable_the_context_and_the_file() {
+fn options_come_before_the_variable_and_the_current_context() {
     let folder = tempfile::tempdir().expect("a temporary directory");
     let [broker, option, variable, context, file] = [(); 5].map(|()| ports::reserve().to_string());
     std::fs::write(folder.path().join("file"), format!("schema.registry.url=http://{file}\nmax.retries=0"))
@@ -23,11 +23,13 @@ fn the_option_comes_before_the_variable_the_context_and_the_file() {
         ask(&format!("ctx set c -b {broker} --registry {context} --command-config file"), "").code,
         Some(0)
     );
+    assert_eq!(ask("ctx use c", "").code, Some(0));
     for (options, of_shell, expected) in [
         (&*format!("--registry {option}"), &*variable, &option),
         ("--versions", &variable, &variable),
         ("--context c", &variable, &context),
         ("--versions", "", &context),
+        ("--command-config file", &variable, &file),
         (&format!("-b {broker} --command-config file"), "", &file),
     ] {
         let told = ask(&format!("schema list {options}"), of_shell);
