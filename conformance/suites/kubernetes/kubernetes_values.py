@@ -168,7 +168,7 @@ def own_secrets(plane):
         issue(17)
         passwords = " ".join(
             f"--from-literal {user}-password=$(openssl rand -base64 18)"
-            for user in ("node", "admin", "registry", "rest", "connect")
+            for user in ("node", "admin", "registry", "rest", "connect", "metrics")
         )
         plane.run(f"kubectl create secret generic passwords {passwords}")
         password = base64.b64encode(b'a "b" \\c\n').decode()

@@ -51,6 +51,9 @@ def run(world) -> None:
                     machines.await_nodes(3)
             for host in HOSTS:
                 machines.type(f"curl --fail --silent --show-error http://{host}:9404/readyz")
+                scrape = f"curl --silent --output /dev/null --write-out '%{{http_code}}' http://{host}:9404/metrics"
+                equal(machines.type(scrape), "401", "the status of the metrics without their password")
+                equal(machines.type(f'{scrape} --user "any:$(cat security/metrics.password)"'), "200", "the status with it")
         with case("every machine has all services with TLS, and none of them serves a stranger"):
             lines = [f"runs at https://{host}:{port}" for host in HOSTS for port in (8081, 8082, 8083)]
             are_found = lambda found: all(line in found for line in lines)

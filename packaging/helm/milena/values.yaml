@@ -75,8 +75,8 @@ upgrade:
 # TLS, logins and ACLs everywhere.
 security:
   enabled: true
-  # A Secret with node-password, admin-password, registry-password, rest-password, connect-password, and amqp-password if that server runs.
-  # The default is made once.
+  # A Secret with node-password, admin-password, registry-password, rest-password, connect-password, metrics-password, and
+  # amqp-password if that server runs. The default is made once.
   existingSecret: ""
   tls:
     # Secrets with tls.crt, tls.key and ca.crt, as cert-manager writes them, from one authority. The default ones are made once.

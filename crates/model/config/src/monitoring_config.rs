@@ -13,6 +13,8 @@ const OTLP_ENDPOINT: &str = "milena.otlp.endpoint";
 pub struct MonitoringConfig {
     /// `milena.http.listener`.
     pub http_listener: HttpListener,
+    /// `milena.http.host.names`.
+    pub host_names: Vec<String>,
     /// `milena.otlp.endpoint`: where the metrics are sent, if anywhere.
     pub otlp_endpoint: Option<OtlpEndpoint>,
     /// `milena.otlp.interval.ms`.
@@ -56,6 +58,7 @@ pub(crate) fn monitoring(values: &NodeValues) -> Result<MonitoringConfig, Config
     let endpoint = values.text(OTLP_ENDPOINT).map(|text| OtlpEndpoint::parse(OTLP_ENDPOINT, &text));
     Ok(MonitoringConfig {
         http_listener: http_listener(values.text(HTTP_LISTENER))?,
+        host_names: values.list("milena.http.host.names"),
         otlp_endpoint: endpoint.transpose()?,
         otlp_interval_ms: values.int("milena.otlp.interval.ms"),
         names: match values.text("milena.metrics.names").as_deref() {

@@ -68,8 +68,12 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("How long a broker collects batches of diskless topics for one object, unless they reach 8 MiB. A shorter time lowers the latency, and costs more requests."),
     implemented("milena.diskless.zones", List, Some(""), Any)
         .meaning("The zones of clients by their addresses, such as eu-west-1a=10.0.0.0/20,eu-west-1b=10.0.16.0/20. A zone is a value of broker.rack, and the first matching range counts. A zone in client.id has precedence. Give all brokers the same list."),
+    implemented("milena.http.host.names", List, Some(""), Any)
+        .meaning("Additional host names under which Prometheus reaches the page /metrics, or * for any. The node's addresses, its advertised hosts and the machine's name are always accepted. Without milena.http.password, requests for other names are rejected, so that web pages cannot read the metrics."),
     implemented("milena.http.listener", Text, None, Any)
         .meaning("Where the node serves the pages /metrics, /livez and /readyz: host:port, :port for every interface, or off. If not set, the node chooses a port of the loopback interface."),
+    implemented("milena.http.password", Password, None, Any)
+        .meaning("The password for the page /metrics, as a bearer token or with HTTP Basic authentication and any user name. The health checks need none. milena security create sets it."),
     implemented("milena.journal.bytes", Long, Some("268435456"), Valid::Between(65_536, 1 << 30))
         .meaning("The largest size of a data directory's journal. It grows beyond 64 MiB only with hundreds of busy partitions, or while the disk lags behind."),
     implemented("milena.journal.enable", Boolean, None, Any)

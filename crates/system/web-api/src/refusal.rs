@@ -28,8 +28,8 @@ pub enum Refusal {
     ForeignOrigin,
     /// 403, with the header `Host`.
     #[error(
-        "{0:?} is not a known name of this server: add it to milena.host.names, or in a node to milena.registry.host.names or \
-         milena.rest.host.names"
+        "{0:?} is not a known name of this server: add it to milena.host.names, or in a node to milena.registry.host.names, \
+         milena.rest.host.names or, for metrics, milena.http.host.names"
     )]
     UnknownHost(String),
     /// 404: no route has this path.

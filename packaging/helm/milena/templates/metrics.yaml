@@ -13,6 +13,10 @@ spec:
   podMetricsEndpoints:
     - port: metrics
       interval: {{ .interval }}
+      {{- if $.Values.security.enabled }}
+      authorization:
+        credentials: {name: {{ include "milena.passwordsSecret" $ }}, key: metrics-password}
+      {{- end }}
       # Alerts and dashboards look for jobs that begin with milena. A pod keeps its name, and not its address.
       relabelings:
         - {action: replace, targetLabel: job, replacement: {{ $job }}}

@@ -122,6 +122,9 @@ spec:
             {{- if $.Values.security.enabled }}
             {{- include "milena.password" (list $ "node") | nindent 12 }}
             {{- include "milena.password" (list $ "admin") | nindent 12 }}
+            - name: KAFKA_MILENA_HTTP_PASSWORD
+              valueFrom:
+                secretKeyRef: {name: {{ include "milena.passwordsSecret" $ }}, key: metrics-password}
             {{- range list "CLIENT" "CONTROLLER" }}
             - name: KAFKA_LISTENER_NAME_{{ . }}_PLAIN_SASL_JAAS_CONFIG
               value: >-

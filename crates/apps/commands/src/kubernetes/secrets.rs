@@ -18,6 +18,7 @@ pub(super) const AUTHORITY: &str = "ca.crt";
 pub(super) const ADMINISTRATOR_PASSWORD: &str = "admin-password";
 const NODE_PASSWORD: &str = "node-password";
 const AMQP_PASSWORD: &str = "amqp-password";
+const METRICS_PASSWORD: &str = "metrics-password";
 const PASSWORDS: [&str; 5] =
     [NODE_PASSWORD, ADMINISTRATOR_PASSWORD, "registry-password", "rest-password", "connect-password"];
 const DAYS: u32 = 1825;
@@ -127,12 +128,14 @@ pub(super) fn provide(secrets: &mut Secrets<'_>, plan: &Plan, has_nodes: bool) -
         secrets
             .set(&mut passwords, &Vec::from_iter(PASSWORDS.into_iter().zip(new.iter().map(String::as_str))));
     }
-    // This one is needed only if the values ask for the server.
-    let of_amqp = plan.has_amqp.then_some(AMQP_PASSWORD);
-    if of_amqp.is_some() && !plan.passwords.is_given && passwords.get(AMQP_PASSWORD).is_none() {
-        secrets.set(&mut passwords, &[(AMQP_PASSWORD, &connection::secret()?)]);
+    // An existing Secret may lack these. That of the AMQP server is needed only if the values ask for the server.
+    let later = Vec::from_iter([METRICS_PASSWORD].into_iter().chain(plan.has_amqp.then_some(AMQP_PASSWORD)));
+    for key in &later {
+        if !plan.passwords.is_given && passwords.get(key).is_none() {
+            secrets.set(&mut passwords, &[(*key, &connection::secret()?)]);
+        }
     }
-    for key in PASSWORDS.into_iter().chain(of_amqp) {
+    for key in PASSWORDS.into_iter().chain(later) {
         // Kubernetes puts them between the quotes of a JAAS entry.
         if passwords.expect(key)?.contains(|it: char| it.is_control() || "\"\\$".contains(it)) {
             let name = &plan.passwords.name;
@@ -190,8 +193,12 @@ fn expect_accepted(plan: &Plan, in_use: &Secret, passwords: &Secret, authority: 
              which keeps their volumes, and install again"
         ))
     };
+    let cluster = reached(plan, &of_administrator(&passwords.expect(ADMINISTRATOR_PASSWORD)?, authority))?;
+    let connect = || cluster.wait(cluster.impatient.describe_features());
     for (key, kept) in [(NODE_PASSWORD, NODE_PASSWORD), (ADMINISTRATOR_PASSWORD, "password")] {
-        if in_use.get(kept).is_some_and(|earlier| Some(earlier) != passwords.get(key)) {
+        let has_changed = in_use.get(kept).is_some_and(|earlier| Some(earlier) != passwords.get(key));
+        // The nodes accept another password of the administrator after `milena user set`.
+        if has_changed && (key == NODE_PASSWORD || connect().is_err()) {
             let earlier = format!("{kept} in {}", api::name(&in_use.0));
             return Err(refusal(format!(
                 "{key} in the Secret {} is no longer {earlier}",
@@ -200,12 +207,10 @@ fn expect_accepted(plan: &Plan, in_use: &Secret, passwords: &Secret, authority: 
         }
     }
     // An authority may be renewed, or stand beside its successor.
-    if in_use.get(AUTHORITY).is_some_and(|earlier| earlier != authority) {
-        let cluster =
-            reached(plan, &of_administrator(&passwords.expect(ADMINISTRATOR_PASSWORD)?, authority))?;
-        if let Err(error) = cluster.wait(cluster.impatient.describe_features()) {
-            return Err(refusal(format!("the nodes cannot be reached with the new {AUTHORITY} ({error})")));
-        }
+    if in_use.get(AUTHORITY).is_some_and(|earlier| earlier != authority)
+        && let Err(error) = connect()
+    {
+        return Err(refusal(format!("the nodes cannot be reached with the new {AUTHORITY} ({error})")));
     }
     Ok(())
 }

@@ -21,6 +21,8 @@ const AUTHORITY_KEY: &str = "authority.key";
 const AUTHORITY_CERTIFICATE: &str = "authority.pem";
 const PASSWORDS: &str = "passwords.properties";
 const ADMINISTRATOR: &str = "admin.properties";
+/// It has nothing but the password, so that Prometheus can read it.
+const METRICS_PASSWORD: &str = "metrics.password";
 /// Not `.properties`, because a node may have this name.
 const CLUSTER: &str = "cluster.conf";
 /// By these names, programs on the machine of a node reach it, too.
@@ -96,6 +98,7 @@ pub(crate) fn create(arguments: &CreateArguments) -> Result<(), Failure> {
         None => begin(directory, now_ms, &mut written)?,
     };
     let of_services = service_passwords(directory, &mut written)?;
+    let of_metrics = metrics_password(directory, &mut written)?;
     for names in &hosts {
         let path = file(names);
         let all = names.iter().cloned().chain(OF_EVERY_NODE.map(str::to_owned));
@@ -113,6 +116,7 @@ pub(crate) fn create(arguments: &CreateArguments) -> Result<(), Failure> {
         let beside = path.with_extension("services");
         write_services(&beside, services::files(&names[0], &identity()?, &certificate, &of_services))?;
         let mut properties = settings::of_node(&names[0], &identity()?, &certificate, &passwords);
+        properties.set("milena.http.password", &of_metrics);
         let mut content = "settings of this node".to_owned();
         if let Some(cluster) = &cluster {
             properties.overlay(cluster.settings_of(&names[0]));
@@ -240,6 +244,22 @@ fn service_passwords(directory: &Path, written: &mut Vec<(PathBuf, String)>) -> 
     )?;
     written.push((path, "passwords of the services, for milena security grant".to_owned()));
     Ok(passwords)
+}
+
+/// The password of an earlier call, or a new one.
+fn metrics_password(directory: &Path, written: &mut Vec<(PathBuf, String)>) -> Result<String, Failure> {
+    let path = directory.join(METRICS_PASSWORD);
+    match std::fs::read_to_string(&path) {
+        Ok(text) if text.trim().is_empty() => Err(failed(&path, &"it is empty")),
+        Ok(text) => Ok(text.trim().to_owned()),
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            let password = connection::secret()?;
+            write(&path, &format!("{password}\n"))?;
+            written.push((path, "password with which Prometheus reads the metrics".to_owned()));
+            Ok(password)
+        }
+        Err(error) => Err(failed(&path, &error)),
+    }
 }
 
 /// A file that exists gets the new certificate, and keeps the settings that somebody has added.

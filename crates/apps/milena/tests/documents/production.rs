@@ -122,9 +122,9 @@ impl Machines {
     }
 
     /// The page of metrics of a machine.
-    fn metrics(&self, host: &str) -> String {
+    fn metrics(&self, host: &str, password: &str) -> String {
         let mut stream = TcpStream::connect(self.translate(&format!("{host}:9404"))).expect("it listens");
-        stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").expect("sent");
+        write!(stream, "GET /metrics HTTP/1.0\r\nAuthorization: Bearer {password}\r\n\r\n").expect("sent");
         let mut page = String::new();
         stream.read_to_string(&mut page).expect("text");
         page
@@ -145,7 +145,15 @@ fn the_cluster_of_the_page_outlives_a_machine_and_gets_another() {
         pages::fences().into_iter().filter(|fence| fence.page == PAGE && fence.is_run()).collect();
     fences.iter().for_each(&mut run);
     for host in HOSTS {
-        assert!(machines.metrics(host).contains("kafka_server_replicamanager_partitioncount"), "{host}");
+        let file = folders.join(machines.translate(host)).join("etc/milena/server.properties");
+        let settings = std::fs::read_to_string(file).expect("it is installed");
+        let password =
+            settings.lines().find_map(|line| line.strip_prefix("milena.http.password=")).expect("it is set");
+        assert!(
+            machines.metrics(host, password).contains("kafka_server_replicamanager_partitioncount"),
+            "{host}"
+        );
+        assert!(machines.metrics(host, "other").contains(" 401 "), "{host}");
     }
 
     let [lost, ..] = HOSTS;

@@ -8,6 +8,7 @@
 //! | `collector_driver` | sends the numbers to a collector of OpenTelemetry |
 //! | `health` | whether the node lives, and whether clients can use it |
 //! | `pages` | the pages by their paths, and the limits of their server |
+//! | `readers` | who may read `/metrics` |
 //! | `sources` | where the numbers of `/metrics` come from |
 
 mod address;
@@ -20,6 +21,7 @@ mod pages;
 #[cfg(test)]
 mod pages_test;
 mod process;
+mod readers;
 mod sources;
 
 use std::sync::Arc;
@@ -29,6 +31,7 @@ use net::server::Listener;
 use web_api::{ServerThread, Serving};
 
 use self::pages::Pages;
+use self::readers::Readers;
 use crate::NodeError;
 
 pub(crate) use address::HTTP;
@@ -62,8 +65,9 @@ impl Monitoring {
         let mut monitoring = Self { health: Arc::default(), sources, served: None };
         let client_port = clients.map_or(0, |listener| listener.local_address().port());
         if let Some((address, bound)) = address::bind(&config.monitoring.http_listener, client_port).await? {
+            let readers = Readers::new(config, &Vec::from_iter(bound.iter().map(Listener::local_address)));
             let sockets = bound.into_iter().map(Listener::into_socket).collect::<Result<Vec<_>, _>>()?;
-            let pages = Pages::new(monitoring.health.clone(), monitoring.sources.clone());
+            let pages = Pages::new(monitoring.health.clone(), monitoring.sources.clone(), readers);
             let thread = ServerThread::start("milena-http")?;
             let serving = thread.serve(sockets, pages::settings(), Arc::new(pages))?;
             monitoring.served = Some(Served { address, _serving: serving, _thread: thread });

@@ -14,6 +14,7 @@ use tokio::time::timeout;
 use web_api::{Method, Refusal, Request, Response, Service, Settings, StatusCode};
 
 use super::health::{self, Health};
+use super::readers::Readers;
 use super::sources::Sources;
 
 /// The page `/`. A new page needs a line here.
@@ -56,6 +57,7 @@ enum Encoding {
 pub(super) struct Pages {
     health: Arc<Health>,
     sources: Arc<Sources>,
+    readers: Readers,
     /// The threads that serve clients.
     threads: Handle,
     /// Waiting scrapes may take half of the connections, so that a stuck disk or a slow reader keeps no probe out.
@@ -64,9 +66,9 @@ pub(super) struct Pages {
 
 impl Pages {
     /// Must be called in the runtime that serves clients.
-    pub(super) fn new(health: Arc<Health>, sources: Arc<Sources>) -> Self {
+    pub(super) fn new(health: Arc<Health>, sources: Arc<Sources>, readers: Readers) -> Self {
         let scrapes = Semaphore::new(settings().limits.connections_max / 2);
-        Self { health, sources, threads: Handle::current(), scrapes }
+        Self { health, sources, readers, threads: Handle::current(), scrapes }
     }
 
     async fn page(&self, path: &str, encoding: Encoding) -> Response {
@@ -108,6 +110,11 @@ impl Service for Pages {
             let encoding = if request.prefers_gzip() { Encoding::Gzip } else { Encoding::Plain };
             let with_replicas = request.query().is_ok_and(|query| query.get("replicas").is_some());
             let path = if with_replicas && request.path() == "/readyz" { REPLICAS } else { request.path() };
+            if path == "/metrics"
+                && let Err(refusal) = self.readers.admit(&request)
+            {
+                return self.refuse(refusal);
+            }
             let response = match request.method {
                 Method::GET | Method::HEAD => self.page(path, encoding).await,
                 _ => Refusal::MethodNotAllowed("GET, HEAD".to_owned())
@@ -156,7 +163,7 @@ mod tests {
         properties.set("log.dirs", "/data");
         let (config, _) =
             NodeConfig::from_properties(properties, "localhost").expect("the settings are valid");
-        let pages = Pages::new(Arc::default(), Arc::new(Sources::new(&config.monitoring)));
+        let pages = Pages::new(Arc::default(), Arc::new(Sources::new(&config.monitoring)), Readers::All);
         let mut unread = Vec::new();
         for _ in 0..super::super::sources::PAGES_MAX {
             unread.push(pages.metrics(Encoding::Plain).await.unwrap());

@@ -64,7 +64,7 @@ async fn send(node: &ServedNode, requests: String) -> Vec<u8> {
 }
 
 async fn ask(node: &ServedNode, method: &str, path: &str) -> (String, String) {
-    let request = format!("{method} {path} HTTP/1.1\r\nHost: any.example\r\n\r\n");
+    let request = format!("{method} {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
     let answer = String::from_utf8(send(node, request).await).expect("text");
     let (head, body) = answer.split_once("\r\n\r\n").expect("a body");
     (head.lines().next().unwrap_or_default().to_owned(), body.to_owned())
@@ -81,6 +81,38 @@ async fn a_node_tells_that_it_lives_and_is_ready_and_what_it_measures() {
     assert_eq!(status, "HTTP/1.1 200 OK");
     let connections = "kafka_server_socket_server_metrics_connection_count{listener=\"PLAINTEXT\"} 0\n";
     assert!(metrics.contains(connections), "{metrics}");
+    node.stop(std::time::Duration::ZERO).await.expect("it stops cleanly");
+}
+
+async fn status(node: &ServedNode, path: &str, header: &str) -> String {
+    let response = send(node, format!("GET {path} HTTP/1.1\r\n{header}\r\n\r\n")).await;
+    String::from_utf8_lossy(&response["HTTP/1.1 ".len()..][..3]).into_owned()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn metrics_are_served_only_for_names_of_the_node() {
+    let node = start(&[("milena.http.listener", ":0"), ("milena.http.host.names", "alias")]).await;
+    for host in ["localhost:9404", "10.1.2.3:9404", "alias:9404", &io::host_name()] {
+        assert_eq!(status(&node, "/metrics", &format!("Host: {host}")).await, "200", "{host}");
+    }
+    for (path, expected) in [("/metrics", "403"), ("/livez", "200"), ("/readyz", "200")] {
+        assert_eq!(status(&node, path, "Host: page.example").await, expected, "{path}");
+    }
+    node.stop(std::time::Duration::ZERO).await.expect("it stops cleanly");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_password_protects_the_metrics_but_not_the_health_checks() {
+    let node = start(&[("milena.http.password", "lion")]).await;
+    for (path, header, expected) in [
+        ("/metrics", "Host: localhost", "401"),
+        ("/metrics", "Authorization: Bearer tiger", "401"),
+        ("/metrics", "Host: any.example\r\nAuthorization: Bearer lion", "200"),
+        ("/metrics", "Authorization: Basic YTpsaW9u", "200"),
+        ("/readyz", "Host: localhost", "200"),
+    ] {
+        assert_eq!(status(&node, path, header).await, expected, "{path} {header}");
+    }
     node.stop(std::time::Duration::ZERO).await.expect("it stops cleanly");
 }
 

@@ -1,0 +1,63 @@
+//! Who may read `/metrics`, which names topics, groups and clients. The health checks are open to all.
+
+use std::net::SocketAddr;
+
+use config::{HttpListener, NodeConfig};
+use security::Secret;
+use web::access::OwnHosts;
+use web_api::{Credentials, LoginError, Refusal, Request};
+
+/// The requests that get the metrics.
+pub(super) enum Readers {
+    /// Those with this password (`milena.http.password`).
+    WithPassword(Secret),
+    /// Those for a name of the node. A web page that points its own name at the node sends that name (DNS rebinding).
+    OfHosts(OwnHosts),
+    /// All: `milena.http.host.names` has `*`.
+    All,
+}
+
+impl Readers {
+    /// The readers of pages that are served at these sockets.
+    pub(super) fn new(config: &NodeConfig, sockets: &[SocketAddr]) -> Self {
+        if let Some(password) =
+            config.properties.get("milena.http.password").map(str::trim).filter(|it| !it.is_empty())
+        {
+            return Self::WithPassword(password.into());
+        }
+        let mut names = config.monitoring.host_names.clone();
+        if names.iter().any(|name| name == "*") {
+            return Self::All;
+        }
+        names.push(io::host_name());
+        names.extend(config.advertised_listeners.iter().map(|endpoint| endpoint.host.clone()));
+        names.extend(config.listeners.iter().filter_map(|listener| listener.host.clone()));
+        if let HttpListener::At { host, .. } = &config.monitoring.http_listener {
+            names.extend(host.clone());
+        }
+        Self::OfHosts(OwnHosts::new(sockets, &names))
+    }
+
+    /// Checks a request.
+    pub(super) fn admit(&self, request: &Request) -> Result<(), Refusal> {
+        match self {
+            // This password protects only the page, which has no TLS either, so it is accepted without TLS.
+            Self::WithPassword(expected) => {
+                let given = request
+                    .header("authorization")
+                    .and_then(Credentials::parse)
+                    .ok_or(Refusal::LoginNeeded)?;
+                let (Credentials::Password { password, .. } | Credentials::Token(password)) = given;
+                if password == *expected { Ok(()) } else { Err(LoginError::Refused.into()) }
+            }
+            // Browsers always send a host; requests that are written by hand may not.
+            Self::OfHosts(hosts) => {
+                match request.headers.get("host").map(|host| String::from_utf8_lossy(host.as_bytes())) {
+                    Some(host) if !hosts.contains(&host) => Err(Refusal::UnknownHost(host.into_owned())),
+                    _ => Ok(()),
+                }
+            }
+            Self::All => Ok(()),
+        }
+    }
+}
