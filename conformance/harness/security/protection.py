@@ -13,6 +13,7 @@ MODULES = {
 }
 SCRAM = [mechanism for mechanism in MODULES if mechanism.startswith("SCRAM")]
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
+UNSIGNED_TOKENS = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler"
 # The tokens of the suites name no audience and no issuer.
 ANY_PARTIES = {f"sasl.oauthbearer.allow.unverified.{party}": "true" for party in ("audience", "issuer")}
 
@@ -41,6 +42,9 @@ def logins(listener: str, mechanisms: Sequence[str], users: Mapping[str, str], o
         known = {f"user_{user}": password for user, password in users.items()} if mechanism == "PLAIN" else {}
         options = {} if mechanism == "OAUTHBEARER" else {**as_whom, **known}
         keys[f"{prefix}.{mechanism.lower()}.sasl.jaas.config"] = module(mechanism, **options)
+    if "OAUTHBEARER" in mechanisms:
+        # Kafka's default, which Milena uses only if it is named. `signed_tokens` replaces it.
+        keys[f"{prefix}.oauthbearer.sasl.server.callback.handler.class"] = UNSIGNED_TOKENS
     return keys
 
 

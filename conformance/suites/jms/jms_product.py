@@ -140,7 +140,7 @@ def secured(world, jvm):
 
 
 def disconnected(world, jvm):
-    """`user disconnect` ends the connections of an old password at once, and keeps those of a valid one"""
+    """a new password ends the connections of the old one, and `user disconnect` keeps those of a valid one"""
     with Secured() as node:
         node.add("localhost.services/amqp", {"rights.interval.ms": 86_400_000})
         url, password = with_user(node)
@@ -149,7 +149,6 @@ def disconnected(world, jvm):
             node.until('"connections": 1', "user", "disconnect", "ann", "--dry-run", "-o", "json", *ADMIN)
             equal(thrown(session.createTemporaryQueue), "nothing", "the connection of a valid password")
             node.milena("user", "set", "ann", "--password-file", "/dev/stdin", *ADMIN, stdin=password[::-1].encode())
-            node.milena("user", "disconnect", "ann", *ADMIN)
             until(lambda: thrown(session.createTemporaryQueue) != "nothing", "the connection ends")
         true("JMSSecurity" in thrown(jvm.connection, url, None, ("ann", password)), "the old password is refused")
 

@@ -1,4 +1,4 @@
-"""Services with the files of `milena security create`: their rights, teams, the audit trail, and `user disconnect`."""
+"""Services with the files of `milena security create`: their rights, teams, the audit trail, and revoked users."""
 
 import json
 import subprocess
@@ -98,12 +98,12 @@ def teams(node: Secured) -> None:
 
 
 def disconnect(node: Secured) -> None:
-    with case("a deleted user keeps its connections until `user disconnect` ends them"):
+    with case("`user disconnect` ends a user's connections, and a deletion ends them for good"):
         node.milena("acl", "allow", "bob", "read", "--topic", "salaries", *ADMIN)
         command = [node.binary, "consume", "salaries", "--from-beginning", "-b", node.bootstrap, *BOB]
         reader = processes.start(command, cwd=node.scratch, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         equal(reader.stdout.readline(), b"a secret\n", "what bob reads")
         node.is_refused("AUTHORIZATION", "user", "disconnect", "bob", *ANN)
-        true(b"user disconnect" in node.attempt("user", "delete", "bob", *ADMIN).stderr, "the deletion warns")
         true(json.loads(node.milena("user", "disconnect", "bob", "-o", "json", *ADMIN))["connections"] > 0, "connections end")
+        node.milena("user", "delete", "bob", *ADMIN)
         true(reader.wait(SECONDS) != 0, "bob's consumer fails")

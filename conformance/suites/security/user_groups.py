@@ -40,7 +40,7 @@ def without_settings() -> None:
 
 
 def uneven_settings() -> None:
-    """a broker that lacks a setting of another node applies every group's DENY, but only to the logins that need this setting"""
+    """every group's DENY applies to passwords, and to the logins for which a broker lacks the setting of another node"""
     cluster = GroupCluster(["milena"], ["milena"])
     cluster.controllers[0].settings.update(SOURCES)
     with cluster:
@@ -50,7 +50,7 @@ def uneven_settings() -> None:
         for (key, value), (read, unread) in zip(SOURCES.items(), [(by_claim, by_unit), (by_unit, by_claim)]):
             cluster.sources = {key: value}
             cluster.restart()
-            check_access("orders", [read, cluster.user("ann")], [unread, cluster.holder(cluster.issue(unread))])
+            check_access("orders", [read], [unread, cluster.user("ann"), cluster.holder(cluster.issue(unread))])
             unread.is_refused("TopicAuthorization", "create_topic", topic="orders")
 
 

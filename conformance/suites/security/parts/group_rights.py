@@ -39,7 +39,7 @@ def precedence(cluster: GroupCluster) -> None:
     acls = cluster.guard("denied")
     cluster.change_acls("allow User:ann all topic denied", "deny User:bob all topic denied")
     guest, staff = cluster.member("ann", "guests"), cluster.member("carl", "staff")
-    refused = [guest, cluster.member("bob", "staff"), cluster.member("eve", "root", "ann")]
+    refused = [guest, cluster.user("ann"), cluster.member("bob", "staff"), cluster.member("eve", "root", "ann")]
     check_access("denied", [staff, cluster.member("ann"), cluster.member("root", "guests")], refused)
     cluster.change_acls(*acls, exist=False)
     check_access("denied", [guest], [staff])

@@ -5,7 +5,7 @@ use protocol::group_tags;
 use protocol::records::delegation_token_record::DelegationTokenRecord;
 use protocol::records::remove_delegation_token_record::RemoveDelegationTokenRecord;
 use security::{Groups, Identity, Principal, TokenSecret};
-use types::Uuid;
+use types::{SortedSet, Uuid};
 
 use crate::{Controller, ControllerError, Decision};
 
@@ -55,7 +55,7 @@ impl Controller {
         }
         let times = self.settings.properties.token_times();
         let max_timestamp = now_ms.saturating_add(granted(new.lifetime_ms_max, times.lifetime_ms_max));
-        let groups = self.known_groups(&new.requester).filter(|_| new.owner == new.requester.principal);
+        let groups = new.requester.groups.as_ref().filter(|_| new.owner == new.requester.principal);
         let token = DelegationTokenRecord {
             owner: new.owner.to_string(),
             requester: new.requester.principal.to_string(),
@@ -134,7 +134,7 @@ impl Controller {
     ) -> Decision<i64> {
         let (mut token, name) = (token.clone(), client.principal.to_string());
         if token.owner == name && token.requester == name {
-            token.unknown_tagged_fields = group_tags::field(self.known_groups(client).map(Groups::encode));
+            token.unknown_tagged_fields = group_tags::field(client.groups.as_ref().map(Groups::encode));
         }
         if group_tags::value(&token.unknown_tagged_fields).is_some() {
             period_ms = period_ms.min(self.settings.properties.token_times().expiry_ms);
@@ -144,14 +144,11 @@ impl Controller {
         Decision::atomic(vec![token.into()], at_ms)
     }
 
-    /// `None` if they are unknown. That a request has no groups proves nothing while some broker does not look for them.
-    fn known_groups<'a>(&self, client: &'a Identity) -> Option<&'a Groups> {
-        let groups = client.groups.as_ref()?;
-        let cluster = &self.image().cluster;
-        if groups.unread_source().is_some_and(|source| cluster.reads_groups_from(source)) {
-            return None;
-        }
-        (!groups.is_empty() || (cluster.uses_groups() && cluster.brokers_know_groups())).then_some(groups)
+    /// The records that remove all tokens that these principals own or have requested. A requester knows the HMAC, too.
+    pub(crate) fn token_removals(&self, principals: &SortedSet<String>) -> Vec<MetadataRecord> {
+        let tokens = self.image().delegation_tokens.iter();
+        let theirs = tokens.filter(|it| principals.contains(&it.owner) || principals.contains(&it.requester));
+        theirs.map(removal).collect()
     }
 
     fn token_secret(&self) -> Result<TokenSecret, ControllerError> {

@@ -97,21 +97,15 @@ fn a_token_keeps_the_groups_of_an_owner_who_has_asked_for_it() {
     };
     assert_eq!(groups(new_token("ann", &["ops"]), true), Groups::new(&["ops"]).ok());
     assert_eq!(groups(new_token("ann", &[]), true), Some(Groups::default()));
-    assert_eq!(groups(new_token("ann", &[]), false), None);
     assert_eq!(groups(new_token("joe", &["ops"]), true), None);
 }
 
 #[test]
-fn unread_groups_are_unknown_if_another_node_reads_their_source() {
+fn a_token_of_a_user_with_unknown_groups_has_unknown_groups() {
     let settings = GroupSource::ALL.map(GroupSource::setting);
     assert_eq!(settings, [config::GROUPS_CLAIM, config::GROUPS_CERTIFICATE_FIELD]);
-    for (source, expected) in
-        [(GroupSource::Claim, None), (GroupSource::Certificate, Some(Groups::default()))]
-    {
-        let mut new = new_token("ann", &[]);
-        new.requester.groups = Some(Groups::unread(source));
-        assert_eq!(stored_groups(&issue(&new, true).0), expected);
-    }
+    let new = NewToken { requester: Principal::user("ann").into(), ..new_token("ann", &[]) };
+    assert_eq!(stored_groups(&issue(&new, true).0), None);
 }
 
 #[test]

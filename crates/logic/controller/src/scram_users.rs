@@ -1,8 +1,10 @@
 //! AlterUserScramCredentials: users who authenticate with a password (KIP-554).
 
-use metadata::MetadataRecord;
+use metadata::{MetadataRecord, ScramImage};
 use protocol::records::remove_user_scram_credential_record::RemoveUserScramCredentialRecord;
-use security::sasl::{ITERATIONS_CREATED, ScramMechanism};
+use security::Principal;
+use security::jaas::has_initial_password;
+use security::sasl::{ADMINISTRATOR, ITERATIONS_CREATED, ScramMechanism};
 use types::{SortedMap, SortedSet};
 
 use crate::batch_records::BatchRecords;
@@ -33,7 +35,8 @@ pub struct SaltedPassword {
 pub type ScramOutcome = SortedMap<String, Result<(), ControllerError>>;
 
 impl Controller {
-    /// Sets and removes credentials. The changes of a user take effect all or none.
+    /// Sets and removes credentials. The changes of a user take effect all or none. A user who keeps none of its passwords also
+    /// loses its delegation tokens, because whoever knew a password could have created one.
     ///
     /// # Errors
     /// [`ControllerError::Unsupported`] below metadata version 3.5-IV2, [`ControllerError::TooManyRecords`]: for the request as a whole.
@@ -54,7 +57,7 @@ impl Controller {
             if outcome.is_err() {
                 continue;
             }
-            let decided = match named.insert((&alteration.user, alteration.mechanism)) {
+            let decided = match named.insert((alteration.user.as_str(), alteration.mechanism)) {
                 true => self.alter_scram(alteration),
                 false => Err(ControllerError::DuplicateCredential),
             };
@@ -63,13 +66,39 @@ impl Controller {
                 Err(error) => *outcome = Err(error),
             }
         }
-        let mut records = BatchRecords::default();
+        let (mut records, mut revoked) = (BatchRecords::default(), SortedSet::new());
         for (user, altered) in of_users {
             if outcomes.get(user).is_some_and(Result::is_ok) {
                 records.add(altered)?;
+                if self.loses_all_passwords(user, &|mechanism| named.contains(&(user, mechanism))) {
+                    revoked.insert(Principal::user(user).to_string());
+                }
             }
         }
-        Ok(Decision::atomic(records.into_vec(), outcomes))
+        let mut removals = self.token_removals(&revoked);
+        if removals.is_empty() {
+            return Ok(Decision::atomic(records.into_vec(), outcomes));
+        }
+        // There may be more tokens than a batch holds. They come first, so that no failover leaves a token without its user.
+        removals.extend(records.into_vec());
+        Ok(Decision::sequence(removals, outcomes))
+    }
+
+    /// Whether the node settings have a password for this user that is valid until the metadata has one.
+    pub(crate) fn has_initial_password(&self, user: &str) -> bool {
+        user == ADMINISTRATOR && has_initial_password(self.settings.properties.iter())
+    }
+
+    fn uses_initial_password(&self, user: &str) -> bool {
+        self.has_initial_password(user) && !self.image().scram.was_ever_stored(user)
+    }
+
+    /// Whether the user has a password, and all that it has are for altered mechanisms.
+    fn loses_all_passwords(&self, user: &str, is_altered: &dyn Fn(i8) -> bool) -> bool {
+        let mechanisms = ScramMechanism::ALL.map(ScramMechanism::id).into_iter();
+        let mut held =
+            mechanisms.filter(|mechanism| self.image().scram.get(*mechanism, user).is_some()).peekable();
+        self.uses_initial_password(user) || held.peek().is_some() && held.all(is_altered)
     }
 
     fn alter_scram(&self, alteration: &ScramAlteration) -> Result<MetadataRecord, ControllerError> {
@@ -82,17 +111,21 @@ impl Controller {
             return Err(ControllerError::UnknownScramMechanism { mechanism: *mechanism });
         };
         let Some(SaltedPassword { salt, iterations, hash }) = password else {
-            return match self.image().scram.get(*mechanism, user) {
-                Some(_) => Ok(RemoveUserScramCredentialRecord {
+            if self.image().scram.get(*mechanism, user).is_none() && !self.uses_initial_password(user) {
+                return Err(ControllerError::UnknownCredential {
+                    user: user.clone(),
+                    mechanism: known.name(),
+                });
+            }
+            return Ok(match self.has_initial_password(user) {
+                true => ScramImage::tombstone(*mechanism, user).into(),
+                false => RemoveUserScramCredentialRecord {
                     name: user.clone(),
                     mechanism: *mechanism,
                     ..Default::default()
                 }
-                .into()),
-                None => {
-                    Err(ControllerError::UnknownCredential { user: user.clone(), mechanism: known.name() })
-                }
-            };
+                .into(),
+            });
         };
         let Some(count) = u32::try_from(*iterations).ok().filter(|count| ITERATIONS_CREATED.contains(count))
         else {
@@ -112,6 +145,7 @@ impl std::fmt::Debug for SaltedPassword {
 
 #[cfg(test)]
 mod tests {
+    use protocol::records::delegation_token_record::DelegationTokenRecord;
     use types::ErrorCode;
 
     use super::*;
@@ -144,6 +178,65 @@ mod tests {
         assert_eq!(alter(&mut cluster, &[remove("ann", 1)]), ann(ErrorCode::None));
         assert_eq!(alter(&mut cluster, &[remove("ann", 1)]), ann(ErrorCode::ResourceNotFound));
         assert!(cluster.controller.image().scram.get(1, "ann").is_none());
+    }
+
+    /// Stores a token for each pair of an owner and a requester.
+    fn add_tokens(cluster: &mut Cluster, parties: &[(&str, &str)]) {
+        let token = |(number, (owner, requester)): (usize, &(&str, &str))| {
+            MetadataRecord::from(DelegationTokenRecord {
+                token_id: number.to_string(),
+                owner: format!("User:{owner}"),
+                requester: format!("User:{requester}"),
+                ..Default::default()
+            })
+        };
+        cluster.append(&Vec::from_iter(parties.iter().enumerate().map(token)));
+    }
+
+    fn tokens(cluster: &Cluster) -> Vec<&str> {
+        cluster.controller.image().delegation_tokens.iter().map(|it| it.token_id.as_str()).collect()
+    }
+
+    #[test]
+    fn tokens_end_when_their_owner_or_requester_keeps_no_password() {
+        for (alterations, left) in [
+            (vec![remove("ann", 1), remove("ann", 2)], &["3"][..]),
+            (vec![set("ann", 1, 4096), set("ann", 2, 4096)], &["3"]),
+            (vec![set("ann", 1, 4096)], &["0", "1", "2", "3"]),
+            (vec![remove("ann", 1), set("ann", 2, 1)], &["0", "1", "2", "3"]),
+            (vec![set("bob", 1, 4096)], &["0", "1", "2", "3"]),
+        ] {
+            let mut cluster = Cluster::of(1);
+            alter(&mut cluster, &[set("ann", 1, 4096), set("ann", 2, 4096)]);
+            add_tokens(&mut cluster, &[("ann", "ann"), ("ann", "bob"), ("bob", "ann"), ("bob", "bob")]);
+            alter(&mut cluster, &alterations);
+            assert_eq!(tokens(&cluster), left, "{alterations:?}");
+        }
+    }
+
+    #[test]
+    fn many_tokens_do_not_prevent_a_deletion() {
+        let mut cluster = Cluster::of(1);
+        alter(&mut cluster, &[set("ann", 1, 4096)]);
+        add_tokens(&mut cluster, &vec![("ann", "ann"); crate::delegation_tokens::REQUESTED_MAX]);
+        assert_eq!(alter(&mut cluster, &[remove("ann", 1)]), [("ann".to_owned(), ErrorCode::None)]);
+        assert!(tokens(&cluster).is_empty());
+    }
+
+    #[test]
+    fn the_deletion_of_an_administrator_with_an_initial_password_is_remembered() {
+        let mut cluster = Cluster::of(1);
+        let admin = |code| vec![("admin".to_owned(), code)];
+        assert_eq!(alter(&mut cluster, &[remove("admin", 2)]), admin(ErrorCode::ResourceNotFound));
+        let module = "org.apache.kafka.common.security.plain.PlainLoginModule required \
+                      username=node password=a user_node=a user_admin=b;";
+        cluster.controller.settings.properties.set("listener.name.a.plain.sasl.jaas.config", module);
+        add_tokens(&mut cluster, &[("admin", "admin")]);
+        assert_eq!(alter(&mut cluster, &[remove("admin", 2)]), admin(ErrorCode::None));
+        assert_eq!(alter(&mut cluster, &[remove("admin", 2)]), admin(ErrorCode::ResourceNotFound));
+        let scram = &cluster.controller.image().scram;
+        assert!(scram.was_ever_stored("admin") && scram.users().next().is_none());
+        assert!(tokens(&cluster).is_empty());
     }
 
     #[test]

@@ -27,11 +27,6 @@ impl ClusterImage {
         self.features_of_nodes().any(|(_, _, features)| features.contains_key(source.setting()))
     }
 
-    /// Whether every broker has a source of groups.
-    pub fn brokers_know_groups(&self) -> bool {
-        self.brokers().all(|broker| broker.supported_features.contains_key(USER_GROUPS))
-    }
-
     /// The registered nodes without a feature, as a list for messages; `None` if there are none.
     pub fn nodes_without(&self, feature: &str) -> Option<String> {
         let lacking = self.features_of_nodes().filter(|(_, _, features)| !features.contains_key(feature));

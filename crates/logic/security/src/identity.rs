@@ -13,7 +13,7 @@ const NAME_BYTES_MAX: usize = 32 << 10;
 pub struct Identity {
     /// The user; after a login with a delegation token, the token's owner.
     pub principal: Principal,
-    /// Its groups; `None` for a delegation token that was stored without them.
+    /// Its groups; `None` if they are unknown, as after authentication with a password.
     pub groups: Option<Groups>,
     /// How it has logged in.
     pub proof: Proof,
@@ -34,10 +34,9 @@ pub enum Proof {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Groups {
     principals: Arc<[Principal]>,
-    unread: Option<GroupSource>,
 }
 
-/// Where a login has its groups. Envelopes carry the number.
+/// Where a login has its groups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GroupSource {
     /// In a claim of its OAuth token.
@@ -58,10 +57,10 @@ impl Identity {
     }
 }
 
-/// A user with credentials of its own, who is in no group.
+/// A user with credentials of its own, whose groups are unknown.
 impl From<Principal> for Identity {
     fn from(principal: Principal) -> Self {
-        Self { principal, groups: Some(Groups::default()), proof: Proof::Own }
+        Self { principal, groups: None, proof: Proof::Own }
     }
 }
 
@@ -87,27 +86,12 @@ impl Groups {
         if names.len() > GROUPS_MAX || names.iter().map(|name| name.len()).sum::<usize>() > NAME_BYTES_MAX {
             return Err(TooManyGroups);
         }
-        Ok(Self { principals: names.iter().copied().map(Principal::group).collect(), unread: None })
-    }
-
-    /// Those of a login on a node without the setting for `source`: unknown while another node has it, and otherwise none.
-    pub fn unread(source: GroupSource) -> Self {
-        Self { unread: Some(source), ..Self::default() }
-    }
-
-    /// The source of [`Self::unread`].
-    pub fn unread_source(&self) -> Option<GroupSource> {
-        self.unread
+        Ok(Self { principals: names.iter().copied().map(Principal::group).collect() })
     }
 
     /// Each as `Group:NAME`.
     pub fn principals(&self) -> &[Principal] {
         &self.principals
-    }
-
-    /// Whether there are none.
-    pub fn is_empty(&self) -> bool {
-        self.principals.is_empty()
     }
 
     /// For envelopes and the metadata log: each name after its length in two bytes.

@@ -8,8 +8,6 @@ use crate::TaggedFields;
 
 /// The number of the field. Those of Kafka begin at 0.
 const TAG: u32 = 22_002;
-/// In its place in `DefaultPrincipalData`: the number of a source of groups that the client's node does not read.
-const UNREAD_TAG: u32 = 22_003;
 
 /// The field with these encoded groups; no field for `None`.
 pub fn field(groups: Option<Vec<u8>>) -> TaggedFields {
@@ -19,14 +17,4 @@ pub fn field(groups: Option<Vec<u8>>) -> TaggedFields {
 /// The encoded groups, if the field is there.
 pub fn value(fields: &TaggedFields) -> Option<Bytes> {
     fields.iter().find(|(tag, _)| *tag == TAG).map(|(_, value)| value)
-}
-
-/// The field with the number of an unread source.
-pub fn unread_field(source: u8) -> TaggedFields {
-    TaggedFields::of(UNREAD_TAG, &[source])
-}
-
-/// The number of the unread source, if the field is there.
-pub fn unread_source(fields: &TaggedFields) -> Option<u8> {
-    fields.iter().find(|(tag, _)| *tag == UNREAD_TAG).and_then(|(_, value)| value.first().copied())
 }

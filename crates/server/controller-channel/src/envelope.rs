@@ -16,16 +16,12 @@ pub fn pack(request: &net::Request) -> Result<EnvelopeRequest, EncodeError> {
     encode_request_header(&mut data, &request.header)?;
     data.raw(&request.body);
     let identity = request.connection.identity();
-    // Without the field, a user has no groups, and those of a token are unknown: that is all that a node of Kafka can tell.
-    let groups = identity.groups.as_ref().filter(|groups| identity.is_by_token() || !groups.is_empty());
     let principal = DefaultPrincipalData {
         r#type: identity.principal.kind().to_owned(),
         name: identity.principal.name().to_owned(),
         token_authenticated: identity.is_by_token(),
-        unknown_tagged_fields: match identity.groups.as_ref().and_then(|groups| groups.unread_source()) {
-            Some(source) => group_tags::unread_field(source as u8),
-            None => group_tags::field(groups.map(|groups| groups.encode())),
-        },
+        // Without the field, as from a node of Kafka, the groups are unknown.
+        unknown_tagged_fields: group_tags::field(identity.groups.as_ref().map(|groups| groups.encode())),
     };
     let mut principal_data = Writer::new();
     principal_data.i16(DefaultPrincipalData::MAX_VERSION);

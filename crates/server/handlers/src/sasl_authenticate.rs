@@ -12,8 +12,8 @@ use std::time::Duration;
 use net::{Answer, Authentication, CloseReason, ConnectionContext, Request, Response};
 use protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
 use protocol::messages::sasl_authenticate_response::SaslAuthenticateResponse;
+use security::Proof;
 use security::sasl::{Authenticated, Exchange, Mechanism, SaslError, Step, session_lifetime_ms};
-use security::{GroupSource, Groups, Proof};
 use types::ErrorCode;
 
 use crate::Authorizer;
@@ -118,24 +118,27 @@ fn advance(
         }
         Refusal { reason: format!("{mechanism}: {}", refusal.reason), ..refusal }
     };
-    let step = exchange.step(message, now_ms).map_err(|error| Refusal {
+    let refusal = |error: SaslError, exchange: &Exchange| Refusal {
         reason: error.to_string(),
         told: match error {
             SaslError::Kerberos { is_transient: true, .. } => None,
             _ => Some(error.for_client(mechanism)),
         },
         claimed_user: exchange.claimed_user().map(str::to_owned),
-    });
+    };
+    let step = exchange.step(message, now_ms).map_err(|error| refusal(error, &exchange));
     match step.map_err(recorded)? {
         Step::Challenge(bytes) => {
             authentication.keep_exchange(Box::new(Progress::UnderWay(exchange)));
             Ok(SaslAuthenticateResponse { auth_bytes: bytes.into(), ..Default::default() })
         }
-        Step::Done(bytes, mut authenticated) => {
-            if mechanism == Mechanism::OauthBearer && listener.lacks_groups_claim {
-                authenticated.groups = Some(Groups::unread(GroupSource::Claim));
-            }
+        Step::Done(bytes, authenticated) => {
             check_same(connection, &authenticated).map_err(recorded)?;
+            // The password may have changed during the exchange. It is stored before this check, so that no later change is missed.
+            authentication.set_password(exchange.take_password());
+            if authentication.is_password_revoked() {
+                return Err(recorded(refusal(SaslError::Credentials, &exchange)));
+            }
             let reauth_ms_max = listener.mechanism(mechanism).map_or(0, |mechanism| mechanism.reauth_ms_max);
             let lifetime_ms = session_lifetime_ms(&authenticated, reauth_ms_max, now_ms);
             let lifetime = lifetime_ms.map(|ms| Duration::from_millis(u64::try_from(ms).unwrap_or(0)));

@@ -18,7 +18,7 @@ use tokio::time::timeout;
 use types::ErrorCode;
 
 use crate::ServedNode;
-use crate::security_test::{Certificate, TIMEOUT, open, start_unequal};
+use crate::security_test::{Certificate, TIMEOUT, UNSIGNED_TOKENS, open, start_unequal};
 
 const MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
 const DENY: i8 = 2;
@@ -53,6 +53,7 @@ impl Cluster {
             ("milena.user.groups.claim", groups_claim),
             ("listener.name.inside.sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,OAUTHBEARER"),
             ("listener.name.inside.oauthbearer.sasl.jaas.config", MODULE),
+            UNSIGNED_TOKENS,
         ];
         let nodes = start_unequal(&certificate, &settings, of_broker).await;
         let admin = open(&nodes[1].bootstrap(), &certificate, "node", "lion").await.expect("it is known");
@@ -177,7 +178,7 @@ async fn groups_hold_for_forwarded_requests_and_for_tokens() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_broker_without_the_claim_misses_no_denial_and_spares_passwords_and_nodes() {
+async fn denials_of_groups_apply_to_all_with_unknown_groups_except_nodes() {
     let cluster = Cluster::start("groups", &[("milena.user.groups.claim", "")]).await;
     cluster.add_acl("User:*", ALLOW, DESCRIBE).await;
     let joe = cluster.joe(&["guests"]).await;
@@ -185,7 +186,7 @@ async fn a_broker_without_the_claim_misses_no_denial_and_spares_passwords_and_no
     cluster.add_acl("Group:guests", DENY, DESCRIBE).await;
     let ann = SaslLogin::Plain { user: "ann".to_owned(), password: Secret::from("tiger") };
     let ann = cluster.open(ann).await.expect("she is known");
-    assert_eq!([may_describe(&joe).await, may_describe(&ann).await], [Some(false), Some(true)]);
+    assert_eq!([may_describe(&joe).await, may_describe(&ann).await], [Some(false); 2]);
     cluster.add_acl("User:joe", ALLOW, CLUSTER_ACTION).await;
     assert_eq!(may_describe(&joe).await, Some(true));
     cluster.stop().await;

@@ -86,6 +86,8 @@ mod other_broker_test;
 mod renewal_test;
 #[cfg(test)]
 mod replica_fetcher_test;
+#[cfg(test)]
+mod revocation_test;
 mod security;
 #[cfg(test)]
 mod security_test;

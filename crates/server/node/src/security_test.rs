@@ -22,6 +22,11 @@ use crate::assembly::Silent;
 use crate::{Descriptors, Environment, ServedNode};
 
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
+/// The setting with which the listener INSIDE accepts OAuth tokens without a signature.
+pub(crate) const UNSIGNED_TOKENS: (&str, &str) = (
+    "listener.name.inside.oauthbearer.sasl.server.callback.handler.class",
+    "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler",
+);
 const USERS: &str = "org.apache.kafka.common.security.plain.PlainLoginModule required \
                      username=\"node\" password=\"lion\" user_node=\"lion\" user_ann=\"tiger\";";
 

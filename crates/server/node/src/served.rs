@@ -161,6 +161,7 @@ impl ServedNode {
         let starting = StartingNode::secured(config.clone(), environment, security.clone()).await?;
         let [clients, controllers] = [Side::Clients, Side::Controllers]
             .map(|side| listeners::server(&config, side, descriptors, blocking));
+        security.guard([&clients, &controllers]);
         // Each is set once: here, or in a node that is only a controller.
         let _ = monitoring.sources.servers.set([clients.clone(), controllers.clone()]);
         let _ = monitoring.sources.quorum.set(starting.quorum_activity().clone());
@@ -232,6 +233,7 @@ impl ServedNode {
         let node = LoneController::secured(&config, &environment, security.clone()).await?;
         let [clients, controllers] = [Side::Clients, Side::Controllers]
             .map(|side| listeners::server(&config, side, descriptors, blocking));
+        security.guard([&clients, &controllers]);
         security.use_stored_settings(&node.settings()).await;
         let service = ControllerHandlers {
             controller: node.controller().clone(),

@@ -90,6 +90,8 @@ async fn brokers_replicate_with_tokens() {
         ("listener.name.inside.oauthbearer.sasl.jaas.config", MODULE),
         ("listener.name.controller.oauthbearer.sasl.jaas.config", MODULE),
         ("sasl.oauthbearer.jwks.endpoint.url", &keys),
+        ("sasl.oauthbearer.allow.unverified.audience", "true"),
+        ("sasl.oauthbearer.allow.unverified.issuer", "true"),
         ("sasl.oauthbearer.token.endpoint.url", &token),
         ("sasl.oauthbearer.client.credentials.client.id", "node"),
         ("sasl.oauthbearer.client.credentials.client.secret", "lion"),
@@ -124,4 +126,31 @@ async fn brokers_replicate_with_tokens() {
 
     second.stop(Duration::ZERO).await.expect("it stops cleanly");
     first.stop(Duration::ZERO).await.expect("it stops cleanly");
+}
+
+#[test]
+fn a_listener_needs_keys_audience_and_issuer_unless_its_settings_waive_them() {
+    let certificate = Certificate::new();
+    let missing_key = |more: &[(&str, &str)]| {
+        let enabled = [
+            ("listeners", "INSIDE://127.0.0.1:0,CONTROLLER://127.0.0.1:0"),
+            ("listener.name.inside.sasl.enabled.mechanisms", "PLAIN,OAUTHBEARER"),
+            ("listener.name.inside.oauthbearer.sasl.jaas.config", MODULE),
+        ];
+        let properties = crate::security_test::properties("1", &certificate, &[&enabled, more].concat());
+        let (config, _) = config::NodeConfig::from_properties(properties, "localhost").unwrap();
+        let error = crate::security::Security::new(&config, &crate::Environment::real().unwrap()).err()?;
+        Some(error.to_string().split_once(':').unwrap().0.to_owned())
+    };
+    let complete = [
+        ("sasl.oauthbearer.jwks.endpoint.url", "https://id.invalid/keys"),
+        ("sasl.oauthbearer.expected.audience", "kafka"),
+        ("sasl.oauthbearer.expected.issuer", "ours"),
+    ];
+    assert_eq!(missing_key(&complete), None);
+    for (left_out, _) in complete {
+        let rest = Vec::from_iter(complete.into_iter().filter(|(key, _)| *key != left_out));
+        assert_eq!(missing_key(&rest).as_deref(), Some(left_out));
+    }
+    assert_eq!(missing_key(&[crate::security_test::UNSIGNED_TOKENS]), None);
 }

@@ -6,6 +6,7 @@
 use std::any::Any;
 use std::sync::MutexGuard;
 
+use security::sasl::UsedPassword;
 use tokio::time::Instant;
 use types::Mutex;
 
@@ -27,6 +28,7 @@ struct State {
     is_authenticated: bool,
     refusal: Option<String>,
     session_end: Option<Instant>,
+    password: Option<UsedPassword>,
     exchange: Option<Exchange>,
     sends_bare_messages: bool,
 }
@@ -45,6 +47,16 @@ impl Authentication {
         state.session_end = session_end;
         state.exchange = None;
         state.sends_bare_messages = false;
+    }
+
+    /// Remembers the client's password, if it is one that can be revoked.
+    pub fn set_password(&self, password: Option<UsedPassword>) {
+        self.state().password = password;
+    }
+
+    /// Whether that password has been replaced or deleted.
+    pub fn is_password_revoked(&self) -> bool {
+        self.state().password.as_ref().is_some_and(UsedPassword::is_revoked)
     }
 
     /// From here on until the client has authenticated, its frames are messages of the mechanism, without headers of Kafka's

@@ -87,6 +87,9 @@ pub enum CloseReason {
     /// See [`crate::server::Connections::end`].
     #[error("an administrator has ended the connections of this user")]
     Expelled,
+    /// See [`crate::server::Connections::revoke`].
+    #[error("the password or delegation token of this connection was changed, deleted or has expired")]
+    Revoked,
     /// The server shuts down.
     #[error("the server shuts down")]
     Shutdown,

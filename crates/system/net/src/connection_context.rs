@@ -235,7 +235,7 @@ impl ConnectionContext {
         self.mechanism.get_or_init(|| name.into());
     }
 
-    /// The principal, if the client has never had groups, even unread ones, or a delegation token. It is cheaper than [`Self::identity`].
+    /// The principal, if the client has never had known groups or a delegation token. It is cheaper than [`Self::identity`].
     #[inline]
     pub fn plain_user(&self) -> Option<&Principal> {
         let principal = self.principal();
@@ -271,7 +271,7 @@ mod tests {
         let ann = Identity::from(Principal::user("ann"));
         for later in [
             Identity { groups: Some(Groups::new(&["ops"]).unwrap()), ..ann.clone() },
-            Identity { groups: None, ..ann.clone() },
+            Identity { groups: Some(Groups::default()), ..ann.clone() },
             Identity { proof: Proof::TokenElsewhere, ..ann.clone() },
         ] {
             let client = ConnectionContext::new(0, "SECURE".into(), None, None);

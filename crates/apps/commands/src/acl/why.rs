@@ -32,7 +32,7 @@ pub struct WhyArguments {
     #[command(flatten)]
     pub resources: ResourceArguments,
 
-    /// Groups of users that the login has from its OAuth token or certificate [default: none].
+    /// Groups of users that the login has from its OAuth token or certificate [default: unknown, as with a password].
     #[arg(long, value_name = "NAME", value_parser = principal::group)]
     pub member_of: Vec<Principal>,
 
@@ -74,7 +74,12 @@ pub(crate) fn why(arguments: &WhyArguments, caller: &Caller<'_>) -> Result<(), F
             let client = Client::new(&user, arguments.host).with_groups(groups);
             explained(authorizer.authorize(client, arguments.operation, *resource_type, name))
         };
-        let (answer, mut reason) = as_member(&own);
+        // Without known groups, the denials of all groups apply.
+        let unknown = Client::new(&user, arguments.host).with_unknown_groups();
+        let (answer, mut reason) = match own.is_empty() {
+            true => explained(authorizer.authorize(unknown, arguments.operation, *resource_type, name)),
+            false => as_member(&own),
+        };
         let deciding = unasked.iter().filter(|group| as_member(std::slice::from_ref(*group)).0 != answer);
         let deciding: Vec<&str> = deciding.map(Principal::name).collect();
         if !deciding.is_empty() {

@@ -3,6 +3,7 @@
 use client::admin::acls::{
     Acl, AclFilter, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD,
 };
+use connection::logins::{PlainFallback, verify_password};
 use terminal::failure::Failure;
 
 use super::api::Api;
@@ -92,11 +93,19 @@ pub(super) fn rights(api: &Api, cluster: &Cluster, plan: &Plan, memory: &mut Mem
         cluster.wait(admin.delete_acls(&exactly(acl)))?;
         tell(format_args!("{}: deleted", report::text(acl)));
     }
+    let known = cluster.wait(admin.describe_scram_credentials(None))?;
     for user in &users {
-        let file = cluster.file("password", &Secrets::new(api).password_of(plan, user)?)?;
+        let password = Secrets::new(api).password_of(plan, user)?;
+        // Setting a password ends the user's connections and delegation tokens, even if it is the same one.
+        if known.contains_key(user) {
+            let (config, secret) = (admin.client().config(), password.as_str().into());
+            if cluster.wait(verify_password(config, user, &secret, PlainFallback::Forbidden))?.is_some() {
+                continue;
+            }
+        }
+        let file = cluster.file("password", &password)?;
         cluster.run("user set", &[user.clone(), format!("--password-file={file}")])?;
     }
-    let known = cluster.wait(admin.describe_scram_credentials(None))?;
     for user in gone_users.iter().filter(|user| known.contains_key(*user)) {
         cluster.run("user delete", std::slice::from_ref(user))?;
     }

@@ -112,6 +112,11 @@ mod tests {
         assert!(nodes.iter().all(|node| node.cluster_id.is_some() && node.cluster_id == nodes[0].cluster_id));
         assert!(nodes.iter().all(|node| node.quorum_voters == nodes[0].quorum_voters));
         assert!(nodes.iter().all(|node| node.topics.default_replication_factor == 3));
+        let password = std::fs::read_to_string(directory.join("metrics.password")).expect("it is there");
+        assert!(
+            nodes.iter().all(|node| node.properties.get("milena.http.password") == Some(password.trim()))
+        );
+        assert!(nodes.iter().all(|node| security::jaas::has_initial_password(node.properties.iter())));
         let again = run(directory, &["--controllers", "3", "x", "y", "z"]).expect_err("it has a cluster");
         assert!(again.contains("--directory"), "{again}");
     }

@@ -3,14 +3,12 @@
 use std::net::IpAddr;
 
 use config::{HostPort, Properties};
+pub(crate) use security::sasl::ADMINISTRATOR;
+use security::sasl::NODE;
 use terminal::failure::Failure;
 
 use super::authority::Identity;
 
-/// The user as whom nodes reach each other.
-const NODE: &str = "node";
-/// The user who may do everything.
-pub(crate) const ADMINISTRATOR: &str = "admin";
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 /// The listener for clients and brokers.

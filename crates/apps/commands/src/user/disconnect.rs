@@ -40,7 +40,7 @@ pub(crate) fn disconnect(arguments: &DisconnectArguments, caller: &Caller<'_>) -
 }
 
 /// The number of connections, and the failures of the brokers that have not counted theirs. A fenced broker is among them: it may still have clients.
-pub(super) async fn at_all_brokers(
+async fn at_all_brokers(
     admin: &Admin,
     user: &str,
     effect: Effect,

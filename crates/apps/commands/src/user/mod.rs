@@ -17,9 +17,9 @@ pub enum UserVerb {
     /// List users and their credentials, without the secrets
     #[command(visible_alias = "ls")]
     List(list::ListArguments),
-    /// Create a user, or change its password
+    /// Create a user, or change its password, which ends the connections of the old one
     Set(set::SetArguments),
-    /// Delete users
+    /// Delete users, and end their connections and delegation tokens
     #[command(visible_alias = "rm")]
     Delete(delete::DeleteArguments),
     /// End the open connections of a user to all brokers

@@ -4,8 +4,8 @@ use std::iter::once;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum, ValueHint};
-use client::Secret;
-use client::admin::{ScramAlteration, ScramMechanism, ScramPassword};
+use client::admin::{FencedBrokers, ScramAlteration, ScramMechanism, ScramPassword};
+use client::{ClientError, Secret};
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 use types::ColdCollect;
@@ -32,7 +32,7 @@ pub struct SetArguments {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub client_config: Option<PathBuf>,
 
-    /// The mechanisms with which the user can log in.
+    /// The mechanisms that get this password. Another mechanism keeps the password that it has.
     #[arg(
         long,
         value_name = "NAME",
@@ -84,13 +84,27 @@ pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), F
             .transpose()?;
         let changes = once((arguments.user.clone(), arguments.mechanism.iter().map(alteration).collect()))
             .cold_collect();
-        caller.ask(&change.ask, async |admin| {
-            let altered = admin.alter_scram_credentials(&changes).await?;
-            Failure::of_all(missing::settle(admin, altered).await.1)
-        })?;
-        if let Some(written) = written {
+        let mut is_uncertain = false;
+        let outcome = caller.ask(&change.ask, async |admin| {
+            // After this, a failure to connect or authenticate can be that of a retry, whose first attempt has changed the password.
+            admin.describe_cluster(FencedBrokers::Excluded).await?;
+            let altered = admin.alter_scram_credentials(&changes).await;
+            let has_no_verdict = |error: &ClientError| error.is_login_refused() || error.code().is_none();
+            is_uncertain = match &altered {
+                Ok(users) => users.values().any(|it| it.as_ref().is_err_and(has_no_verdict)),
+                Err(error) => has_no_verdict(error),
+            };
+            Failure::of_all(missing::settle(admin, altered?).await.1)
+        });
+        if let Some(written) = written.filter(|_| outcome.is_ok() || is_uncertain) {
             written.keep();
+            if is_uncertain {
+                caller.warn(
+                    "the password may have been changed, so the file of --client-config is kept".to_owned(),
+                );
+            }
         }
+        outcome?;
     }
     let item =
         Value::object([("name", arguments.user.as_str().into()), ("outcome", change.done("set").into())]);

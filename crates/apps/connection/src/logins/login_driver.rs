@@ -101,7 +101,7 @@ impl LoginDriver {
             loop {
                 let idle_end = self.table.upgrade()?.expire(&self.ticket)?;
                 sleep_until(idle_end.min(due).min(Instant::now() + LOOK_TIME)).await;
-                // `milena user disconnect` ends the connections of a login, which must not outlive them without a verification.
+                // Brokers close the connections of a revoked password, so a login must not outlive them without a verification.
                 let was_connected = std::mem::replace(&mut is_connected, admin.client().is_connected());
                 if Instant::now() >= due || was_connected && !is_connected {
                     break;
@@ -110,7 +110,7 @@ impl LoginDriver {
             self.table.upgrade()?.expire(&self.ticket)?;
             // Brokers check credentials only on new connections.
             match verdict(verify(admin.client().config().clone()).await) {
-                Ok(_) if admin.client().is_connected() => unanswered = 0,
+                Ok(_) if admin.client().is_connected() => (unanswered, is_connected) = (0, true),
                 Ok(_) => {
                     drop(admin.describe_cluster(FencedBrokers::Excluded).await);
                     (unanswered, is_connected) = (0, true);

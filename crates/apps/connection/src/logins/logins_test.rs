@@ -30,6 +30,7 @@ impl Cluster {
             .set("listener.security.protocol.map", "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
             .set("inter.broker.listener.name", "PLAINTEXT")
             .set("sasl.enabled.mechanisms", mechanisms)
+.set("listener.name.plaintext.oauthbearer.sasl.server.callback.handler.class", "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler")
             .set("sasl.mechanism.inter.broker.protocol", "PLAIN")
             .set("connection.failed.authentication.delay.ms", 0)
             .set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
@@ -113,6 +114,11 @@ async fn a_login_with_scram_ends_when_its_user_is_deleted() {
     let cluster = Cluster::start();
     let limits = LoginLimits { verification_interval: Duration::from_millis(50), ..LoginLimits::default() };
     let logins = cluster.logins("SCRAM-SHA-256", limits);
+    // These logins end because the broker closes their connections.
+    let patient = cluster.logins(
+        "SCRAM-SHA-256",
+        LoginLimits { verification_interval: Duration::from_secs(86_400), ..limits },
+    );
     let without_plain = logins.log_in(cluster.user("ann"), HERE).await;
     assert_eq!(without_plain.err(), Some(LoginError::Refused));
     let root = logins.log_in(token("root"), HERE).await.unwrap();
@@ -124,8 +130,10 @@ async fn a_login_with_scram_ends_when_its_user_is_deleted() {
         alter(Some(ScramPassword { text: cluster.password.as_str().into(), iterations: 4096 })).await;
         while cluster.logins("", limits).log_in(cluster.user(user), HERE).await.is_err() {}
         let login = logins.log_in(cluster.user(user), HERE).await.unwrap();
+        let unverified = patient.log_in(cluster.user(user), HERE).await.unwrap();
         alter(None).await;
         login.ended().await;
+        unverified.ended().await;
         assert_eq!(logins.log_in(cluster.user(user), HERE).await.err(), Some(LoginError::Refused));
     }
     assert!(!root.has_ended());

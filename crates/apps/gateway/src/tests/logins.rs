@@ -21,6 +21,7 @@ async fn start() -> (Milena, Server, String) {
         .set("listener.security.protocol.map", "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
         .set("inter.broker.listener.name", "PLAINTEXT")
         .set("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,OAUTHBEARER")
+.set("listener.name.plaintext.oauthbearer.sasl.server.callback.handler.class", "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler")
         .set("sasl.mechanism.inter.broker.protocol", "PLAIN")
         .set("connection.failed.authentication.delay.ms", 0)
         .set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")

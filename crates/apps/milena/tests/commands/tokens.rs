@@ -55,12 +55,6 @@ fn a_job_logs_in_with_a_token_until_it_is_expired() {
     wait_until("no second token is left", &|| done("admin", "token list -o name") == id);
     assert_eq!(done("admin", "token list --owner cy -o name"), "");
 
-    done("admin", &format!("user set ann --client-config {}", path("ann")));
-    wait_until("ann exists", &|| done("admin", "user list").contains("ann"));
-    let deleted = ask("admin", "user delete ann");
-    assert!(deleted.code == Some(0) && deleted.err.contains("tokens of ann stay valid"), "{deleted:?}");
-    done("job", "topic list");
-
     let hmac = done("bob", "token list --show-hmac -o template={hmac}");
     assert!(!done("bob", "token list -o json").contains(&hmac));
     let of_kafka = |line: &str| done("bob", &format!("kafka delegation-tokens {line}"));
@@ -79,4 +73,36 @@ fn a_job_logs_in_with_a_token_until_it_is_expired() {
     refused("admin", &format!("token renew {id}"), "DELEGATION_TOKEN_OWNER_MISMATCH");
     done("bob", &format!("token expire {id}"));
     wait_until("the login is refused", &|| ask("job", "topic list").code == Some(5));
+
+    done("bob", &format!("token create --client-config {}", path("night")));
+    done("night", "topic list");
+    done("admin", "user delete bob");
+    wait_until("the token has ended with its owner", &|| ask("night", "topic list").code == Some(5));
+
+    done("admin", "user delete admin");
+    wait_until("the initial password has ended", &|| ask("admin", "topic list").code == Some(5));
+}
+
+#[test]
+fn a_new_password_of_the_administrator_ends_the_old_one_and_its_tokens() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let path = |name: &str| format!("{}/{name}.properties", directory.path().display());
+    let created =
+        run(milena().args(["security", "create", "localhost", "--directory"]).arg(directory.path()));
+    assert_eq!(created.code, Some(0), "{}", created.err);
+    let secret = format!("--override=delegation.token.secret.key={}", directory.path().display());
+    let node = Node::start_with(&["--ephemeral", "--config", &path("localhost"), &secret]);
+    let code = |user: &str, line: &str| {
+        run(node.command(&Vec::from_iter(line.split(' '))).arg("--command-config").arg(path(user))).code
+    };
+    for (old, new) in [("admin", "second"), ("second", "third")] {
+        let job = format!("job-of-{old}");
+        assert_eq!(code(old, &format!("token create --client-config {}", path(&job))), Some(0));
+        assert_eq!(code(old, &format!("user set admin --client-config {}", path(new))), Some(0));
+        wait_until("the new password works", &|| code(new, "topic list") == Some(0));
+        assert_eq!([code(old, "topic list"), code(&job, "topic list")], [Some(5); 2]);
+    }
+    assert_eq!(code("third", "user delete admin"), Some(0));
+    wait_until("the password has ended", &|| code("third", "topic list") == Some(5));
+    assert_eq!(code("admin", "topic list"), Some(5));
 }

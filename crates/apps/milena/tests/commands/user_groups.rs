@@ -22,6 +22,7 @@ fn acls_of_groups_are_explained_and_named_before_the_way_back() {
     wait_until("the broker has the ACLs", &|| done("acl list").contains("guests"));
 
     let why = |options: &str| done(&format!("acl why ann read --topic t{options}"));
+    assert!(why("").contains("may not READ topic t: DENY READ on topic t to Group:guests"), "{}", why(""));
     assert!(why("").ends_with("for a member of analysts (--member-of)\n"), "{}", why(""));
     assert_eq!(
         why(" --member-of analysts"),

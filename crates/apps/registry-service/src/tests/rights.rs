@@ -29,6 +29,7 @@ impl Secured {
             .set("inter.broker.listener.name", "PLAINTEXT")
             .set("sasl.enabled.mechanisms", "PLAIN,OAUTHBEARER")
             .set("listener.name.plaintext.oauthbearer.sasl.jaas.config", TOKEN_MODULE)
+.set("listener.name.plaintext.oauthbearer.sasl.server.callback.handler.class", "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler")
             .set("sasl.mechanism.inter.broker.protocol", "PLAIN")
             .set(
                 "listener.name.plaintext.plain.sasl.jaas.config",

@@ -250,7 +250,9 @@ impl Sampler<'_> {
                 self.shared.wait(Duration::MAX, &is_needed);
                 continue;
             }
-            if interval != INTERVAL_FIRST {
+            // A rejected password is checked again soon, so that its sessions end.
+            let is_doubted = self.shared.password.is_some() && self.shared.state.lock().refusals > 0;
+            if interval != INTERVAL_FIRST && !is_doubted {
                 self.shared.wait(INTERVAL_IDLE.saturating_sub(begun_at.elapsed()), &is_needed);
             }
             interval = REST_MIN;
@@ -301,8 +303,8 @@ impl Sampler<'_> {
 /// Measures the latency of a DescribeCluster request, in milliseconds, and requests the cluster's current figures. `before` holds the
 /// figures of the previous sample.
 async fn measure(admin: &Admin, before: &Figures, depth: Depth) -> Result<(f64, Figures), ClientError> {
-    // An open connection stays authenticated after a password change, so only a new connection shows whether the cluster still accepts the
-    // login. The first request opens that connection; only the second request is timed.
+    // On Apache Kafka, an open connection stays authenticated after a password change, so only a new connection shows whether the cluster
+    // still accepts the login. The first request opens that connection; only the second request is timed.
     let new = Admin::new(NetworkClient::new(admin.client().config().clone()));
     new.describe_cluster(FencedBrokers::Excluded).await?;
     let asked_at = Instant::now();

@@ -82,9 +82,9 @@ impl ScramMechanism {
 }
 
 impl Admin {
-    /// Changes the SCRAM credentials of users. Brokers accept one change for each user in a request. Several
-    /// changes for a user are therefore sent one after the other, until one fails; those before it remain in
-    /// effect.
+    /// Changes the SCRAM credentials of users. On Milena, the changes of a user for different mechanisms take
+    /// effect together or not at all. Apache Kafka accepts one change for each user in a request, so there they
+    /// are sent one after the other, until one fails; those before it remain in effect.
     ///
     /// ```
     /// # use client as milena_client;
@@ -117,24 +117,40 @@ impl Admin {
         &self,
         changes: &BTreeMap<String, Vec<ScramAlteration>>,
     ) -> Result<Outcomes<String, ()>, ClientError> {
-        let mut outcomes = Outcomes::new();
-        for turn in 0..changes.values().map(Vec::len).max().unwrap_or(0) {
-            let mut request = AlterUserScramCredentialsRequest::default();
-            for (user, changes) in changes {
-                if let Some(change) =
-                    changes.get(turn).filter(|_| !matches!(outcomes.get(user), Some(Err(_))))
-                {
-                    add(&mut request, user, change)?;
-                }
-            }
-            let answer = self
-                .ask(Target::Any, &request, |answer| answer.results.first().map_or(0, |it| it.error_code))
-                .await?;
-            outcomes.extend(answer.results.into_iter().map(|result| {
-                let subject = format!("user {}", result.user);
-                (result.user, outcome(&subject, result.error_code, result.error_message, "DESCRIBE"))
-            }));
+        // One request makes the changes of a user atomic, also those of a user who revokes the password of this very connection.
+        let all = changes.iter().flat_map(|(user, changes)| changes.iter().map(move |change| (user, change)));
+        let mut outcomes = self.send_scram_alterations(&Vec::from_iter(all)).await?;
+        // Apache Kafka accepts only one change for each user in a request.
+        let is_rejected = |user: &String| matches!(outcomes.get(user), Some(Err(error)) if error.code() == Some(types::ErrorCode::DuplicateResource));
+        let rejected = Vec::from_iter(changes.iter().filter(|(user, _)| is_rejected(user)));
+        for turn in 0..rejected.iter().map(|(_, changes)| changes.len()).max().unwrap_or(0) {
+            let due =
+                rejected.iter().filter(|(user, _)| turn == 0 || !matches!(outcomes.get(*user), Some(Err(_))));
+            let due = Vec::from_iter(due.filter_map(|(user, changes)| Some((*user, changes.get(turn)?))));
+            outcomes.extend(self.send_scram_alterations(&due).await?);
         }
+        Ok(outcomes)
+    }
+
+    async fn send_scram_alterations(
+        &self,
+        changes: &[(&String, &ScramAlteration)],
+    ) -> Result<Outcomes<String, ()>, ClientError> {
+        let mut outcomes = Outcomes::new();
+        if changes.is_empty() {
+            return Ok(outcomes);
+        }
+        let mut request = AlterUserScramCredentialsRequest::default();
+        for (user, change) in changes {
+            add(&mut request, user, change)?;
+        }
+        let answer = self
+            .ask(Target::Any, &request, |answer| answer.results.first().map_or(0, |it| it.error_code))
+            .await?;
+        outcomes.extend(answer.results.into_iter().map(|result| {
+            let subject = format!("user {}", result.user);
+            (result.user, outcome(&subject, result.error_code, result.error_message, "DESCRIBE"))
+        }));
         Ok(outcomes)
     }
 

@@ -144,7 +144,8 @@ impl Controller {
                     records.extend(is_higher.then(|| record.clone()));
                 }
                 MetadataRecord::UserScramCredential(it) => {
-                    if !users.contains(it.name.as_str()) {
+                    // A restored password would lock out the administrator who runs the restore.
+                    if !users.contains(it.name.as_str()) && !self.has_initial_password(&it.name) {
                         records.push(record.clone());
                     } else if self.image().scram.get(it.mechanism, &it.name) != Some(it) {
                         refusals.push(format!("the password of the user {}, who has one already", it.name));

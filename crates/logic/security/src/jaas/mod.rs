@@ -5,6 +5,7 @@
 //! (CVE-2023-25194, CVE-2025-27818 and CVE-2025-27819 made Kafka load modules that run the code of strangers).
 
 mod file;
+mod initial_password;
 mod tokens;
 
 use std::str::FromStr;
@@ -12,6 +13,7 @@ use std::str::FromStr;
 use types::SortedMap;
 
 pub use self::file::JaasFile;
+pub use self::initial_password::has_initial_password;
 use self::tokens::{Token, Tokens};
 use crate::Secret;
 use crate::sasl::{Extensions, InvalidExtension, Mechanism, PlainUsers, UnsecuredTokens};

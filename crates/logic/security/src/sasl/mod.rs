@@ -7,6 +7,7 @@ mod client;
 mod error;
 mod mechanism;
 mod oauthbearer;
+mod password;
 mod plain;
 mod scram;
 mod server;
@@ -18,6 +19,7 @@ pub use oauthbearer::{
     Algorithm, Curve, Extensions, InvalidExtension, Jwks, JwksError, PublicKey, SignatureCheck, SignedTokens,
     TokenError, TokenLifetime, TokenRules, TokenValidator, UnsecuredTokens,
 };
+pub use password::{ADMINISTRATOR, NODE, UsedPassword};
 pub use plain::PlainUsers;
 pub use scram::{
     ITERATIONS, ITERATIONS_CREATED, ScramCredential, ScramCredentials, ScramMechanism, random_text,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::error::{DelegationTokenError, SaslError};
 use super::mechanism::Mechanism;
 use super::oauthbearer::{InitialResponse, TokenError, TokenValidator};
+use super::password::UsedPassword;
 use super::plain::{self, PlainUsers};
 use super::scram::{ScramAnswer, ScramCredentials, ScramMechanism, ScramServer, random_text};
 use crate::{Groups, Identity, Principal, Proof};
@@ -16,6 +17,7 @@ pub struct Exchange {
     message_bytes_max: usize,
     state: State,
     claimed_user: Option<String>,
+    password: Option<UsedPassword>,
 }
 
 /// The server's side of one login with Kerberos.
@@ -64,9 +66,9 @@ pub struct Authenticated {
 }
 
 impl Authenticated {
-    /// A user with credentials of its own, who is in no group.
+    /// A user with credentials of its own, whose groups are unknown.
     pub fn new(principal: Principal, expires_at_ms: Option<i64>) -> Self {
-        Self { principal, expires_at_ms, groups: Some(Groups::default()), proof: Proof::Own }
+        Self { principal, expires_at_ms, groups: None, proof: Proof::Own }
     }
 
     /// What its connection keeps.
@@ -103,12 +105,17 @@ impl Exchange {
     }
 
     fn new(mechanism: Mechanism, message_bytes_max: usize, state: State) -> Self {
-        Self { mechanism, message_bytes_max, state, claimed_user: None }
+        Self { mechanism, message_bytes_max, state, claimed_user: None, password: None }
     }
 
     /// The first 256 characters of the name that the client has given, also after a failure.
     pub fn claimed_user(&self) -> Option<&str> {
         self.claimed_user.as_deref()
+    }
+
+    /// After [`Step::Done`]: the client's password, if it can be revoked.
+    pub fn take_password(&mut self) -> Option<UsedPassword> {
+        self.password.take()
     }
 
     fn claim(&mut self, user: Option<&str>) {
@@ -140,7 +147,8 @@ impl Exchange {
             }
             State::Plain(users) => {
                 self.claim(plain::claimed_user(message));
-                let principal = users.authenticate(message)?;
+                let (principal, password) = users.authenticate(message)?;
+                self.password = password;
                 Ok(Step::Done(Vec::new(), Authenticated::new(principal, None)))
             }
             State::Scram(mut server) => match server.step(message)? {
@@ -153,7 +161,8 @@ impl Exchange {
                     Err(DelegationTokenError::Expired(id).into())
                 }
                 ScramAnswer::Token { answer, owner, .. } => Ok(Step::Done(answer, owner)),
-                ScramAnswer::Done { answer, user } => {
+                ScramAnswer::Done { answer, user, password } => {
+                    self.password = Some(password);
                     let principal = Principal::user(user);
                     Ok(Step::Done(answer, Authenticated::new(principal, None)))
                 }

@@ -32,9 +32,8 @@ pub struct AclPolicy {
     applied: Mutex<Option<AclsImage>>,
     /// The nodes of the last image, and those of them that the log has named for not reading each source of groups.
     nodes: Mutex<(ClusterImage, [Option<String>; 2])>,
+    /// Whether there are ACLs for groups, and some node has a source of groups.
     uses_groups: AtomicBool,
-    /// For each source of groups, whether some node reads it.
-    is_read: [AtomicBool; 2],
     logged: Mutex<(Instant, SortedSet<String>)>,
 }
 
@@ -48,7 +47,6 @@ impl AclPolicy {
             applied: Mutex::default(),
             nodes: Mutex::default(),
             uses_groups: AtomicBool::new(false),
-            is_read: Default::default(),
             logged: Mutex::new((Instant::now(), SortedSet::new())),
         }
     }
@@ -77,11 +75,11 @@ impl AclPolicy {
         if has_same_acls && known.0.is_same(&image.cluster) {
             return;
         }
-        self.uses_groups.store(image.cluster.uses_groups(), Ordering::Relaxed);
+        let uses_groups = image.cluster.uses_groups() && image.acls.has_groups();
+        self.uses_groups.store(uses_groups, Ordering::Relaxed);
         for source in GroupSource::ALL {
             let (setting, is_read) = (source.setting(), image.cluster.reads_groups_from(source));
-            self.is_read[source as usize].store(is_read, Ordering::Relaxed);
-            let lacking = image.cluster.nodes_without(setting).filter(|_| is_read && image.acls.has_groups());
+            let lacking = image.cluster.nodes_without(setting).filter(|_| is_read && uses_groups);
             if let Some(nodes) = lacking.as_deref().filter(|_| lacking != known.1[source as usize]) {
                 tracing::warn!(
                     nodes,
@@ -97,20 +95,20 @@ impl AclPolicy {
     fn who<'a>(&self, client: &ConnectionContext, identity: &'a Identity) -> Client<'a> {
         let user = Client::new(&identity.principal, client.peer_ip());
         match &identity.groups {
-            _ if identity.is_by_token() && !self.uses_groups.load(Ordering::Relaxed) => user,
-            Some(groups) => match groups.unread_source() {
-                Some(source)
-                    if self.is_read[source as usize].load(Ordering::Relaxed) && !self.is_node(user) =>
-                {
-                    user.with_unknown_groups()
-                }
-                _ => user.with_groups(groups.principals()),
-            },
-            None => user.with_unknown_groups(),
+            Some(groups) => user.with_groups(groups.principals()),
+            None => self.without_groups(user),
         }
     }
 
-    /// Whether an ACL with the user's name lets it act as a node. A missing setting must not cut nodes off from each other.
+    /// A client whose credentials say nothing about groups may be in any of them.
+    fn without_groups<'a>(&self, user: Client<'a>) -> Client<'a> {
+        match self.uses_groups.load(Ordering::Relaxed) && !self.is_node(user) {
+            true => user.with_unknown_groups(),
+            false => user,
+        }
+    }
+
+    /// Whether an ACL with the user's name lets it act as a node. The denial of a group must not cut nodes off from each other.
     fn is_node(&self, user: Client<'_>) -> bool {
         let authorizer = self.current.load();
         let decision =
@@ -158,7 +156,7 @@ impl AclPolicy {
         let authorizer = self.current.load();
         let identity;
         let who = match client.plain_user() {
-            Some(user) => Client::new(user, client.peer_ip()),
+            Some(user) => self.without_groups(Client::new(user, client.peer_ip())),
             None => {
                 identity = client.identity();
                 self.who(client, &identity)

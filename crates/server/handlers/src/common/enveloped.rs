@@ -6,7 +6,7 @@ use protocol::api::Api;
 use protocol::frame::decode_request_header;
 use protocol::records::default_principal_data::DefaultPrincipalData;
 use protocol::{Reader, group_tags};
-use security::{GroupSource, Groups, Identity, Principal, Proof};
+use security::{Groups, Identity, Principal, Proof};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use types::ErrorCode;
@@ -20,14 +20,8 @@ pub(crate) fn read_principal(principal: Option<Bytes>) -> Result<Identity, Error
     };
     let malformed = ErrorCode::PrincipalDeserializationFailure;
     let Some(Ok(data)) = principal.map(decode) else { return Err(malformed) };
-    let groups = match group_tags::value(&data.unknown_tagged_fields) {
-        Some(bytes) => Some(Groups::decode(&bytes).ok_or(malformed)?),
-        None if data.token_authenticated => None,
-        None => Some(match group_tags::unread_source(&data.unknown_tagged_fields) {
-            Some(number) => Groups::unread(*GroupSource::ALL.get(usize::from(number)).ok_or(malformed)?),
-            None => Groups::default(),
-        }),
-    };
+    let groups = group_tags::value(&data.unknown_tagged_fields);
+    let groups = groups.map(|bytes| Groups::decode(&bytes).ok_or(malformed)).transpose()?;
     let proof = if data.token_authenticated { Proof::TokenElsewhere } else { Proof::Own };
     Ok(Identity { principal: Principal::new(data.r#type, data.name), groups, proof })
 }
@@ -93,10 +87,9 @@ mod tests {
         let ann = Identity::from(Principal::user("ann"));
         assert_eq!(packed(&ann), Some(Bytes::from_static(b"\0\0\x05User\x04ann\0\0")));
         let (none, ops) = (Some(Groups::default()), Groups::new(&["ops"]).ok());
-        let of_users = [none.clone(), ops.clone()].map(|groups| (groups, Proof::Own));
+        let of_users = [None, none.clone(), ops.clone()].map(|groups| (groups, Proof::Own));
         let of_tokens = [None, none, ops].map(|groups| (groups, Proof::TokenElsewhere));
-        let unread = GroupSource::ALL.map(|source| (Some(Groups::unread(source)), Proof::Own));
-        for (groups, proof) in of_users.into_iter().chain(unread).chain(of_tokens) {
+        for (groups, proof) in of_users.into_iter().chain(of_tokens) {
             let identity = Identity { groups, proof, ..ann.clone() };
             assert_eq!(read_principal(packed(&identity)), Ok(identity));
         }

@@ -7,6 +7,7 @@ use io::{Clock, Entropy};
 use net::ConnectionContext;
 use net::gssapi::KerberosListener;
 use oauth::SigningKeys;
+use security::Proof;
 use security::sasl::{Exchange, Mechanism, PlainUsers, ScramCredentials, ScramMechanism, UnsecuredTokens};
 use types::SortedMap;
 
@@ -31,8 +32,6 @@ pub struct SaslListener {
     pub message_bytes_max: usize,
     /// `connection.failed.authentication.delay.ms`: a refused client waits so long for its answer.
     pub refusal_delay: Duration,
-    /// Whether `milena.user.groups.claim` is set for no listener of the node.
-    pub lacks_groups_claim: bool,
 }
 
 /// A mechanism that clients may choose.
@@ -78,6 +77,14 @@ impl SaslListeners {
             if let CheckedBy::SignedTokens(keys) = &mechanism.checked_by {
                 keys.renew().await;
             }
+        }
+    }
+
+    /// Whether the password or the delegation token with which a connection has authenticated is no longer valid.
+    pub fn is_revoked(&self, connection: &ConnectionContext) -> bool {
+        match &connection.identity().proof {
+            Proof::Token(id) => !self.is_token_valid(connection, id),
+            _ => connection.authentication().is_some_and(net::Authentication::is_password_revoked),
         }
     }
 

@@ -16,13 +16,14 @@ mod sasl;
 mod scram_users;
 mod tls;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use audit_trail::Trail;
 use config::{Listener, NodeConfig};
 use handlers::{AclPolicy, Authorizer, SaslListeners};
 use io::Blocking;
 use metadata::MetadataImage;
+use net::server::{Connections, Server};
 use net::tls::ServerTls;
 use security::acl::{IfNoAcl, parse_super_users};
 use tokio::sync::watch;
@@ -61,6 +62,8 @@ pub(crate) struct Security {
     blocking: Blocking,
     access: Option<Arc<AclPolicy>>,
     scram_users: Arc<ScramUsers>,
+    /// Those of clients and of controllers, once the node has servers.
+    connections: Arc<OnceLock<[Connections; 2]>>,
     /// The last record of the metadata whose ACLs and users count here.
     applied: watch::Sender<Offset>,
 }
@@ -101,6 +104,7 @@ impl Security {
             trail: Trail::default(),
             access,
             scram_users,
+            connections: Arc::default(),
             applied: watch::Sender::new(Offset(-1)),
         })
     }
@@ -132,9 +136,18 @@ impl Security {
         }
     }
 
+    /// From now on, connections of these servers end when their credentials are revoked.
+    pub(crate) fn guard(&self, servers: [&Server; 2]) {
+        self.connections.get_or_init(|| servers.map(Server::open_connections));
+    }
+
     /// Takes ACLs and users from the metadata.
     pub(crate) fn apply(&self, image: &MetadataImage) {
-        self.scram_users.apply(image);
+        if self.scram_users.apply(image) {
+            for connections in self.connections.get().into_iter().flatten() {
+                connections.revoke(&|connection| self.sasl.is_revoked(connection));
+            }
+        }
         if let Some(policy) = &self.access {
             policy.apply(image);
         }

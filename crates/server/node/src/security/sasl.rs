@@ -8,15 +8,15 @@ use handlers::{CheckedBy, EnabledMechanism, SaslListener, SaslListeners};
 use net::NamedJaasFile;
 use net::gssapi::{KerberosSettings, ReplayCache};
 use oauth::{ProxySettings, Settings, SigningKeys};
-use security::jaas::{JaasConfig, JaasError, LoginModule};
+use security::jaas::{JaasConfig, JaasError, LoginModule, has_initial_password};
 use security::sasl::{Mechanism, TokenRules, UnsupportedMechanism};
 
 use super::{ScramUsers, SecurityError};
 use crate::Environment;
 
 const ENABLED: &str = "sasl.enabled.mechanisms";
-/// Kafka's class that checks signed tokens, which is set by one of these keys. Its other classes need no keys.
-const SIGNED_TOKENS: &str = ".OAuthBearerValidatorCallbackHandler";
+/// Kafka's class that accepts tokens without a signature, for tests. It is set by one of these keys.
+const UNSIGNED_TOKENS: &str = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
 const CALLBACK_HANDLER: &str = "sasl.server.callback.handler.class";
 const OWN_CALLBACK_HANDLER: &str = "oauthbearer.sasl.server.callback.handler.class";
 
@@ -68,7 +68,6 @@ fn of_listener(
         mechanisms,
         message_bytes_max: usize::try_from(number("sasl.server.max.receive.size", 524_288)?).unwrap_or(0),
         refusal_delay: Duration::from_millis(u64::try_from(delay_ms).unwrap_or(0)),
-        lacks_groups_claim: !config.properties.group_settings().contains(&GROUPS_CLAIM),
     })
 }
 
@@ -104,11 +103,14 @@ fn checked_by(
             let keys = KerberosSettings { get: &get, jaas: &jaas, clock, blocking }.listener(replays.clone());
             CheckedBy::Kerberos(Arc::new(keys.map_err(|reason| error(&key, reason))?))
         }
+        _ if has_initial_password(config.properties.iter()) => {
+            CheckedBy::Plain(Arc::new(jaas.users().with_initial_password(scram_users.clone())))
+        }
         _ => CheckedBy::Plain(Arc::new(jaas.users())),
     })
 }
 
-/// Who may sign tokens, and what they have to say; `None` if tokens need no signature.
+/// Who may sign tokens, and what they have to say; `None` if the settings ask for tokens without a signature.
 fn signed_tokens(
     config: &NodeConfig,
     environment: &Environment,
@@ -120,10 +122,15 @@ fn signed_tokens(
     let get = |key: &'static str| setting_of_tokens(config, listener, key).filter(|value| !value.is_empty());
     if get(KEYS).is_none() {
         let handler = get(OWN_CALLBACK_HANDLER).or_else(|| get(CALLBACK_HANDLER));
-        return match handler.filter(|class| class.ends_with(SIGNED_TOKENS)) {
-            Some(_) => Err(error(KEYS, format!("{CALLBACK_HANDLER} needs the keys that sign tokens"))),
-            None => Ok(None),
-        };
+        if handler.is_some_and(|class| class.trim() == UNSIGNED_TOKENS) {
+            return Ok(None);
+        }
+        let own_key = format!("listener.name.{}.{OWN_CALLBACK_HANDLER}", listener.to_lowercase());
+        let reason = format!(
+            "OAUTHBEARER on the listener {listener} needs the keys that sign tokens. For tests only, \
+             {own_key}={UNSIGNED_TOKENS} accepts unsigned tokens, with which anyone can be any user"
+        );
+        return Err(error(KEYS, reason));
     }
     let defaults = TokenRules::default();
     let audience = get("sasl.oauthbearer.expected.audience").unwrap_or_default();
@@ -143,20 +150,17 @@ fn signed_tokens(
         sub_claim: get("sasl.oauthbearer.sub.claim.name").unwrap_or(defaults.sub_claim),
         groups_claim: get(GROUPS_CLAIM),
     };
-    // Kafka 4.4 refuses to start in these cases; earlier files are to start here.
-    if rules.audience.is_empty() && !rules.allows_any_audience {
-        tracing::warn!(
-            listener,
-            "only tokens without an audience are accepted: set sasl.oauthbearer.expected.audience, or \
-             sasl.oauthbearer.allow.unverified.audience=true"
-        );
-    }
-    if rules.issuer.is_none() && !is_true("sasl.oauthbearer.allow.unverified.issuer") {
-        tracing::warn!(
-            listener,
-            "tokens of every issuer with these keys are accepted: set sasl.oauthbearer.expected.issuer, or \
-             sasl.oauthbearer.allow.unverified.issuer=true"
-        );
+    for (party, is_settled) in [
+        ("audience", !rules.audience.is_empty() || rules.allows_any_audience),
+        ("issuer", rules.issuer.is_some() || is_true("sasl.oauthbearer.allow.unverified.issuer")),
+    ] {
+        if !is_settled {
+            let reason = format!(
+                "OAUTHBEARER on the listener {listener} needs it; sasl.oauthbearer.allow.unverified.{party}=true accepts \
+                 tokens with any {party}"
+            );
+            return Err(error(&format!("sasl.oauthbearer.expected.{party}"), reason));
+        }
     }
     let settings = Settings { get: &get, jaas, proxy: &ProxySettings::of_process() };
     let keys = SigningKeys::new(&settings, rules, environment.clock.clone(), environment.blocking);

@@ -29,13 +29,17 @@ impl ScramUsers {
         Self { token_secret: token_secret.map(TokenSecret::new), ..Self::default() }
     }
 
-    pub(super) fn apply(&self, image: &MetadataImage) {
+    /// Returns whether users or tokens have changed.
+    pub(super) fn apply(&self, image: &MetadataImage) -> bool {
+        let has_other_tokens = self.token_secret.is_some() && **self.tokens.load() != image.delegation_tokens;
         if self.token_secret.is_some() {
             self.tokens.store(image.delegation_tokens.clone().into());
         }
-        if self.known.load().image != image.scram {
+        let has_other_users = self.known.load().image != image.scram;
+        if has_other_users {
             self.known.store(Known::new(image.scram.clone()).into());
         }
+        has_other_tokens || has_other_users
     }
 }
 
@@ -63,6 +67,10 @@ impl ScramCredentials for ScramUsers {
             server_key: record.server_key.to_vec(),
             iterations: u32::try_from(record.iterations).ok()?,
         })
+    }
+
+    fn was_ever_stored(&self, user: &str) -> bool {
+        self.known.load().image.was_ever_stored(user)
     }
 
     fn token_secret(&self) -> Option<&TokenSecret> {

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use config::{GROUPS_CERTIFICATE_FIELD, NodeConfig, SecurityProtocol};
 use net::tls::{ClientTls, PrincipalMapper, ServerTls, TlsError, TlsSettings};
+use security::Identity;
 use security::mapping::{GroupField, PrincipalMapping, distinguished_name};
-use security::{GroupSource, Groups, Identity};
 
 use super::SecurityError;
 use crate::Environment;
@@ -62,15 +62,10 @@ fn principals(config: &NodeConfig, listener: &str) -> Result<PrincipalMapper, Se
         config.setting_of_listener(listener, GROUPS_CERTIFICATE_FIELD).filter(|name| !name.is_empty());
     let field = field.map(GroupField::named).transpose();
     let field = field.map_err(|reason| SecurityError { key: GROUPS_CERTIFICATE_FIELD.to_owned(), reason })?;
-    let node_has_field = config.properties.group_settings().contains(&GROUPS_CERTIFICATE_FIELD);
     Ok(Arc::new(move |subject| {
         let name = distinguished_name(subject).map_err(|error| error.to_string())?;
         let mut identity = Identity::from(mapping.principal(&name).map_err(|error| error.to_string())?);
-        if let Some(field) = field {
-            identity.groups = Some(field.groups(subject)?);
-        } else if !node_has_field {
-            identity.groups = Some(Groups::unread(GroupSource::Certificate));
-        }
+        identity.groups = field.map(|field| field.groups(subject)).transpose()?;
         Ok(identity)
     }))
 }

@@ -13,7 +13,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use protocol::frame::RequestHeader;
 use protocol::{DecodeError, Reader};
-use tokio::time::{Instant, Sleep, sleep_until};
+use tokio::time::{Instant, Sleep, sleep_until, timeout};
 
 use super::connection_registry::{Ending, Registration};
 use super::connection_timer::ConnectionTimer;
@@ -26,6 +26,10 @@ use super::{FirstRequestLimits, ListenerCounters, Shared};
 use crate::authentication::SASL_AUTHENTICATE;
 use crate::frame::{FrameBuffer, LENGTH_BYTES};
 use crate::{Answer, Authentication, CloseReason, ConnectionContext, Request, Service};
+
+/// How long a revoked connection may take for its last responses. A producer learns which records were written, and users who change
+/// their own password learn that it has worked; a fetch with a long wait must not keep the connection open.
+const REVOKED_TIME_MAX: Duration = Duration::from_secs(3);
 
 pub(super) struct Connection<T> {
     transport: T,
@@ -98,6 +102,11 @@ impl<T: Transport> Connection<T> {
             | CloseReason::SessionExpired
             | CloseReason::NotAuthenticated { .. }
             | CloseReason::Shutdown => {}
+            CloseReason::Revoked => {
+                let _ =
+                    timeout(REVOKED_TIME_MAX, poll_fn(|context| self.poll_remaining_answers(context))).await;
+                return reason;
+            }
             // The peer may have closed only its side: answers that are ready are sent, waits are dropped.
             CloseReason::PeerClosed => self.answers.drop_waiting(),
             CloseReason::Idle { .. }
@@ -321,6 +330,7 @@ impl<T: Transport> Connection<T> {
         self.registration.poll_ending(context).map(|ending| match ending {
             Ending::Evict => CloseReason::Evicted,
             Ending::Expel => CloseReason::Expelled,
+            Ending::Revoke => CloseReason::Revoked,
             Ending::Finish => CloseReason::Shutdown,
         })
     }

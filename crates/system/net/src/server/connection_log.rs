@@ -53,6 +53,7 @@ impl ConnectionLog {
             CloseReason::SessionExpired
             | CloseReason::Evicted
             | CloseReason::Expelled
+            | CloseReason::Revoked
             | CloseReason::Refused { .. }
             | CloseReason::Io(_) => Level::INFO,
             CloseReason::NotAuthenticated { .. }

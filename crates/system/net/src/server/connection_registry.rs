@@ -16,6 +16,8 @@ pub(super) enum Ending {
     Evict,
     /// Close now, because an administrator says so.
     Expel,
+    /// Start no more requests, and close soon: the client's credentials are no longer valid.
+    Revoke,
     /// Answer the requests that have started, then close: the server shuts down.
     Finish,
 }
@@ -108,12 +110,16 @@ impl ConnectionRegistry {
         }
     }
 
-    /// The number of connections that `is_meant` chooses. They are closed if `closes`.
-    pub(super) fn expel(&self, is_meant: &dyn Fn(&ConnectionContext) -> bool, closes: bool) -> usize {
+    /// The number of connections that `is_meant` chooses. Each gets the `ending`, if there is one.
+    pub(super) fn expel(
+        &self,
+        is_meant: &dyn Fn(&ConnectionContext) -> bool,
+        ending: Option<Ending>,
+    ) -> usize {
         let state = self.state.lock();
         let meant = Vec::from_iter(state.connections.values().filter(|entry| is_meant(&entry.context)));
-        if closes {
-            meant.iter().for_each(|entry| entry.shared.end(Ending::Expel));
+        if let Some(ending) = ending {
+            meant.iter().for_each(|entry| entry.shared.end(ending));
         }
         meant.len()
     }

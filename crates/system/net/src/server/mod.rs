@@ -44,7 +44,7 @@ use types::SortedMap;
 use self::connection::Connection;
 use self::connection_log::ConnectionLog;
 use self::connection_quota::ConnectionQuota;
-use self::connection_registry::ConnectionRegistry;
+use self::connection_registry::{ConnectionRegistry, Ending};
 use self::memory_pool::MemoryPool;
 use self::read_ahead::ReadAhead;
 use self::request_metrics::RequestMetrics;
@@ -73,12 +73,19 @@ pub struct Connections(Weak<Shared>);
 impl Connections {
     /// The number of connections that `is_meant` chooses.
     pub fn count(&self, is_meant: &dyn Fn(&ConnectionContext) -> bool) -> usize {
-        self.0.upgrade().map_or(0, |shared| shared.registry.expel(is_meant, false))
+        self.0.upgrade().map_or(0, |shared| shared.registry.expel(is_meant, None))
     }
 
     /// Closes those connections at once, and returns their number.
     pub fn end(&self, is_meant: &dyn Fn(&ConnectionContext) -> bool) -> usize {
-        self.0.upgrade().map_or(0, |shared| shared.registry.expel(is_meant, true))
+        self.0.upgrade().map_or(0, |shared| shared.registry.expel(is_meant, Some(Ending::Expel)))
+    }
+
+    /// Those connections start no more requests. They close when the requests in progress have their responses, or after a few seconds.
+    pub fn revoke(&self, is_meant: &dyn Fn(&ConnectionContext) -> bool) {
+        if let Some(shared) = self.0.upgrade() {
+            shared.registry.expel(is_meant, Some(Ending::Revoke));
+        }
     }
 }
 

@@ -8,8 +8,7 @@ use crate::Groups;
 
 impl Claims {
     /// The groups in a claim: an array of names, or one name. Without the claim there are none.
-    pub(super) fn groups(&self, claim: Option<&str>) -> Result<Groups, TokenError> {
-        let Some(claim) = claim else { return Ok(Groups::default()) };
+    pub(super) fn groups(&self, claim: &str) -> Result<Groups, TokenError> {
         if splits(claim).any(|(name, _)| self.is_elsewhere(name)) {
             return Err(TokenError::GroupsElsewhere(claim.to_owned()));
         }
@@ -59,7 +58,7 @@ mod tests {
     use super::*;
 
     fn groups(claim: &str, json: &str) -> Option<Groups> {
-        Claims::parse(json.as_bytes()).expect("an object").groups(Some(claim)).ok()
+        Claims::parse(json.as_bytes()).expect("an object").groups(claim).ok()
     }
 
     #[test]

@@ -108,7 +108,7 @@ impl TokenRules {
         self.check_scopes(claims)?;
         let user = claims.text(&self.sub_claim)?.map(str::trim).filter(|user| !user.is_empty());
         let user = user.ok_or_else(|| wrong(&self.sub_claim))?;
-        let groups = Some(claims.groups(self.groups_claim.as_deref())?);
+        let groups = self.groups_claim.as_deref().map(|claim| claims.groups(claim)).transpose()?;
         Ok(Authenticated {
             groups,
             ..Authenticated::new(Principal::user(user), Some(expires.saturating_mul(1000)))

@@ -57,7 +57,7 @@ impl TokenValidator for UnsecuredTokens {
         if self.required_scopes.iter().any(|required| !scopes.contains(required)) {
             return Err(TokenError::Scope(self.required_scopes.clone()));
         }
-        let groups = Some(claims.groups(self.groups_claim.as_deref())?);
+        let groups = self.groups_claim.as_deref().map(|claim| claims.groups(claim)).transpose()?;
         Ok(Authenticated { groups, ..Authenticated::new(Principal::user(user), Some(expires_at_ms)) })
     }
 }

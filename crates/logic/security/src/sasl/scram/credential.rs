@@ -41,9 +41,12 @@ impl fmt::Debug for ScramCredential {
 }
 
 impl ScramMechanism {
+    /// Both.
+    pub const ALL: [Self; 2] = [Self::Sha256, Self::Sha512];
+
     /// The mechanism of this name.
     pub fn from_name(name: &str) -> Option<Self> {
-        [Self::Sha256, Self::Sha512].into_iter().find(|mechanism| mechanism.name() == name)
+        Self::ALL.into_iter().find(|mechanism| mechanism.name() == name)
     }
 
     /// Its name, as in `sasl.enabled.mechanisms`.

@@ -65,7 +65,7 @@ fn vector(mechanism: ScramMechanism, salt: &'static str, server_nonce: &str, pro
     assert_eq!(challenge, format!("r={nonce},s={salt},i=4096"));
     let last = client.step(challenge.as_bytes()).expect("a good challenge").expect("a proof");
     assert_eq!(String::from_utf8_lossy(&last), format!("c=biws,r={nonce},p={proof}"));
-    let Ok(ScramAnswer::Done { answer, user }) = server.step(&last) else { panic!("refused") };
+    let Ok(ScramAnswer::Done { answer, user, .. }) = server.step(&last) else { panic!("refused") };
     assert_eq!((user.as_str(), String::from_utf8_lossy(&answer)), ("user", format!("v={signature}").into()));
     assert_eq!(client.step(&answer), Ok(None));
 }

@@ -8,13 +8,18 @@ use types::SortedSet;
 
 use super::credential::{ITERATIONS, ScramCredential, ScramMechanism, random_text};
 use super::messages::{ClientFinal, ClientFirst};
-use crate::sasl::{Authenticated, DelegationTokenError, SaslError};
+use crate::sasl::{Authenticated, DelegationTokenError, SaslError, UsedPassword};
 use crate::{Groups, TokenSecret, base64};
 
 /// The users of a cluster, as the node finds them in its metadata.
 pub trait ScramCredentials: Debug + Send + Sync {
     /// What is known of a user's password; `None` for an unknown user.
     fn credential(&self, mechanism: ScramMechanism, user: &str) -> Option<ScramCredential>;
+
+    /// Whether a user with an initial password has a password in the metadata, or was deleted there.
+    fn was_ever_stored(&self, _user: &str) -> bool {
+        false
+    }
 
     /// The secret from which the salts of unknown users are derived. It has to be the same on every node and after a
     /// restart, because the salt of a known user does not change either.
@@ -70,7 +75,7 @@ pub(in crate::sasl) enum ScramAnswer {
     /// The client's turn.
     Continue(Vec<u8>),
     /// The user has proved who it is; the answer proves the same of the server.
-    Done { answer: Vec<u8>, user: String },
+    Done { answer: Vec<u8>, user: String, password: UsedPassword },
     /// The same for a delegation token, which may have expired.
     Token { answer: Vec<u8>, id: String, owner: Authenticated },
 }
@@ -136,7 +141,8 @@ impl ScramServer {
             return Ok(self.verify_token(sent, &signed, &last.proof)?);
         }
         let answer = self.verify(&sent.credential, &signed, &last.proof).ok_or(SaslError::Credentials)?;
-        Ok(ScramAnswer::Done { answer, user: sent.user })
+        let password = UsedPassword::stored(&self.credentials, &sent.user, self.mechanism, sent.credential);
+        Ok(ScramAnswer::Done { answer, user: sent.user, password })
     }
 
     /// Hashes a password only for a token that exists. Ids cannot be guessed, so a stranger cannot cause that work.
