@@ -1,10 +1,9 @@
 //! How keys and values are embedded in the JSON of v2 and v3.
 
 use std::borrow::Cow;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use record_formats::json_parts::{normalized_key, on_one_line, text_of};
-use registry_client::{DataError, Encoder, InputRules, JsonStyle, Part, SchemaType};
+use registry_client::{Encoder, InputRules, JsonStyle, Part, SchemaType};
 
 use crate::error::{Code, Result};
 use crate::settings::Settings;
@@ -68,10 +67,7 @@ pub(crate) enum Packer {
     /// Equal keys must have equal bytes, however they were spelled.
     JsonKey,
     Text,
-    Schema {
-        encoder: Encoder,
-        drops_unknown_members: bool,
-    },
+    Schema(Encoder),
 }
 
 impl Packer {
@@ -88,21 +84,17 @@ impl Packer {
 
     /// Fails if the request names another format than that of the schema.
     pub(crate) fn with_schema(encoder: Encoder, named: Option<Format>, settings: &Settings) -> Result<Self> {
-        let rules = InputRules {
-            applies_formats_and_defaults: settings.has_confluent_rules,
-            ..InputRules::default()
-        };
-        let drops_unknown_members = settings.has_confluent_rules && encoder.schema_type == SchemaType::Avro;
+        let rules = InputRules { applies_formats_and_defaults: settings.has_confluent_rules };
         match named.filter(|named| Some(*named) != Format::of_schema(&encoder)) {
             Some(named) => {
                 Err(Code::InvalidSchema.because(format!("schema {} is not {}", encoder.id, named.name())))
             }
-            None => Ok(Self::Schema { encoder: encoder.with_rules(rules), drops_unknown_members }),
+            None => Ok(Self::Schema(encoder.with_rules(rules))),
         }
     }
 
     pub(crate) fn schema(&self) -> Option<&Encoder> {
-        if let Self::Schema { encoder, .. } = self { Some(encoder) } else { None }
+        if let Self::Schema(encoder) = self { Some(encoder) } else { None }
     }
 
     /// `json` is a valid JSON text.
@@ -119,31 +111,10 @@ impl Packer {
                 Cow::Borrowed(text) => text.as_bytes().into(),
                 Cow::Owned(text) => text.into_bytes().into(),
             },
-            Self::Schema { encoder, drops_unknown_members } => {
-                let encoded = match encoder.encode(json, JsonStyle::Avro) {
-                    Err(DataError::Invalid { .. }) if *drops_unknown_members => {
-                        without_unknown_members(encoder, json)
-                    }
-                    encoded => encoded,
-                };
-                encoded.map_err(|error| Code::DataMismatch.because(error))?.into()
-            }
+            Self::Schema(encoder) => encoder
+                .encode(json, JsonStyle::Avro)
+                .map_err(|error| Code::DataMismatch.because(error))?
+                .into(),
         })
     }
-}
-
-/// The answer has no place for what was dropped, so the log tells it, each time that the count has doubled.
-fn without_unknown_members(encoder: &Encoder, json: &str) -> Result<Vec<u8>, DataError> {
-    static COUNT: AtomicU64 = AtomicU64::new(0);
-    let rules = InputRules { drops_unknown_members: true, ..InputRules::default() };
-    let bytes = encoder.clone().with_rules(rules).encode(json, JsonStyle::Avro)?;
-    let count = COUNT.fetch_add(1, Ordering::Relaxed) + 1;
-    if count.is_power_of_two() {
-        tracing::warn!(
-            count,
-            schema_id = encoder.id,
-            "records over HTTP lose members that their schema lacks"
-        );
-    }
-    Ok(bytes)
 }

@@ -103,7 +103,7 @@ impl Codec {
     pub fn encode(&self, json: &str, style: JsonStyle, data: &mut Vec<u8>) -> Result<(), DataError> {
         let start = data.len();
         let result = match &self.typed {
-            Typed::Avro(codec) => codec.encode(json, style, self.rules, data),
+            Typed::Avro(codec) => codec.encode(json, style, data),
             Typed::Json(codec) => codec.encode(json, self.rules, data),
             Typed::Protobuf(schema, indexes) => schema.encode(indexes, json, data).map_err(invalid),
         };

@@ -82,8 +82,7 @@ pub(super) async fn encoders(
         ));
     }
     let registry = schemas.registry.find(&arguments.cluster, &arguments.settings)?.client()?;
-    let rules =
-        InputRules { applies_formats_and_defaults: schemas.formats_and_defaults, ..InputRules::default() };
+    let rules = InputRules { applies_formats_and_defaults: schemas.formats_and_defaults };
     let encoder = async |part, typed: &Option<String>, message: &Option<String>| {
         let Some(typed) = typed else { return Ok(None) };
         let choice = SchemaChoice { message: message.clone(), ..choice(typed) };

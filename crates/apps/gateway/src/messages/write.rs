@@ -167,10 +167,7 @@ async fn encoder(call: &Call, part: Part, names: [&'static str; 3]) -> Result<Op
     };
     let source = source.ok_or_else(|| bad(format!("{} can be encode, a version, or id:NUMBER", names[0])))?;
     let choice = SchemaChoice { source, subject, message, strategy: call.user.settings().strategy(part) };
-    let rules = InputRules {
-        applies_formats_and_defaults: call.query.flag("formats_and_defaults")?,
-        ..InputRules::default()
-    };
+    let rules = InputRules { applies_formats_and_defaults: call.query.flag("formats_and_defaults")? };
     Ok(Some(registry::of(call)?.encoder(call.topic(), part, &choice).await?.with_rules(rules)))
 }
 

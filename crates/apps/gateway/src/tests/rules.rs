@@ -57,7 +57,7 @@ async fn numbers_and_flags_may_have_quotes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn formats_defaults_and_unknown_members_follow_the_route() {
+async fn formats_and_defaults_follow_the_route_and_unknown_fields_are_always_rejected() {
     let node = node().start().unwrap();
     let url = registry(&node, |_| {});
     let file = [("schema.registry.url", &*url), WITHOUT_RULES];
@@ -76,7 +76,9 @@ async fn formats_defaults_and_unknown_members_follow_the_route() {
         POST $V3/topics/t/records < {"value":{"data":{"at":"yesterday"}}} => 200 {"error_code":42203}
         POST /topics/t/messages?schema&formats_and_defaults=true < {} => 200
         POST /topics/t/messages?schema < {"at":"yesterday"} => 200
-        POST /topics/b $AVRO < {"value_schema":$BILL,"records":[{"value":{"note":"new","id":2}}]} => 200
+        POST /topics/b $AVRO < {"value_schema":$BILL,"records":[{"value":{"id":2}}]} => 200
+        POST /topics/b $AVRO < {"value_schema_id":2,"records":[{"value":{"note":"new","id":2}}]} => 422 {"message":"…note"}
+        POST $V3/topics/b/records < {"value":{"data":{"note":"new","id":2}}} => 200 {"error_code":42203}
         POST /topics/b $AVRO < {"value_schema_id":2,"records":[{"value":{"note":"new"}}]} => 422
         POST /topics/b/messages?schema < {"id":2,"note":"new"} => 422
     "#).await;

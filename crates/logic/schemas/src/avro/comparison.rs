@@ -10,6 +10,7 @@ use types::SortedMap;
 
 use super::branches::Branches;
 use super::budget::Budget;
+use super::codec::Logical;
 use super::finding::{Finding, Problem, Site, Step};
 use super::model::{Enum, Kind, Record, Type, TypeId};
 
@@ -83,9 +84,12 @@ impl<'a> Comparison<'a> {
                 let mut findings = self.names(site)?;
                 findings
                     .extend((read != written).then(|| site.finding(Problem::OtherSize { read, written })));
+                findings.extend(other_meaning(site));
                 Ok(findings)
             }
-            (read, written) if read.word() == written.word() || read.promotes(written) => Ok(Vec::new()),
+            (read, written) if read.word() == written.word() || read.promotes(written) => {
+                Ok(Vec::from_iter(other_meaning(site)))
+            }
             _ => Ok(vec![site.finding(Problem::OtherType)]),
         }
     }
@@ -179,6 +183,12 @@ impl<'a> Comparison<'a> {
     fn spend(&mut self, steps: usize, site: &Site<'a>) -> Compared<'a, ()> {
         self.budget.spend(steps, site.depth).map_err(|_| site.finding(Problem::TooComplex))
     }
+}
+
+/// The finding if the reader's logical type gives the writer's bytes another value.
+fn other_meaning<'a>(site: &Site<'a>) -> Option<Rc<Finding<'a>>> {
+    let (read, written) = Logical::of(site.reader).zip(Logical::of(site.writer))?;
+    (!read.reads(written)).then(|| site.finding(Problem::OtherLogicalType { read, written }))
 }
 
 fn merge<'a>(findings: &mut Findings<'a>, more: Findings<'a>) {

@@ -27,6 +27,9 @@ fn reason(Finding { problem, site }: &Finding<'_>, direction: Direction) -> Stri
         Problem::OtherSize { read, written } => {
             format!("{reader} has the size {written} in {writing}, but {read} in {reading}")
         }
+        Problem::OtherLogicalType { read, written } => {
+            format!("{writing} writes {written}, whose values would change if {reading} read them as {read}")
+        }
         Problem::MissingSymbols(symbols) => {
             format!("{writing} can write {}, which {reader} lacks in {reading}", listed(symbols))
         }
@@ -63,6 +66,10 @@ fn advice(Finding { problem, site }: &Finding<'_>, direction: Direction) -> Stri
         (Problem::OtherName, Forward) => format!("keep the name of {reader}"),
         (Problem::OtherSize { written: old, .. }, Backward)
         | (Problem::OtherSize { read: old, .. }, Forward) => format!("keep the size {old}"),
+        (Problem::OtherLogicalType { written: old, .. }, Backward)
+        | (Problem::OtherLogicalType { read: old, .. }, Forward) => {
+            format!("keep {old} here, and put other values into a new field")
+        }
         (Problem::MissingSymbols(symbols), Backward) => {
             format!("keep {}, or give the enum a default symbol", listed(symbols))
         }

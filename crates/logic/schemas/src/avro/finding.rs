@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use super::codec::Logical;
 use super::model::{Field, Kind, Type};
 use super::name::Name;
 
@@ -17,6 +18,10 @@ pub(super) enum Problem<'a> {
     OtherSize {
         read: u32,
         written: u32,
+    },
+    OtherLogicalType {
+        read: Logical,
+        written: Logical,
     },
     MissingSymbols(Vec<&'a str>),
     /// The writer lacks the site's field, which has this type and no default.
@@ -77,6 +82,7 @@ impl Finding<'_> {
             Problem::OtherType => ("TYPE_MISMATCH", ""),
             Problem::OtherName => ("NAME_MISMATCH", "/name"),
             Problem::OtherSize { .. } => ("FIXED_SIZE_MISMATCH", "/size"),
+            Problem::OtherLogicalType { .. } => ("LOGICAL_TYPE_CHANGED", "/logicalType"),
             Problem::MissingSymbols(_) => ("MISSING_ENUM_SYMBOLS", "/symbols"),
             // Java compares such an enum with the writer's whole record.
             Problem::MissingDefault(Type { kind: Kind::Enum(it), .. }) if it.default.is_some() => {

@@ -35,7 +35,8 @@ fn schemas_are_accepted_and_printed_as_in_java() {
 
 #[test]
 fn pairs_get_the_kinds_and_paths_of_java() {
-    for row in rows(VERDICTS) {
+    // Java ignores logical types, whose verdicts `usage_test` has.
+    for row in rows(VERDICTS).filter(|row| !row[0].contains("logicalType")) {
         let [old, new] = [row[0], row[1]].map(|text| AvroSchema::parse(text, &[], Stored).unwrap());
         for (direction, javas) in [(Direction::Backward, row[2]), (Direction::Forward, row[3])] {
             let found = new.incompatibilities(&old, direction, &mut 0);

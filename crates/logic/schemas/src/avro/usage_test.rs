@@ -66,6 +66,34 @@ fn the_advice_is_about_the_new_schema_in_both_directions() {
 }
 
 #[test]
+fn a_logical_type_that_changes_values_is_incompatible() {
+    let decimal = |precision, scale| {
+        format!(r#"{{"type":"bytes","logicalType":"decimal","precision":{precision},"scale":{scale}}}"#)
+    };
+    let long = |logical| format!(r#"{{"type":"long","logicalType":"{logical}"}}"#);
+    let optional = |logical| format!(r#"["null",{}]"#, long(logical));
+    assert_eq!(
+        verdict(&decimal(10, 2), &decimal(10, 4), Backward),
+        [
+            "LOGICAL_TYPE_CHANGED /logicalType",
+            "the old schema writes decimal(10, 2), whose values would change if the new schema read them as decimal(10, 4)",
+            "keep decimal(10, 2) here, and put other values into a new field",
+        ]
+    );
+    for (old, new, is_compatible) in [
+        (decimal(10, 2), decimal(12, 2), true),
+        (decimal(12, 2), decimal(10, 2), false),
+        (long("timestamp-millis"), long("local-timestamp-millis"), false),
+        (optional("timestamp-millis"), optional("timestamp-micros"), false),
+        (r#"{"type":"int","logicalType":"date"}"#.to_owned(), long("timestamp-millis"), false),
+        (r#""long""#.to_owned(), long("timestamp-millis"), true),
+    ] {
+        let found = parsed(&new).incompatibilities(&parsed(&old), Backward, &mut 0);
+        assert_eq!(found.is_empty(), is_compatible, "{old} to {new}");
+    }
+}
+
+#[test]
 fn a_change_inside_a_union_is_explained_by_its_field() {
     let optional = |id| format!(r#"["null",{}]"#, order(&format!(r#"{{"name":"id","type":"{id}"}}"#)));
     assert_eq!(

@@ -1,14 +1,14 @@
 //! How JSON is read as the data of a record, where several types of schemas agree or the writer can choose.
 
+use std::fmt::Display;
+
 use types::rfc3339::{self, Time};
 
-use crate::json::Json;
+use crate::json::{Json, excerpt};
 
 /// What Confluent's REST Proxy does with its input, and a codec only on request: each rule changes or refuses data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct InputRules {
-    /// Avro: a member that is no field of its record is left out, instead of being an error.
-    pub drops_unknown_members: bool,
     /// JSON Schema up to draft 7: a text must have its `format`, and a missing property gets its `default`.
     pub applies_formats_and_defaults: bool,
 }
@@ -24,4 +24,21 @@ pub(crate) fn instant(text: &str) -> Option<Time> {
 /// Reads bytes as serde writes them: an array of the numbers 0 to 255.
 pub(crate) fn byte_array(value: &Json) -> Option<Vec<u8>> {
     value.as_array()?.iter().map(|item| item.as_i64()?.try_into().ok()).collect()
+}
+
+/// Whether `text` is an integer that has become another number as the float `parsed`. The shortest digits of a float, which
+/// JavaScript pads with zeros, still mean that float.
+pub(crate) fn rounds_integer<T: Copy + Display + Into<f64>>(text: &str, parsed: T) -> bool {
+    let wide: f64 = parsed.into();
+    let exact_bits =
+        if size_of::<T>() == size_of::<f32>() { f32::MANTISSA_DIGITS } else { f64::MANTISSA_DIGITS };
+    wide.abs() >= (1_u64 << exact_bits) as f64
+        && text.trim_start_matches('-').bytes().all(|byte| byte.is_ascii_digit())
+        && text != format!("{wide:.0}")
+        && text != parsed.to_string()
+}
+
+/// The reason for rejecting an integer for which [`rounds_integer`] is true.
+pub(crate) fn rounding(text: &str, type_name: &str) -> String {
+    format!("the integer {} would be rounded in a {type_name}", excerpt(text))
 }

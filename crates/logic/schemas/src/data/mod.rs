@@ -8,7 +8,7 @@ pub(crate) mod varint;
 pub use error::DataError;
 pub(crate) use error::{Checked, Fault};
 pub use input::InputRules;
-pub(crate) use input::{byte_array, instant};
+pub(crate) use input::{byte_array, instant, rounding, rounds_integer};
 pub use notes::Note;
 pub(crate) use notes::Notes;
 

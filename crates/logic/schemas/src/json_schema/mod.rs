@@ -1,9 +1,10 @@
 //! JSON Schema, drafts 4 to 2020-12: parsing, canonical text, validation, and compatibility by the rules of Confluent's registry.
 //!
-//! Those rules compare the structure of two schemas, not the sets of valid values. They refuse some harmless changes, and
-//! ignore changes of `format`, `if`, `contains`, `propertyNames`, and of the schemas in `patternProperties`.
+//! Those rules compare the structure of two schemas, not the sets of valid values. They refuse some harmless changes.
 //!
 //! *Differences from Confluent:*
+//! - `format`, `contentEncoding`, `contentMediaType`, `if`, `then`, `else`, `contains`, `propertyNames`, `patternProperties`, the
+//!   exclusive limits of draft 4, and a `required` name without a property are compared, too.
 //! - A remote `$ref` is refused. A `$ref` to a meta-schema is accepted, and compared by its address.
 //! - A `$ref` to a `$ref` is followed to its end, and a lower `exclusiveMaximum` is always found.
 //! - From draft 2019-09 on, the order of keywords has no effect, and a branch such as `{"type":…,"enum":…}` stays one branch.

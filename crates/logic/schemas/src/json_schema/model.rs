@@ -11,6 +11,14 @@ use crate::json::Decimal;
 /// The position of a node in its list.
 pub type NodeId = usize;
 
+/// The keywords of strings that a reader may only drop, each with the kinds of incompatibility if it is added and if it is changed.
+pub const STRING_KEYWORDS: [[&str; 3]; 4] = [
+    ["pattern", "PATTERN_ADDED", "PATTERN_CHANGED"],
+    ["format", "FORMAT_ADDED", "FORMAT_CHANGED"],
+    ["contentEncoding", "CONTENT_ENCODING_ADDED", "CONTENT_ENCODING_CHANGED"],
+    ["contentMediaType", "CONTENT_MEDIA_TYPE_ADDED", "CONTENT_MEDIA_TYPE_CHANGED"],
+];
+
 #[derive(Debug, Default)]
 pub struct Node {
     pub shape: Shape,
@@ -36,7 +44,8 @@ pub enum Shape {
         multiple_of: Option<Decimal>,
     },
     String {
-        pattern: Option<String>,
+        /// The values of [`STRING_KEYWORDS`].
+        keywords: Box<[Option<String>; STRING_KEYWORDS.len()]>,
     },
     Array(Box<Array>),
     Object(Box<Object>),
@@ -47,8 +56,8 @@ pub enum Shape {
     Not(NodeId),
     /// Equal branches occur once.
     Combined(Operator, Vec<NodeId>),
-    /// `if`, `then` and `else`, whose content is not compared.
-    Conditional,
+    /// `if`, `then` and `else`.
+    Conditional([Option<NodeId>; 3]),
     /// In a complete list, the target is no reference.
     Reference(NodeId),
     /// A `$ref` to this path at json-schema.org.
@@ -67,6 +76,7 @@ pub enum Operator {
 pub struct Object {
     pub properties: SortedMap<String, NodeId>,
     pub patterns: SortedMap<String, NodeId>,
+    pub property_names: Option<NodeId>,
     pub required: SortedSet<String>,
     pub dependent_names: SortedMap<String, SortedSet<String>>,
     pub dependent_schemas: SortedMap<String, NodeId>,
@@ -79,6 +89,7 @@ pub struct Array {
     pub items: Option<NodeId>,
     /// The schemas of the first items.
     pub tuple: Vec<NodeId>,
+    pub contains: Option<NodeId>,
     pub is_unique: bool,
     pub others: Others,
 }
@@ -126,9 +137,8 @@ impl Shape {
         let of_set = |texts: &SortedSet<String>| texts.iter().map(of_text).sum::<usize>();
         let of_map = |schemas: &SortedMap<String, NodeId>| schemas.keys().map(of_text).sum::<usize>();
         1 + match self {
-            Self::Const(text) | Self::MetaSchema(text) | Self::String { pattern: Some(text) } => {
-                of_text(text)
-            }
+            Self::Const(text) | Self::MetaSchema(text) => of_text(text),
+            Self::String { keywords } => keywords.iter().flatten().map(of_text).sum(),
             Self::Number { multiple_of: Some(_), .. } => 16,
             Self::Enum(values) => of_set(values),
             Self::Combined(_, branches) => branches.len(),
@@ -136,7 +146,11 @@ impl Shape {
             Self::Object(object) => {
                 let names =
                     object.dependent_names.iter().map(|(name, needed)| of_text(name) + of_set(needed));
-                of_map(&object.properties) + of_map(&object.dependent_schemas) + names.sum::<usize>()
+                of_map(&object.properties)
+                    + of_map(&object.patterns)
+                    + of_set(&object.required)
+                    + of_map(&object.dependent_schemas)
+                    + names.sum::<usize>()
             }
             _ => 0,
         }

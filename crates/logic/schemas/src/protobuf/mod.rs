@@ -5,7 +5,7 @@
 //! must import the types that it uses, and must keep the rules in `checks`.
 //!
 //! The indexes of a payload count the statements `message` of the stored text, and so neither `map` nor `group`. Serializers
-//! disagree on this, so `pick` also reads an index that only their way of counting explains.
+//! disagree on this, which `indexes` accounts for.
 
 mod built_in;
 mod checks;
@@ -15,6 +15,7 @@ mod descriptor;
 mod escapes;
 mod features;
 mod files;
+mod indexes;
 mod linker;
 mod normal_form;
 mod outline;
@@ -34,9 +35,10 @@ use types::{SortedSet, base64};
 use crate::data::Notes;
 use crate::{Direction, Incompatibility, Referenced, SchemaError, Strictness};
 pub use data::DataError;
+use indexes::pick;
 use linker::Linked;
 pub use outline::{FieldOutline, FieldType};
-use pool::{Id, Kind, Pool, ROOT};
+use pool::{Id, Kind, ROOT};
 use printer::Extensions;
 pub(crate) use tagging::visit_tags;
 
@@ -170,7 +172,7 @@ impl ProtobufSchema {
     /// `@unknown`, in base64. After an error, `json` is unchanged.
     ///
     /// # Errors
-    /// If there is no such message, or the data is damaged, is nested more than 100 deep, or has more JSON than 16 MiB plus 16 times its size.
+    /// If there is no such message, the record may be of another nested message, or the data is damaged, is nested more than 100 deep, or has more JSON than 16 MiB plus 16 times its size.
     pub(crate) fn decode(
         &self,
         indexes: &[i32],
@@ -178,7 +180,9 @@ impl ProtobufSchema {
         json: &mut String,
         notes: &Notes<'_>,
     ) -> Result<(), DataError> {
-        data::decode(&self.linked.pool, self.message(indexes)?, data, json, notes)
+        let message = self.message(indexes)?;
+        indexes::check_unambiguous(&self.linked, indexes, message, data)?;
+        data::decode(&self.linked.pool, message, data, json, notes)
     }
 
     /// Appends the bytes of `json` as the message with these indexes. After an error, `data` is unchanged.
@@ -217,20 +221,6 @@ impl ProtobufSchema {
                     .try_fold(outer, |id, index| pick(pool, &pool[id].nested, pool[id].implied, *index))
             })
             .ok_or_else(|| format!("the schema has no message with the indexes {indexes:?}").into())
-    }
-}
-
-/// The message that one index means among `messages`, whose parent also has `implied` maps and groups.
-fn pick(pool: &Pool, messages: &[Id], implied: usize, index: i32) -> Option<Id> {
-    let index = usize::try_from(index).ok()?;
-    let is_record = |id: &Id| pool[*id].kind != Kind::MapEntry;
-    match (messages.get(index), messages.get(index.saturating_sub(implied)..)) {
-        (Some(id), _) if is_record(id) => Some(*id),
-        // JavaScript's serializer registers the entries of maps as messages, but does not count them.
-        (Some(_), _) => messages.iter().copied().filter(is_record).nth(index),
-        // Those of Go and Python count maps and groups. The stored text has lost their places, so only one candidate may remain.
-        (None, Some([only])) => Some(*only),
-        (None, _) => None,
     }
 }
 

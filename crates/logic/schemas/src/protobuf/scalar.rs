@@ -1,6 +1,7 @@
 //! The types that the language has itself, and their numbers as text and as bits on the wire.
 
 use super::wire::WireType;
+use crate::data::rounds_integer;
 
 /// The values are those of a descriptor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,6 +98,15 @@ impl Scalar {
             Self::Sint32 => unzigzag(u64::from(bits as u32)).to_string(),
             Self::Sint64 => unzigzag(bits).to_string(),
             Self::String | Self::Bytes => String::new(),
+        }
+    }
+
+    /// Whether `text` is an integer that these `bits` of a float do not preserve.
+    pub fn rounds(self, text: &str, bits: u64) -> bool {
+        match self {
+            Self::Double => rounds_integer(text, f64::from_bits(bits)),
+            Self::Float => rounds_integer(text, f32::from_bits(bits as u32)),
+            _ => false,
         }
     }
 

@@ -14,7 +14,7 @@ pub fn codec(schema: &str) -> AvroCodec {
 
 pub fn encoded(codec: &AvroCodec, json: &str, style: JsonStyle) -> Result<Vec<u8>, DataError> {
     let mut data = Vec::new();
-    codec.encode(json, style, Default::default(), &mut data).map(|()| data)
+    codec.encode(json, style, &mut data).map(|()| data)
 }
 
 pub fn decoded(codec: &AvroCodec, data: &[u8], style: JsonStyle) -> Result<String, DataError> {

@@ -1,5 +1,7 @@
 //! The logical types that have their own text in the plain style. As the specification demands, an invalid one is ignored.
 
+use std::fmt;
+
 use super::decimal::DecimalType;
 use super::time::TimeType;
 use crate::avro::model::{Kind, Type};
@@ -34,5 +36,36 @@ impl Logical {
             ("local-timestamp-nanos", Kind::Long) => TimeType::Local(9),
             _ => return None,
         }))
+    }
+
+    /// Whether a reader of this type gets the values that were written as `written`.
+    pub fn reads(self, written: Self) -> bool {
+        match (self, written) {
+            (Self::Decimal(read), Self::Decimal(written)) => {
+                read.scale == written.scale && read.precision >= written.precision
+            }
+            (Self::Time(read), Self::Time(written)) => read == written,
+            (read, written) => matches!((read, written), (Self::Uuid, Self::Uuid)),
+        }
+    }
+}
+
+/// Prints the type for a message: `decimal(10, 2)`, `timestamp-millis`.
+impl fmt::Display for Logical {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (name, digits) = match *self {
+            Self::Decimal(it) => return write!(f, "decimal({}, {})", it.precision, it.scale),
+            Self::Uuid => return f.write_str("uuid"),
+            Self::Time(TimeType::Date) => return f.write_str("date"),
+            Self::Time(TimeType::OfDay(digits)) => ("time", digits),
+            Self::Time(TimeType::Utc(digits)) => ("timestamp", digits),
+            Self::Time(TimeType::Local(digits)) => ("local-timestamp", digits),
+        };
+        let unit = match digits {
+            3 => "millis",
+            6 => "micros",
+            _ => "nanos",
+        };
+        write!(f, "{name}-{unit}")
     }
 }

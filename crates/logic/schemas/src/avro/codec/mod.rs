@@ -15,7 +15,7 @@ use super::AvroSchema;
 use super::model::{Kind, TypeId, Types};
 use crate::data::{Checked, Fault};
 use crate::json::DEPTH_MAX;
-use logical::Logical;
+pub(super) use logical::Logical;
 use plan::{Form, Plan};
 pub use time::TimeType;
 

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use super::logical::Logical;
 use crate::avro::model::Kind;
-use crate::data::{Fault, byte_array, varint};
+use crate::data::{Fault, byte_array, rounds_integer, varint};
 use crate::json::{Comments, Decimal, Json, Quoted, excerpt, listed};
 
 pub fn print_integer(number: i64, logical: Option<Logical>, json: &mut String) {
@@ -57,6 +57,18 @@ pub fn encode(value: &Json, kind: &Kind, logical: Option<Logical>, data: &mut Ve
         Kind::Array(_) | Kind::Map(_) | Kind::Record(_) | Kind::Union(_) => return None,
     }
     Some(())
+}
+
+/// Whether this type would store the integer `digits` as another number.
+pub fn rounds(digits: &str, kind: &Kind) -> bool {
+    // Every integer of seven digits is exact.
+    digits.len() > 7
+        && !digits.contains('.')
+        && match kind {
+            Kind::Float => digits.parse::<f32>().is_ok_and(|number| rounds_integer(digits, number)),
+            Kind::Double => digits.parse::<f64>().is_ok_and(|number| rounds_integer(digits, number)),
+            _ => false,
+        }
 }
 
 pub fn put_with_length(bytes: &[u8], data: &mut Vec<u8>) {

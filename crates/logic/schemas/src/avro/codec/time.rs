@@ -8,7 +8,7 @@ use types::rfc3339;
 use crate::data;
 
 /// A logical type for dates or times. Its number is the count of digits after the second: 3 if the unit is a millisecond.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TimeType {
     /// Days since 1970.
     Date,

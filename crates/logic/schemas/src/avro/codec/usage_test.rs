@@ -35,6 +35,20 @@ fn refusal(schema: &str, data: &[u8]) -> String {
 }
 
 #[test]
+fn an_integer_is_not_rounded_into_a_float() {
+    for (schema, json) in [("'float'", "16777217"), ("'double'", "-9007199254740993")] {
+        assert!(printed(schema, json).contains("would be rounded"), "{json}");
+    }
+    for (schema, json, expected) in [
+        ("'float'", "16777218", "16777218.0"),
+        ("'double'", "9223372036854775808", "9.223372036854776e18"),
+        ("'double'", "123456789012345680000", "1.2345678901234568e20"),
+    ] {
+        assert_eq!(printed(schema, json), expected);
+    }
+}
+
+#[test]
 fn a_union_is_wrapped_only_where_its_branch_is_unclear() {
     let events = format!("[{},{}]", record("x.A", &[("v", "'int'")]), record("x.B", &[("v", "'string'")]));
     for (schema, json, expected) in [
@@ -42,6 +56,7 @@ fn a_union_is_wrapped_only_where_its_branch_is_unclear() {
         ("['double','long','string']", "5", "5"),
         ("['long','double']", "5.0", "5.0"),
         ("['null','double']", "5", "5.0"),
+        ("['float','double']", "16777217", "{'double':16777217.0}"),
         ("['null','double']", "'NaN'", "'NaN'"),
         ("['double','string']", "{'double':'NaN'}", "{'double':'NaN'}"),
         ("['int','long']", "3e9", "{'long':3000000000}"),

@@ -12,7 +12,8 @@ pub fn subject(steps: &[Step<'_>]) -> String {
     for step in steps {
         match step {
             Step::Member("properties" | "required", name) => place.extend([".", &excerpt(name)]),
-            Step::Keyword("additionalProperties" | "unevaluatedProperties") => place.push_str(".*"),
+            Step::Keyword("additionalProperties" | "unevaluatedProperties")
+            | Step::Member("patternProperties", _) => place.push_str(".*"),
             Step::Keyword("items" | "additionalItems" | "unevaluatedItems") => place.push_str("[]"),
             Step::Item(index) => place.push_str(&format!("[{index}]")),
             Step::Here | Step::Keyword(_) | Step::Member(..) => {}
@@ -49,7 +50,7 @@ fn noun(shape: &Shape) -> String {
         Shape::Object(_) => "an object",
         Shape::Enum(_) => "a value of an \"enum\"",
         Shape::Not(_) => "a value that passes \"not\"",
-        Shape::Conditional => "a value that passes \"if\"",
+        Shape::Conditional(_) => "a value that passes \"if\"",
         Shape::Reference(_) => "a value that passes \"$ref\"",
         Shape::Combined(operator, _) => return format!("a value that passes \"{}\"", operator.keyword()),
         Shape::Const(value) => return format!("the constant {}", excerpt(value)),

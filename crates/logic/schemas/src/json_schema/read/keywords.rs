@@ -66,7 +66,7 @@ fn definition(name: &str, draft: Draft) -> Option<(&'static str, Form)> {
         "$anchor" | "$dynamicAnchor" | "$dynamicRef" | "format" if is_recent => ("", TEXT),
         "$recursiveRef" if draft == Draft::V2019 => ("", TEXT),
         "$defs" if is_recent => ("", MAP),
-        "default" | "connect.type" => ("", ANY),
+        "default" | "connect.type" | "contentEncoding" | "contentMediaType" => ("", ANY),
         "const" if draft >= Draft::V6 => ("", ANY),
         "enum" | "allOf" | "anyOf" | "oneOf" => ("", LIST),
         "not" => ("", SCHEMA),

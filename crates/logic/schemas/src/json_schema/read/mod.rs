@@ -95,7 +95,8 @@ impl<'a> Builder<'a> {
         }
         let (is_recent, has) = (keywords.draft >= Draft::V2019, |name| keywords.get(name).is_some());
         if has("if") || !is_recent && (has("then") || has("else")) {
-            parts.push(Shape::Conditional.into());
+            let schemas = ["if", "then", "else"].map(|name| self.schema_in(&keywords, name));
+            parts.push(Shape::Conditional(schemas).into());
         }
         let mut node = if parts.len() > 1 {
             self.combine(Operator::All, parts)
@@ -132,7 +133,7 @@ impl<'a> Builder<'a> {
             ("anyOf", _) => Some(self.branches(Operator::Any, at)),
             ("oneOf", _) => Some(self.branches(Operator::One, at)),
             // The following schemas are queued only to be checked.
-            ("if" | "then" | "else" | "contains" | "propertyNames", _) => {
+            ("then" | "else", _) => {
                 self.id_of(at);
                 None
             }
@@ -159,6 +160,11 @@ impl<'a> Builder<'a> {
         let first = self.nodes.len();
         self.nodes.extend(parts);
         Shape::Combined(operator, (first..self.nodes.len()).collect()).into()
+    }
+
+    /// The node of the schema in this keyword.
+    fn schema_in(&mut self, keywords: &Keywords<'_>, name: &str) -> Option<NodeId> {
+        keywords.get(name).map(|keyword| self.id_of(keyword.at))
     }
 
     /// The nodes of the schemas in an array or object.

@@ -7,7 +7,9 @@ use super::keywords::{Keywords, TYPES, digits, one_or_several};
 use super::uri::Draft;
 use crate::json::{Decimal, Json};
 use crate::json_schema::limits::{self, Bound, Limit};
-use crate::json_schema::model::{Allowed, Array, Node, NodeId, Object, Operator, Others, Shape};
+use crate::json_schema::model::{
+    Allowed, Array, Node, NodeId, Object, Operator, Others, STRING_KEYWORDS, Shape,
+};
 
 impl Builder<'_> {
     /// A node for `type`, and one for each other type that has keywords here: `{"maxLength":5}` counts as a string.
@@ -40,8 +42,9 @@ impl Builder<'_> {
             }
             "array" => (self.array(keywords), &[&limits::OF_ARRAYS]),
             "string" => {
-                let pattern = keywords.value("pattern").and_then(Json::as_str).map(str::to_owned);
-                (Shape::String { pattern }, &[&limits::OF_STRINGS])
+                let text =
+                    |[name, ..]: [&str; 3]| keywords.value(name).and_then(Json::as_str).map(str::to_owned);
+                (Shape::String { keywords: Box::new(STRING_KEYWORDS.map(text)) }, &[&limits::OF_STRINGS])
             }
             _ => {
                 let multiple_of = keywords.value("multipleOf").and_then(digits).and_then(Decimal::parse);
@@ -68,6 +71,7 @@ impl Builder<'_> {
         Shape::Object(Box::new(Object {
             properties: self.schemas_by_name(keywords, "properties"),
             patterns: self.schemas_by_name(keywords, "patternProperties"),
+            property_names: self.schema_in(keywords, "propertyNames"),
             required: names(keywords.value("required").and_then(Json::as_array).unwrap_or_default()),
             dependent_names,
             dependent_schemas,
@@ -86,7 +90,8 @@ impl Builder<'_> {
         };
         let is_unique = keywords.value("uniqueItems") == Some(&Json::Bool(true));
         let others = self.others(keywords, additional, "unevaluatedItems");
-        Shape::Array(Box::new(Array { items, tuple, is_unique, others }))
+        let contains = self.schema_in(keywords, "contains");
+        Shape::Array(Box::new(Array { items, tuple, contains, is_unique, others }))
     }
 
     fn others(&mut self, keywords: &Keywords<'_>, additional: &str, unevaluated: &str) -> Others {
@@ -95,7 +100,7 @@ impl Builder<'_> {
             Some((_, Json::Bool(false))) => Allowed::Nothing,
             Some((at, _)) => Allowed::Only(self.id_of(at)),
         };
-        Others { additional, unevaluated: keywords.get(unevaluated).map(|keyword| self.id_of(keyword.at)) }
+        Others { additional, unevaluated: self.schema_in(keywords, unevaluated) }
     }
 
     fn schemas_by_name(&mut self, keywords: &Keywords<'_>, name: &str) -> SortedMap<String, NodeId> {
@@ -106,7 +111,13 @@ impl Builder<'_> {
 
 fn bound(limit: &'static Limit, keywords: &Keywords<'_>) -> Option<Bound> {
     let default = (limit.keyword == "minContains").then_some("1");
-    let text = keywords.value(limit.keyword).and_then(digits).or(default)?;
+    // In draft 4, an exclusive limit is a flag for the value of the inclusive one.
+    let value = match (limit.keyword, keywords.value(limit.keyword)) {
+        ("exclusiveMaximum", Some(Json::Bool(true))) => keywords.value("maximum"),
+        ("exclusiveMinimum", Some(Json::Bool(true))) => keywords.value("minimum"),
+        (_, value) => value,
+    };
+    let text = value.and_then(digits).or(default)?;
     Some(Bound { limit, value: text.parse().ok()?, text: text.to_owned() })
 }
 

@@ -112,7 +112,7 @@ fn all_texts_of_a_value_share_the_budget_for_backtracking() {
 fn formats_and_defaults_apply_on_request_up_to_draft_7() {
     let written = |keywords: &str, value: &str| {
         let codec = JsonCodec::new(&format!("{{{keywords}}}").replace('\'', "\""), &[]).unwrap();
-        let rules = InputRules { applies_formats_and_defaults: true, ..InputRules::default() };
+        let rules = InputRules { applies_formats_and_defaults: true };
         let mut data = Vec::new();
         codec.encode(&value.replace('\'', "\""), rules, &mut data).ok()?;
         Some(String::from_utf8(data).unwrap().replace('"', "'"))

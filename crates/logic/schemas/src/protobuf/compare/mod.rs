@@ -102,6 +102,13 @@ impl Comparison<'_> {
                 );
                 continue;
             };
+            if slot.name != source.name
+                && let Some(namesake) =
+                    writer.number(written, &slot.name).and_then(|it| writer.slots.get(&(written, it)))
+                && namesake.name == slot.name
+            {
+                found.push(Finding::Renumbered { read: slot, namesake, source });
+            }
             surviving_oneofs.extend(source.oneof.map(|at| &writer[written].oneofs[at]));
             if let Some(at) = slot.oneof {
                 shared[at].push(source);

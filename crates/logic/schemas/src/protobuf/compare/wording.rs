@@ -29,6 +29,12 @@ pub(super) enum Finding<'a> {
         read: &'a Slot,
         written: &'a Slot,
     },
+    /// The reader's field gets the values of `source`, although the writer has a field of its name.
+    Renumbered {
+        read: &'a Slot,
+        namesake: &'a Slot,
+        source: &'a Slot,
+    },
     TooComplex,
 }
 
@@ -132,6 +138,17 @@ impl Wording<'_> {
                     ),
                 )
             }
+            Finding::Renumbered { read, namesake, source } => (
+                "FIELD_NUMBER_CHANGED",
+                format!("/{}", read.number),
+                format!(
+                    "{} has the number {} in the {writer} schema, so the {reader} schema would read the values of {} into it",
+                    field(read),
+                    namesake.number,
+                    source.name
+                ),
+                "keep the numbers of existing fields".to_owned(),
+            ),
             Finding::TooComplex => (
                 "COMPARISON_TOO_COMPLEX",
                 String::new(),

@@ -145,7 +145,10 @@ impl Encoder<'_> {
             (Type::Scalar(Scalar::Bytes), _) => *buffer = bytes(json)?,
             (Type::Scalar(Scalar::Bool), _) => bits = json.as_bool().ok_or_else(wrong)?.into(),
             (Type::Scalar(scalar), Json::String(text) | Json::Number(text)) => {
-                bits = scalar.bits(text).ok_or_else(wrong)?
+                bits = scalar.bits(text).ok_or_else(wrong)?;
+                if scalar.rounds(text, bits) {
+                    return Err(crate::data::rounding(text, scalar.name()).into());
+                }
             }
             _ => return Err(wrong()),
         }

@@ -13,7 +13,7 @@ pub(super) use encode::encode;
 
 /// The most messages inside each other, as in Protobuf's own libraries.
 const DEPTH_MAX: usize = 100;
-const UNKNOWN: &str = "@unknown";
+pub(super) const UNKNOWN: &str = "@unknown";
 const TYPE: &str = "@type";
 
 /// Why bytes or JSON are not a record of a schema.

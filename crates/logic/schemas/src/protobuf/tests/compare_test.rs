@@ -6,6 +6,9 @@ use super::*;
 const CHANGES: &str = "\
 int32 a = 1; string b = 2; | bool renamed = 1; repeated bytes b = 2; A c = 3; |
 int32 a = 1; enum E { X = 0; } E e = 2; | int64 e = 2; |
+int32 a = 1; int32 b = 2; | int32 b = 1; int32 a = 2; | FIELD_NUMBER_CHANGED #/A/1 FIELD_NUMBER_CHANGED #/A/2
+int32 a = 1; int32 b = 2; | int32 b = 1; | FIELD_NUMBER_CHANGED #/A/1
+int32 a = 1; | int32 old_a = 1; string a = 2; |
 int32 a = 1; | sint32 a = 1; | FIELD_SCALAR_KIND_CHANGED #/A/1
 bytes a = 1; | A a = 1; | FIELD_KIND_CHANGED #/A/1
 A a = 1; | message B {} B a = 1; | FIELD_NAMED_TYPE_CHANGED #/A/1

@@ -130,6 +130,7 @@ fn json_can_have_other_spellings_but_no_other_meaning() {
         (r#"{"a":1.5}"#, "int32"),
         (r#"{"b":-1}"#, "uint32"),
         (r#"{"j":1e39}"#, "float"),
+        (r#"{"j":16777217}"#, "the integer 16777217 would be rounded in a float"),
         (r#"{"state":"X"}"#, "shop.v1.State"),
         (r#"{"x":1}"#, "has no field 'x'"),
         (r#"{"key":1,"order_id":1}"#, "given twice"),
@@ -153,6 +154,22 @@ fn an_index_that_counts_maps_differently_is_read_if_only_one_message_fits() {
     let entry =
         "repeated MEntry m = 1; message MEntry { option map_entry = true; bool key = 1; A value = 2; }";
     assert_eq!(names(entry), ["A.B", "A.B", "A.C", "", ""]);
+}
+
+#[test]
+fn a_nested_record_is_rejected_if_its_index_and_its_data_fit_two_messages() {
+    let decode = |map: &str, index, data: &[u8]| {
+        let nested = "message Paid { int32 cents = 1; } message Refunded { int32 debt = 1; int32 fee = 2; }";
+        let (schema, mut json) = (parsed(&proto3(&format!("message A {{ {map} {nested} }}"))), String::new());
+        let decoded = schema.decode(&[0, index], data, &mut json, &Notes::default());
+        decoded.map_or_else(|error| error.reason, |()| json)
+    };
+    let map = "map<bool, A> m = 1;";
+    assert!(decode(map, 1, &[8, 5]).contains("can mean A.Refunded or A.Paid"));
+    assert_eq!(decode(map, 1, &[8, 5, 16, 1]), r#"{"debt":5,"fee":1}"#);
+    assert_eq!(decode(map, 0, &[8, 5]), r#"{"cents":5}"#);
+    assert_eq!(decode(map, 2, &[8, 5]), r#"{"debt":5,"fee":0}"#);
+    assert_eq!(decode("", 1, &[8, 5]), r#"{"debt":5,"fee":0}"#);
 }
 
 #[test]

@@ -7,32 +7,19 @@ use types::SortedMap;
 use super::logical::Logical;
 use super::{AvroCodec, JsonStyle, deeper, scalars};
 use crate::avro::model::{Field, Kind, Record, TypeId};
-use crate::data::{Checked, DataError, Fault, InputRules, Steps, varint};
+use crate::data::{Checked, DataError, Fault, Steps, rounding, varint};
 use crate::json::{Comments, Json, excerpt, quoted};
 
 impl AvroCodec {
     /// Appends the value in `json` to `data`. An error can leave a part of the bytes there.
-    pub fn encode(
-        &self,
-        json: &str,
-        style: JsonStyle,
-        rules: InputRules,
-        data: &mut Vec<u8>,
-    ) -> Result<(), DataError> {
+    pub fn encode(&self, json: &str, style: JsonStyle, data: &mut Vec<u8>) -> Result<(), DataError> {
         let (value, start) = (Json::parse(json, Comments::Refused)?, data.len());
         let spelling = match style {
             JsonStyle::Plain => Spelling::Plain,
             JsonStyle::Avro => Spelling::Avro,
         };
-        Encoder {
-            codec: self,
-            spelling,
-            rules,
-            data,
-            steps: Steps::for_text(json),
-            failed: SortedMap::new(),
-        }
-        .value(&value, self.root, 0)?;
+        Encoder { codec: self, spelling, data, steps: Steps::for_text(json), failed: SortedMap::new() }
+            .value(&value, self.root, 0)?;
         if self.is_only_bytes() {
             let mut after_length = &data[start..];
             varint::take(&mut after_length);
@@ -53,7 +40,6 @@ enum Spelling {
 struct Encoder<'a> {
     codec: &'a AvroCodec,
     spelling: Spelling,
-    rules: InputRules,
     data: &'a mut Vec<u8>,
     steps: Steps,
     /// For an object and a union, how many candidates are known to fail.
@@ -85,6 +71,12 @@ impl Encoder<'_> {
         // A text as short as 1e299 can stand for many digits.
         if let Some(Logical::Decimal(decimal)) = logical {
             self.steps.spend(decimal.precision.pow(2) / 128)?;
+        }
+        if let Json::Number(digits) = value
+            && self.spelling != Spelling::Default
+            && scalars::rounds(digits, kind)
+        {
+            return Err(Fault::invalid(rounding(digits, kind.word())));
         }
         scalars::encode(value, kind, logical, self.data).ok_or_else(mismatch)
     }
@@ -143,7 +135,7 @@ impl Encoder<'_> {
             let is_in_place = record.fields.get(at).is_some_and(|field| field.name == *name);
             match if is_in_place { Some(&at) } else { record.positions.get(name) } {
                 Some(&position) => given[position] = Some(value),
-                None if self.spelling == Spelling::Default || self.rules.drops_unknown_members => {}
+                None if self.spelling == Spelling::Default => {}
                 None => return Err(self.wrong_field(id, "has no field", name)),
             }
         }

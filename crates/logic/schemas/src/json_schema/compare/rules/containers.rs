@@ -3,7 +3,7 @@
 use super::Check;
 use super::undeclared::{ITEMS, PROPERTIES, undeclared};
 use crate::json_schema::compare::finding::{Problem, Step, Value};
-use crate::json_schema::model::{Allowed, Array, Object};
+use crate::json_schema::model::{Allowed, Array, NodeId, Object, Shape};
 
 impl<'a> Check<'a, '_> {
     pub(super) fn objects(&mut self, writer: &'a Object, reader: &'a Object) {
@@ -41,18 +41,27 @@ impl<'a> Check<'a, '_> {
                 self.only_written(Step::Member("properties", name), written, allowed, &PROPERTIES);
             }
         }
+        for name in reader.required.difference(&writer.required) {
+            // The loop above has handled the properties for which either schema has a constraint.
+            let is_unconstrained = |read: &NodeId| {
+                let read = &self.readers[*read];
+                matches!(read.shape, Shape::Anything)
+                    && !read.has_default
+                    && !writer.properties.contains_key(name)
+            };
+            if reader.properties.get(name).is_none_or(is_unconstrained) {
+                self.refuse(Step::Member("required", name), "REQUIRED_ATTRIBUTE_ADDED", Problem::Required);
+            }
+        }
+        self.patterns(writer, reader);
+        self.subschemas("propertyNames", writer.property_names, reader.property_names);
         self.dependencies(writer, reader);
         self.others(writer.others, reader.others, &PROPERTIES);
     }
 
     pub(super) fn arrays(&mut self, writer: &Array, reader: &Array) {
-        match (writer.items, reader.items) {
-            (Some(written), Some(read)) => _ = self.include(Step::Keyword("items"), written, read),
-            (None, Some(_)) => {
-                self.refuse(Step::Keyword("items"), "SCHEMA_ADDED", Problem::Stricter("items"))
-            }
-            (_, None) => {}
-        }
+        self.subschemas("items", writer.items, reader.items);
+        self.subschemas("contains", writer.contains, reader.contains);
         let (may_write, may_read) =
             (undeclared(writer.others, self.writers), undeclared(reader.others, self.readers));
         let if_open = ("ITEM_ADDED_TO_OPEN_CONTENT_MODEL", Problem::OnlyRead);
@@ -68,6 +77,24 @@ impl<'a> Check<'a, '_> {
         self.others(writer.others, reader.others, &ITEMS);
         if reader.is_unique && !writer.is_unique {
             self.constraint("uniqueItems", "UNIQUE_ITEMS_ADDED", None, Value::Json("true"));
+        }
+    }
+
+    /// A pattern that only one schema has is treated like a property that only one schema declares.
+    fn patterns(&mut self, writer: &'a Object, reader: &'a Object) {
+        let (may_write, may_read) =
+            (undeclared(writer.others, self.writers), undeclared(reader.others, self.readers));
+        let if_open = ("OPTIONAL_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL", Problem::OnlyRead);
+        for (pattern, &read) in &reader.patterns {
+            let step = Step::Member("patternProperties", pattern);
+            match writer.patterns.get(pattern) {
+                Some(&written) => _ = self.include(step, written, read),
+                None => self.only_read(step, may_write, read, &PROPERTIES, if_open),
+            }
+        }
+        for (pattern, &written) in writer.patterns.iter().filter(|(it, _)| !reader.patterns.contains_key(*it))
+        {
+            self.only_written(Step::Member("patternProperties", pattern), written, may_read, &PROPERTIES);
         }
     }
 

@@ -51,7 +51,33 @@ impl<'a> Check<'a, '_> {
                     self.refuse(Step::Keyword("not"), "NOT_TYPE_EXTENDED", Problem::Stricter("not"));
                 }
             }
+            (Shape::Conditional(written), Shape::Conditional(read)) => self.conditionals(*written, *read),
             _ => self.values(writer, reader),
+        }
+    }
+
+    /// Both conditions must select the same values. The branches are then compared like any other schemas.
+    fn conditionals(&mut self, written: [Option<NodeId>; 3], read: [Option<NodeId>; 3]) {
+        let ([Some(condition), Some(_), _] | [Some(condition), _, Some(_)]) = read else { return };
+        let is_same = written[0].is_some_and(|written| {
+            let swapped = Pair { writer: condition, reader: written, is_swapped: !self.pair.is_swapped };
+            self.is_compatible(written, condition) && self.pairs.is_compatible(swapped)
+        });
+        if !is_same {
+            self.refuse(Step::Keyword("if"), "CONDITION_CHANGED", Problem::Stricter("if"));
+        }
+        self.subschemas("then", written[1], read[1]);
+        self.subschemas("else", written[2], read[2]);
+    }
+
+    /// Compares the schemas in a keyword that constrains nothing when it is absent.
+    fn subschemas(&mut self, keyword: &'static str, written: Option<NodeId>, read: Option<NodeId>) {
+        match (written, read) {
+            (Some(written), Some(read)) => _ = self.include(Step::Keyword(keyword), written, read),
+            (None, Some(_)) => {
+                self.refuse(Step::Keyword(keyword), "SCHEMA_ADDED", Problem::Stricter(keyword))
+            }
+            (_, None) => {}
         }
     }
 

@@ -4,17 +4,20 @@ use super::Check;
 use crate::json::Decimal;
 use crate::json_schema::compare::finding::{Problem, Step, Value};
 use crate::json_schema::limits::Bound;
-use crate::json_schema::model::Shape;
+use crate::json_schema::model::{STRING_KEYWORDS, Shape};
 
 impl<'a> Check<'a, '_> {
     /// Compares two shapes of the same kind that contain no nodes.
     pub(super) fn values(&mut self, writer: &'a Shape, reader: &'a Shape) {
         match (writer, reader) {
-            (Shape::String { pattern: written }, Shape::String { pattern: Some(read) })
-                if written.as_ref() != Some(read) =>
-            {
-                let kind = if written.is_some() { "PATTERN_CHANGED" } else { "PATTERN_ADDED" };
-                self.constraint("pattern", kind, written.as_deref().map(Value::String), Value::String(read));
+            (Shape::String { keywords: written }, Shape::String { keywords: read }) => {
+                for (at, [keyword, added, changed]) in STRING_KEYWORDS.into_iter().enumerate() {
+                    let written = written[at].as_deref();
+                    if let Some(read) = read[at].as_deref().filter(|read| written != Some(read)) {
+                        let kind = if written.is_some() { changed } else { added };
+                        self.constraint(keyword, kind, written.map(Value::String), Value::String(read));
+                    }
+                }
             }
             (
                 Shape::Number { is_integer: writes_integers, multiple_of: written },
