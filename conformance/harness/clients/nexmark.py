@@ -26,7 +26,7 @@ OVERRIDES = {
     "log.cleaner.backoff.ms": 3_600_000,
 }
 # With the default of 30 s, a run would end before its first commit. Java gets the larger batches that are Rust's default.
-SETTINGS = {"group.protocol": "streams", "commit.interval.ms": 1000, "batch.size": 65536}
+SETTINGS = {"group.protocol": "streams", "processing.guarantee": "at_least_once", "commit.interval.ms": 1000, "batch.size": 65536}
 JAVA_SETTINGS = {"enable.transactional.statestores": "true"}
 
 

@@ -12,7 +12,7 @@
 //!         .group_by("by-word", |_, word| word.clone())
 //!         .count("counts")
 //!         .to(Topic::new("word-counts"));
-//!     app.build()?.connect("localhost:9092").exactly_once().run(tokio::signal::ctrl_c()).await?;
+//!     app.build()?.connect("localhost:9092").run(tokio::signal::ctrl_c()).await?;
 //!     Ok(())
 //! }
 //! ```

@@ -73,9 +73,10 @@ impl Fixture {
         ask.in_time().await
     }
 
-    /// An application with the state directory `instance`.
+    /// An application with the state directory `instance`, and at least once unless the test asks for more.
     pub fn connect(&self, app: Builder, instance: &str) -> Outcome<Application> {
         let application = app.build()?.connect(self.node.bootstrap()).set("transaction.timeout.ms", 120_000);
+        let application = application.set("processing.guarantee", "at_least_once");
         Ok(application.set("state.dir", self.state.path().join(instance).display()))
     }
 

@@ -66,7 +66,7 @@ async fn a_time_that_a_changelog_refuses_costs_only_its_record() -> Outcome {
         let app = Builder::new("app");
         app.on_producing_error(OnError::DeadLetter("dead".into()));
         let lines = app.stream(Topic::<String, String>::new("lines").time(|line| line.parse().unwrap()));
-        let windows = lines.group_by_key().window(Tumbling::of(Duration::from_secs(1)));
+        let windows = lines.group_by_key().window(Tumbling::of(Duration::from_secs(1)).grace(Duration::ZERO));
         windows
             .reduce("last", |_, line| line.clone())
             .to_stream()

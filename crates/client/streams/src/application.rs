@@ -43,12 +43,12 @@ impl Application {
     ///
     /// | key | default | meaning |
     /// |---|---|---|
-    /// | `processing.guarantee` | `at_least_once` | or `exactly_once_v2` |
-    /// | `commit.interval.ms` | 30,000; exactly once: 100 | a commit also empties the caches, and shows state to queries |
+    /// | `processing.guarantee` | `exactly_once_v2` | with `at_least_once`, a crash can count records twice |
+    /// | `commit.interval.ms` | 100; at least once: 30,000 | a commit also empties the caches, and shows state to queries |
     /// | `group.protocol` | `streams` | a streams group (KIP-1071), or `classic`, for older brokers and for patterns |
     /// | `group.instance.id` | | makes the workers static members (KIP-345): their tasks wait for them until their sessions end |
     /// | `num.stream.threads` | 1 | the number of workers |
-    /// | `state.dir` | `milena-streams` in the temporary directory | instances of one application with stores need different ones |
+    /// | `state.dir` | the temporary directory | gets a directory for the application, which only its user can open. Instances of one application with stores need different ones |
     /// | `state.cleanup.delay.ms` | 600,000 | how long the state of a task stays at least after the task has moved away |
     /// | `memory.max.bytes` | 256 MiB | the budget for storage, input, caches, writes, restores and producers; at least 16 MiB for each worker. Kafka has no such key |
     /// | `statestore.cache.max.bytes` | 10 MiB | the caches that merge updates of a key; with 0, each update is forwarded |
@@ -83,7 +83,7 @@ impl Application {
     }
 
     /// Commits output, changelogs and input offsets in transactions (KIP-447), so that each record counts once
-    /// after any crash. Readers of the output need `isolation.level=read_committed`.
+    /// after any crash. This is the default. Readers of the output need `isolation.level=read_committed`.
     pub fn exactly_once(self) -> Self {
         self.set("processing.guarantee", "exactly_once_v2")
     }

@@ -171,7 +171,8 @@ fn windows() -> (Task, Sent) {
     let app = Builder::new("app");
     let size = std::time::Duration::from_secs(3);
     app.advance_when_idle(size);
-    let windows = app.stream::<String, String>("a").group_by_key().window(Tumbling::of(size).emit_on_close());
+    let windows = Tumbling::of(size).grace(std::time::Duration::ZERO).emit_on_close();
+    let windows = app.stream::<String, String>("a").group_by_key().window(windows);
     windows.count(Store::new("counts").without_changelog()).to("out");
     let topology = app.build().expect("no mistakes");
     let task =

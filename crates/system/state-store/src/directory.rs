@@ -2,16 +2,26 @@
 //!
 //! The database is trusted only while `format` has the expected text. Emptying that file works even on a full disk.
 
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, DirBuilder, File, Permissions, TryLockError};
 use std::io::{self, ErrorKind, Write};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
+use rustix::process::geteuid;
 use topology::runtime::LAYOUT_VERSION;
 
 use crate::error::Fault;
 
 /// The version of what this crate adds to the bytes of the stores.
 const VERSION: u32 = 1;
+
+/// Only the owner may open a state directory.
+const MODE: u32 = 0o700;
+
+/// The state directory of an application without `state.dir`. It has no parent of its own, which another user could create first.
+pub fn default_directory(application: &str) -> PathBuf {
+    std::env::temp_dir().join(format!("milena-streams-{}-{application}", geteuid().as_raw()))
+}
 
 /// A state directory that this process has locked.
 pub(crate) struct Directory {
@@ -28,7 +38,7 @@ pub(crate) enum Content {
 
 impl Directory {
     pub fn lock(path: &Path) -> Result<Self, Fault> {
-        fs::create_dir_all(path)?;
+        make_private(path)?;
         let lock = File::create(path.join("lock"))?;
         match lock.try_lock() {
             Ok(()) => Ok(Self { path: std::path::absolute(path)?, lock }),
@@ -91,6 +101,20 @@ impl Drop for Directory {
     fn drop(&mut self) {
         let _ = self.lock.unlock();
     }
+}
+
+/// Creates the directory, or closes an existing one to other users. It must belong to this user, and a link to it to this user or root.
+fn make_private(path: &Path) -> Result<(), Fault> {
+    path.parent().map_or(Ok(()), fs::create_dir_all)?;
+    DirBuilder::new().recursive(true).mode(MODE).create(path)?;
+    let (user, entry, target) = (geteuid().as_raw(), fs::symlink_metadata(path)?, fs::metadata(path)?);
+    if target.uid() != user || ![user, 0].contains(&entry.uid()) {
+        return Err(Fault::OtherOwner);
+    }
+    if target.mode() & 0o777 != MODE {
+        fs::set_permissions(path, Permissions::from_mode(MODE))?;
+    }
+    Ok(())
 }
 
 fn format() -> String {

@@ -25,6 +25,8 @@ pub(crate) enum Fault {
     Locked,
     #[error("has the folder `database` of another program; remove that folder, or choose another state.dir")]
     Foreign,
+    #[error("belongs to another user; change its owner, or choose another state.dir")]
+    OtherOwner,
     #[error("is on a full disk; free some space and start again, and the changelogs supply what is missing")]
     Full,
     #[error("is damaged ({0}); the next start restores the state from the changelogs")]

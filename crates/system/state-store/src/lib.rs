@@ -15,3 +15,4 @@ mod keyspace;
 mod tree;
 
 pub use database::Database;
+pub use directory::default_directory;

@@ -1,6 +1,7 @@
 //! Damaged files, other formats and full disks.
 
 use std::fs;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use state_store::Database;
@@ -121,4 +122,18 @@ fn a_full_disk_is_named_and_earlier_batches_stay() {
     drop((database, keyspace));
     fs::remove_file(next_manifest).unwrap();
     assert_eq!(content(&folder).unwrap(), batch(9, 1));
+}
+
+#[test]
+fn only_its_owner_can_open_a_state_directory() {
+    let place = tempfile::tempdir().unwrap();
+    let [new, old] = ["parent/new", "old"].map(|name| place.path().join(name));
+    fs::create_dir(&old).unwrap();
+    fs::set_permissions(&old, PermissionsExt::from_mode(0o755)).unwrap();
+    for path in [new, old] {
+        drop(Database::open(&path, MEMORY_BYTES).unwrap());
+        assert_eq!(path.metadata().unwrap().mode() & 0o777, 0o700);
+    }
+    let name = format!("milena-streams-{}-app", place.path().metadata().unwrap().uid());
+    assert_eq!(state_store::default_directory("app"), std::env::temp_dir().join(name));
 }

@@ -76,7 +76,7 @@ fn average_price_for_a_category(app: &Builder, out: &str) {
 fn hot_items(app: &Builder, out: &str) {
     bids(app)
         .group_by_key()
-        .window(Hopping::of(WINDOW, WINDOW / 5))
+        .window(Hopping::of(WINDOW, WINDOW / 5).grace(Duration::ZERO))
         .count("counts")
         .to_stream()
         .flat_map(|window, bids| bids.map(|bids| (window.start, Heat { auction: window.key, bids })))
@@ -92,7 +92,7 @@ fn highest_bid(app: &Builder, out: &str) {
     let higher = |best: Bid, next: &Bid| if next.price > best.price { next.clone() } else { best };
     bids(app)
         .group_by_key()
-        .window(Tumbling::of(WINDOW))
+        .window(Tumbling::of(WINDOW).grace(Duration::ZERO))
         .reduce("by-auction", higher)
         .suppress("closed", Until::window_closes())
         .to_stream()
@@ -107,7 +107,7 @@ fn new_sellers(app: &Builder, out: &str) {
     let sales = app.stream::<i64, Auction>("sales").map_values(|auction| auction.time / WINDOW_MS);
     app.stream::<i64, Person>("persons")
         .map_values(|person| Newcomer { name: person.name, window: person.time / WINDOW_MS })
-        .join_stream(sales, "new", JoinWindow::of(WINDOW), |person, window| {
+        .join_stream(sales, "new", JoinWindow::of(WINDOW).grace(Duration::ZERO), |person, window| {
             (person.window == *window).then(|| person.clone())
         })
         .flat_map_values(|person| person)
@@ -119,7 +119,7 @@ fn user_sessions(app: &Builder, out: &str) {
         .map(|_, bid| (bid.bidder, bid.auction))
         .repartition("regrouped")
         .group_by_key()
-        .window(Sessions::with_gap(WINDOW))
+        .window(Sessions::with_gap(WINDOW).grace(Duration::ZERO))
         .count("sessions")
         .to(out);
 }

@@ -35,7 +35,7 @@ fn aggregate(data: &Stream<String, i32>) {
         .reduce(store("KSTREAM-REDUCE-STATE-STORE-0000000020", 32 * SECOND), |sum, value| sum + value);
     write_by_window(&sums, "sws", "KTABLE-SUPPRESS-STATE-STORE-0000000027");
 
-    let two_days = || by_key().window(Tumbling::of(2 * DAY));
+    let two_days = || by_key().window(Tumbling::of(2 * DAY).grace(Duration::ZERO));
     let max = two_days().reduce(store("uwin-max", 2 * DAY), |max, value| max.max(*value));
     let sum =
         two_days().aggregate(store("win-sum", 2 * DAY), || 0_i64, |_, value, sum| sum + i64::from(*value));

@@ -20,7 +20,8 @@ pub(crate) fn extended() -> Builder {
 pub(crate) fn mistaken() -> Builder {
     let app = Builder::new("SmokeTest");
     let data = app.stream::<String, i32>("data");
-    let days = || data.clone().group_by_key().window(Tumbling::of(Duration::from_hours(48)));
+    let days =
+        || data.clone().group_by_key().window(Tumbling::of(Duration::from_hours(48)).grace(Duration::ZERO));
     let _ = days().count("uwin-count");
     let _ = days().reduce("win-sum", |sum, value| sum + value);
     let _ = days().reduce(Store::new("uwin-max").key_codec(Line), |max, value| max.max(*value));

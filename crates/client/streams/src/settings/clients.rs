@@ -10,7 +10,7 @@ use client::settings::{ClientKind, ConfigKey, Support};
 use client::{ClientConfig, NetworkClient};
 
 use super::values::{Values, refused};
-use super::{Guarantee, refusals};
+use super::{AT_LEAST_ONCE, Guarantee, refusals};
 use crate::error::StreamsError;
 use crate::rules::budget::Budget;
 
@@ -61,19 +61,24 @@ impl Clients {
         admin.entry("metadata.max.age.ms".into()).or_insert("10000".into());
         consumer.insert("fetch.max.bytes".into(), budget.fetch.min(50 << 20).to_string());
         producer.insert("buffer.memory".into(), budget.producer.to_string());
+        let consumer = ConsumerConfig::from_settings(pairs(&consumer))?;
+        let acks = ProducerConfig::from_settings(pairs(&producer))?.1.acks;
+        if acks == Acks::None {
+            return Err(refused("acks", "a commit needs the acknowledgements of all records"));
+        }
         if guarantee == Guarantee::ExactlyOnce {
-            if consumer.entry("isolation.level".into()).or_insert("read_committed".into()) != "read_committed"
-            {
-                return Err(refused("isolation.level", "exactly_once_v2 needs read_committed"));
+            let needs =
+                |key, value| refused(key, &format!("an application needs {value}, unless {AT_LEAST_ONCE}"));
+            if consumer.1.isolation_level != IsolationLevel::ReadCommitted {
+                return Err(needs("isolation.level", "read_committed"));
+            }
+            if acks != Acks::All {
+                return Err(needs("acks", "all"));
             }
             // The producer then checks its settings for transactions. Each worker replaces the id.
             producer.insert("transactional.id".into(), "worker".into());
         }
         let producer = ProducerConfig::from_settings(pairs(&producer))?;
-        if producer.1.acks == Acks::None {
-            return Err(refused("acks", "a commit needs the acknowledgements of all records"));
-        }
-        let consumer = ConsumerConfig::from_settings(pairs(&consumer))?;
         Ok(Self { admin: ClientConfig::from_settings(pairs(&admin))?, consumer, producer })
     }
 

@@ -20,6 +20,9 @@ use crate::rules::budget::{Budget, WORKER_BYTES_MIN};
 /// Settings of internal topics on which the safety of their records depends.
 const OWN_TOPIC_KEYS: [&str; 3] = ["cleanup.policy", "retention.ms", "message.timestamp.type"];
 
+/// The end of a message about a setting that does not fit transactions.
+const AT_LEAST_ONCE: &str = "processing.guarantee is at_least_once";
+
 /// `processing.guarantee`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Guarantee {
@@ -60,7 +63,7 @@ impl Settings {
         let allowed: &[&str] = if classic.is_some() { &classic::CONSUMER_KEYS } else { &[] };
         let guarantee =
             values.parsed("processing.guarantee", "at_least_once or exactly_once_v2", guarantee)?;
-        let guarantee = guarantee.unwrap_or(Guarantee::AtLeastOnce);
+        let guarantee = guarantee.unwrap_or(Guarantee::ExactlyOnce);
         let interval_ms = if guarantee == Guarantee::ExactlyOnce { 100 } else { 30_000 };
         let workers = values.number("num.stream.threads", 1, 1..=1024)? as usize;
         let least = (workers * WORKER_BYTES_MIN) as i64;
@@ -72,8 +75,7 @@ impl Settings {
             budget,
             commit_interval: values.millis("commit.interval.ms", interval_ms)?,
             state_dir: state_dir
-                .unwrap_or_else(|| std::env::temp_dir().join("milena-streams"))
-                .join(application),
+                .map_or_else(|| state_store::default_directory(application), |it| it.join(application)),
             state_cleanup_delay: values.millis("state.cleanup.delay.ms", 600_000)?,
             cache_bytes_max: values.number("statestore.cache.max.bytes", 10 << 20, 0..=i64::MAX)? as usize
                 / workers,
@@ -96,8 +98,10 @@ impl Settings {
         }
         let timeout = settings.clients.producer.1.transaction_timeout;
         if guarantee == Guarantee::ExactlyOnce && settings.commit_interval >= timeout {
-            let reason =
-                format!("it must be less than transaction.timeout.ms, which is {}", timeout.as_millis());
+            let reason = format!(
+                "it must be less than transaction.timeout.ms, which is {}, unless {AT_LEAST_ONCE}",
+                timeout.as_millis()
+            );
             return Err(refused("commit.interval.ms", &reason));
         }
         let consumer = &settings.clients.consumer.1;
@@ -146,7 +150,15 @@ mod tests {
     #[test]
     fn the_commit_interval_follows_the_guarantee() {
         let interval = |text| read(text).unwrap().commit_interval.as_millis();
-        assert_eq!(["", "processing.guarantee=exactly_once_v2"].map(interval), [30_000, 100]);
+        assert_eq!(["", "processing.guarantee=at_least_once"].map(interval), [100, 30_000]);
+    }
+
+    #[test]
+    fn aborted_records_are_hidden_with_either_guarantee() {
+        for text in ["", "processing.guarantee=at_least_once"] {
+            let level = read(text).unwrap().clients.consumer.1.isolation_level;
+            assert_eq!(level, client::consumer::IsolationLevel::ReadCommitted);
+        }
     }
 
     #[test]
@@ -163,9 +175,9 @@ mod tests {
             ("memory.max.bytes=1000", "at least 16777216"),
             ("acks=0", "acks is refused"),
             ("security.protocol=NONE", "security.protocol"),
-            ("processing.guarantee=exactly_once_v2 acks=1", "acks=1"),
-            ("processing.guarantee=exactly_once_v2 isolation.level=read_uncommitted", "needs read_committed"),
-            ("processing.guarantee=exactly_once_v2 commit.interval.ms=30000", "transaction.timeout.ms"),
+            ("acks=1", "unless processing.guarantee is at_least_once"),
+            ("isolation.level=read_uncommitted", "needs read_committed"),
+            ("commit.interval.ms=30000", "transaction.timeout.ms"),
         ] {
             let error = read(text).err().expect(text).to_string();
             assert!(error.contains(expected), "{text}: {error}");

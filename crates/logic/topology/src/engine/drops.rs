@@ -64,6 +64,19 @@ impl Context<'_> {
         Ok(())
     }
 
+    /// Drops the current record as late if the application has asked for that. Otherwise it is a processing error.
+    pub(crate) fn reject_late(&mut self, may_drop: bool) -> Flow {
+        if may_drop {
+            return self.drop_record(DropReason::Late);
+        }
+        let (time, stream_time) = (self.timestamp(), self.task.stream_time);
+        let cause = format!(
+            "the window of the record has closed (its time is {time}, and the newest input has {stream_time}); give the window a \
+             `grace` period, after which records are dropped"
+        );
+        self.fail(Stage::Processing, None, cause.into())
+    }
+
     pub(super) fn note_drop(&mut self, reason: DropReason, error: Option<&TaskError>) {
         let task = &mut *self.task;
         let total = *task.drops.entry(reason).and_modify(|total| *total += 1).or_insert(1);

@@ -87,6 +87,11 @@ impl<W: WindowKey, A: Item> Totals<W, A> {
         self.emit_closed(cx)?;
         added?;
         cx.task.was_late = !arrival.is_taken;
-        if arrival.has_missed || !arrival.is_taken { cx.drop_record(DropReason::Late) } else { Ok(()) }
+        if arrival.is_taken && !arrival.has_missed {
+            return Ok(());
+        }
+        // The closure of custom windows may give a record no window.
+        let is_excluded = matches!(self.shape.kind, Kind::Custom { .. }) && !arrival.has_missed;
+        cx.reject_late(self.shape.drops_late || is_excluded)
     }
 }

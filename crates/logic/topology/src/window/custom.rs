@@ -20,7 +20,8 @@ use crate::windowed_store::{WindowKey, Windowed};
 /// # let (app, ms) = (Builder::new("app"), std::time::Duration::from_millis);
 /// // A shift of 6 ms and a shift of 4 ms take turns.
 /// let shifts = CustomWindows::of(ms(6), |time| [time / 10 * 10 + if time % 10 < 6 { 0 } else { 6 }])
-///     .ending_at(|start| start + if start % 10 == 0 { 6 } else { 4 });
+///     .ending_at(|start| start + if start % 10 == 0 { 6 } else { 4 })
+///     .grace(ms(0));
 /// let counts = app.stream::<i32, i32>("in").group_by_key().window(shifts).count("counts");
 /// counts.suppress("final", Until::window_closes()).to_stream().select_key(|window, _| window.end).to("out");
 /// let mut driver = TestDriver::new(&app.build()?);
@@ -61,9 +62,11 @@ impl CustomWindows {
         self
     }
 
-    /// Keeps each window open this much longer, for records that arrive out of order. The default is 0.
+    /// Keeps each window open this much longer, for records that arrive out of order, and drops later ones. Without this
+    /// call or `split_late`, a record for a closed window is a processing error.
     pub fn grace(mut self, grace: Duration) -> Self {
         self.shape.grace = millis(grace);
+        self.shape.drops_late = true;
         self
     }
 

@@ -14,8 +14,10 @@ use crate::windowed_store::{Session, WindowKey, Windowed};
 /// A stream that is ready to be aggregated by key and window: Java's `TimeWindowedKStream` and `SessionWindowedKStream`.
 ///
 /// The aggregate of each task keeps the largest time of its records, over all keys and across restarts. A window closes when
-/// that time has passed it by the grace period. A record that finds any of its windows closed is counted as
-/// [late](crate::DropReason::Late). Null keys are dropped, but null values are aggregated, except in sliding windows.
+/// that time has passed it by the grace period. A record that finds any of its windows closed is a processing error,
+/// or is dropped as [late](crate::DropReason::Late) if the windows have a `grace` period or `split_late`.
+///
+/// Null keys are dropped, but null values are aggregated, except in sliding windows.
 #[must_use = "windows have no effect without an aggregate"]
 pub struct WindowedGroup<W: WindowKey, V: 'static> {
     pub(super) group: Grouped<W::Key, V>,

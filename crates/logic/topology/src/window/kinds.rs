@@ -160,10 +160,11 @@ keys!(Session: Sessions);
 macro_rules! options {
     ($($windows:ty),*) => {
         $(impl $windows {
-            /// Keeps each window open this much longer, for records that arrive out of order. The default is 0 (KIP-633).
+            /// Keeps each window open this much longer, for records that arrive out of order (KIP-633), and drops later ones.
+            /// Without this call or `split_late`, a record for a closed window is a processing error.
             #[must_use]
             pub fn grace(self, grace: Duration) -> Self {
-                Self(Shape { grace: millis(grace), ..self.0 })
+                Self(Shape { grace: millis(grace), drops_late: true, ..self.0 })
             }
 
             /// Keeps results for queries this long after the start of a window or the end of a session. The default and

@@ -22,6 +22,7 @@ impl<W: WindowKey, V: Item> WindowedGroup<W, V> {
     /// # Ok::<(), BoxError>(())
     /// ```
     pub fn split_late(mut self) -> (Self, Stream<W::Key, V>) {
+        self.division.shape.drops_late = true;
         let input = self.group.stream;
         // Only the aggregate can tell: an old record may still fit into an open session.
         let split: Stream<W::Key, V> = input.then("split-late", |cx, key, value, next| {

@@ -41,13 +41,16 @@ pub(super) type Starts = Arc<dyn Fn(i64, &mut dyn FnMut(i64) -> Flow) -> Flow + 
 pub(super) struct Shape {
     pub(super) kind: Kind,
     pub(super) grace: i64,
+    /// Whether the application has said what is late. Otherwise a late record is an error.
+    pub(super) drops_late: bool,
     pub(super) retention: Option<i64>,
     pub(super) emits_on_close: bool,
 }
 
 impl Shape {
     pub(super) fn new(kind: Kind) -> Self {
-        Self { kind, grace: 0, retention: None, emits_on_close: false }
+        let drops_late = matches!(kind, Kind::Unlimited { .. });
+        Self { kind, grace: 0, drops_late, retention: None, emits_on_close: false }
     }
 
     pub(super) fn mistake(&self) -> Option<String> {

@@ -37,18 +37,22 @@ const PROGRAMS: &[Program] = &[
     }),
     ("expiry", RowsOfPartitions, |app| grouped(app, "a").count("s").expire_after(LONG).to("out")),
     ("tumbling", RowsOfPartitions, |app| counts(app, Tumbling::of(LONG).grace(SHORT)).to("out")),
-    ("hopping", RowsOfPartitions, |app| counts(app, Hopping::of(LONG, SHORT)).to("out")),
+    ("hopping", RowsOfPartitions, |app| {
+        counts(app, Hopping::of(LONG, SHORT).grace(Duration::ZERO)).to("out")
+    }),
     ("sliding", RowsOfPartitions, |app| counts(app, Sliding::of(LONG).grace(SHORT)).to("out")),
     ("sessions", RowsOfPartitions, |app| counts(app, Sessions::with_gap(SHORT).grace(LONG)).to("out")),
     ("unlimited", Rows, |app| counts(app, Unlimited::starting_at(9)).to("out")),
     ("windowed cogroup", RowsOfPartitions, |app| {
-        cogrouped(app).window(Sliding::of(LONG)).aggregate("s", || 0).to("out")
+        cogrouped(app).window(Sliding::of(LONG).grace(Duration::ZERO)).aggregate("s", || 0).to("out")
     }),
     ("closed hopping", Records, |app| {
         counts(app, Hopping::of(LONG, SHORT).grace(SHORT).emit_on_close()).to("out")
     }),
     ("closed sliding", Records, |app| counts(app, Sliding::of(SHORT).grace(SHORT).emit_on_close()).to("out")),
-    ("closed sessions", Records, |app| counts(app, Sessions::with_gap(SHORT).emit_on_close()).to("out")),
+    ("closed sessions", Records, |app| {
+        counts(app, Sessions::with_gap(SHORT).grace(Duration::ZERO).emit_on_close()).to("out")
+    }),
     ("late records", Records, |app| {
         let (windows, late) = grouped(app, "a").window(Sessions::with_gap(SHORT)).split_late();
         windows.count("s");
@@ -58,13 +62,14 @@ const PROGRAMS: &[Program] = &[
         counts(app, Tumbling::of(LONG).grace(SHORT)).suppress("f", Until::window_closes()).to("out")
     }),
     ("final sliding", Records, |app| {
-        counts(app, Sliding::of(SHORT)).suppress("f", Until::window_closes()).to("out")
+        counts(app, Sliding::of(SHORT).grace(Duration::ZERO)).suppress("f", Until::window_closes()).to("out")
     }),
     ("final sessions", Records, |app| {
         counts(app, Sessions::with_gap(SHORT).grace(SHORT)).suppress("f", Until::window_closes()).to("out")
     }),
     ("two buffers", Records, |app| {
-        let finals = counts(app, Tumbling::of(SHORT)).suppress("f", Until::window_closes());
+        let finals =
+            counts(app, Tumbling::of(SHORT).grace(Duration::ZERO)).suppress("f", Until::window_closes());
         finals.suppress("g", Until::time_limit(4 * LONG)).to("out");
     }),
     ("time limit", Records, |app| {

@@ -17,8 +17,10 @@ pub fn outer(window: JoinWindow) -> Topology {
 fn an_inner_join_matches_what_is_in_the_window_and_still_kept() {
     let topology = build(|app| {
         let (left, right) = streams(app);
-        left.join_stream(right, "j", JoinWindow::of(ms(5)).before(ms(2)), |a, b| pair(Some(a), Some(b)))
-            .to("out");
+        left.join_stream(right, "j", JoinWindow::of(ms(5)).before(ms(2)).grace(ms(0)), |a, b| {
+            pair(Some(a), Some(b))
+        })
+        .to("out");
     });
     let driver = play(
         &topology,

@@ -4,18 +4,18 @@ use super::*;
 
 #[test]
 fn fixed_windows_take_records_until_their_grace_has_passed() {
-    let tumbling = Tumbling::of(ms(10));
+    let tumbling = Tumbling::of(ms(10)).grace(ms(0));
     for (topology, script, expected) in [
         (shown(tumbling), "a9 a0 b10 a9", "[a@0/10]=A:9 [a@0/10]=AB:9 [b@10/20]=C:10"),
         (shown(tumbling.grace(ms(5))), "b14 a1 b15 a2", "[b@10/20]=A:14 [a@0/10]=B:1 [b@10/20]=AC:15"),
         (shown(tumbling.emit_on_close()), "b1 a2 b3 c500 a4 c501", "[a@0/10]=B:2 [b@0/10]=AC:3"),
         (
-            shown(Hopping::of(ms(10), ms(4))),
+            shown(Hopping::of(ms(10), ms(4)).grace(ms(0))),
             "a3 a10 a7",
             "[a@0/10]=A:3 [a@4/14]=B:10 [a@8/18]=B:10 [a@4/14]=BC:10",
         ),
         (
-            shown(Hopping::of(ms(10), ms(4)).emit_on_close()),
+            shown(Hopping::of(ms(10), ms(4)).grace(ms(0)).emit_on_close()),
             "a5 a10 b13 c14",
             "[a@0/10]=A:5 [a@4/14]=AB:10 [b@4/14]=C:13",
         ),
@@ -51,7 +51,7 @@ fn sliding_windows_are_made_from_their_neighbours() {
 
 #[test]
 fn sessions_merge_within_their_gap() {
-    let sessions = Sessions::with_gap(ms(10));
+    let sessions = Sessions::with_gap(ms(10)).grace(ms(0));
     for (windows, script, expected) in [
         (sessions, "a5 a5 a16", "[a@5/5]=A:5 [a@5/5]=AB:5 [a@16/16]=C:16"),
         (sessions, "a0 b10 a10", "[a@0/0]=A:0 [b@10/10]=B:10 [a@0/0]=-:0 [a@0/10]=AC:10"),
@@ -108,7 +108,7 @@ fn the_sessions_of_a_cogroup_close_for_all_inputs() {
     let topology = build(|app, group| {
         let more = app.stream::<String, i32>("more").group_by_key();
         let both = group.cogroup(|_, _, sum: i32| sum + 1).cogroup(more, |_, value, sum| sum + value);
-        show(both.window(Sessions::with_gap(ms(5)).emit_on_close()).aggregate(
+        show(both.window(Sessions::with_gap(ms(5)).grace(ms(0)).emit_on_close()).aggregate(
             "w",
             || 0,
             |_, sum, next| sum + next,

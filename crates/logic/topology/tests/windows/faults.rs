@@ -119,3 +119,21 @@ fn a_custom_window_that_breaks_its_rules_stops_the_task() {
         assert!(error.to_string().contains("must start by 5, and last 1 to 10 ms"), "{error}");
     }
 }
+
+#[test]
+fn a_late_record_stops_the_task_unless_its_window_has_a_grace_period() {
+    let size = std::time::Duration::from_millis(10);
+    let send_late = |windows: Tumbling| {
+        let app = Builder::new("app");
+        app.stream::<i32, i32>("in").group_by_key().window(windows).count("counts").to("out");
+        let mut driver = TestDriver::new(&app.build().unwrap());
+        driver.send_at("in", 1, 0, 25).unwrap();
+        driver.send_at("in", 2, 0, 5).map_err(|error| error.to_string())
+    };
+    let error = send_late(Tumbling::of(size)).unwrap_err();
+    assert!(
+        error.contains("its time is 5, and the newest input has 25") && error.contains("`grace`"),
+        "{error}"
+    );
+    assert_eq!(send_late(Tumbling::of(size).grace(std::time::Duration::ZERO)), Ok(()));
+}

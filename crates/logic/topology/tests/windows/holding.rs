@@ -41,7 +41,7 @@ fn each_window_has_one_final_result() {
         (finals(Sliding::of(ms(10))), "a20 a20 b21", "[a@10/20]=AB:20"),
         (finals(Sessions::with_gap(ms(10))), "a1 b11 a11 c22", "[a@1/11]=AC:11 [b@11/11]=B:11"),
         (finals(Tumbling::of(ms(10))), "a1 +108", ""),
-        (finals(Tumbling::of(ms(10))), "a1 +109 a2 +200", "[a@0/10]=A:1"),
+        (finals(Tumbling::of(ms(10)).grace(ms(0))), "a1 +109 a2 +200", "[a@0/10]=A:1"),
     ] {
         check(&topology, script, expected);
     }

@@ -16,7 +16,7 @@ use crate::stream::{Partitioned, Stream};
 impl<K: Clone + 'static, V: Item, P> Stream<K, V, P> {
     /// Combines each pair of records that have equal keys and are within the window. A result has the larger of both times.
     ///
-    /// Null keys and null values are dropped. A late record still matches what is kept. The topics of both sides need equal
+    /// Null keys and null values are dropped. With a grace period, a late record still matches what is kept. The topics of both sides need equal
     /// numbers of partitions.
     ///
     /// ```

@@ -64,7 +64,11 @@ impl<K: Clone + 'static, V: Item, P> Stream<K, V, P> {
                 kind,
                 window,
                 time: wiring.times.cell(&name),
-                retained: [right.id, left.id].map(|store| Retained { store, layout }),
+                retained: [right.id, left.id].map(|store| Retained {
+                    store,
+                    layout,
+                    drops_late: window.drops_late,
+                }),
                 unmatched: unmatched.map(|store| {
                     Unmatched::new(store, release(left.clone(), right.clone(), join.clone(), wiring.next()))
                 }),

@@ -36,6 +36,8 @@ pub struct JoinWindow {
     before_ms: i64,
     after_ms: i64,
     grace_ms: i64,
+    /// Whether the application has set a grace period. Otherwise a late record is a processing error.
+    pub(super) drops_late: bool,
 }
 
 impl JoinWindow {
@@ -46,7 +48,12 @@ impl JoinWindow {
 
     /// The right record's time minus the left record's is in this range, which need not contain 0. An empty one is a mistake.
     pub fn between_ms(differences: RangeInclusive<i64>) -> Self {
-        Self { before_ms: differences.start().saturating_neg(), after_ms: *differences.end(), grace_ms: 0 }
+        Self {
+            before_ms: differences.start().saturating_neg(),
+            after_ms: *differences.end(),
+            grace_ms: 0,
+            drops_late: false,
+        }
     }
 
     /// The right record is at most this much before the left one.
@@ -59,9 +66,10 @@ impl JoinWindow {
         Self { after_ms: millis(difference), ..self }
     }
 
-    /// Waits this much longer for partners that arrive out of order.
+    /// Waits this much longer for partners that arrive out of order. Without this call, a record that is too late to be kept is a
+    /// processing error.
     pub fn grace(self, grace: Duration) -> Self {
-        Self { grace_ms: millis(grace), ..self }
+        Self { grace_ms: millis(grace), drops_late: true, ..self }
     }
 
     pub(super) fn size_ms(self) -> i64 {

@@ -5,7 +5,7 @@
 
 use std::ops::RangeInclusive;
 
-use crate::engine::{Context, DropReason};
+use crate::engine::Context;
 use crate::error::{Flow, StateError};
 use crate::graph::StoreId;
 use crate::record::{RawRecord, Timestamped};
@@ -18,6 +18,7 @@ type Visit<'a> = &'a mut dyn FnMut(&mut Context<'_>, i64, &[u8]) -> Flow;
 pub(super) struct Retained {
     pub store: StoreId,
     pub layout: RetainedLayout,
+    pub drops_late: bool,
 }
 
 impl Retained {
@@ -25,7 +26,7 @@ impl Retained {
     pub fn put(&self, cx: &mut Context<'_>, key: &[u8], value: Option<&[u8]>) -> Flow {
         let (history, timestamp) = (cx.local(self.store, History::load)?, cx.timestamp());
         if value.is_some() && timestamp < self.layout.oldest(history.time.max(timestamp)) {
-            cx.drop_record(DropReason::Late)?;
+            cx.reject_late(self.drops_late)?;
         }
         cx.with_buffers(|cx, logged, _| {
             logged.extend_from_slice(key);

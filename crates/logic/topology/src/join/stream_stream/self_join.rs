@@ -63,7 +63,8 @@ impl<K: Clone + 'static, V: Item, P> Stream<K, V, P> {
         let (name, layout) = (options.name.clone(), RetainedLayout { retention_ms: window.retention_ms() });
         let store =
             options.declare(&self.plan, Arc::new(layout), self.key_codec(), left.resolve(self.value.clone()));
-        let (retained, join) = (Retained { store: store.id, layout }, Arc::new(join));
+        let (retained, join) =
+            (Retained { store: store.id, layout, drops_late: window.drops_late }, Arc::new(join));
         let joined: Stream<K, R> = self.operator("self-join", move |wiring, next| {
             let (store, join, newest) = (store.clone(), join.clone(), wiring.times.cell(&name));
             handler(move |cx, key: K, value: V| {
