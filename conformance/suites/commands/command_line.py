@@ -36,7 +36,8 @@ def produced_for_kcat(node):
         milena(node, "produce", "unkeyed", "-K", "=", "--partition", 0, stdin=[b"a=1", b"2"])
         equal(kcat.consume(node, "unkeyed", format="%K %k %s\\n"), [b"1 a 1", b"-1  2"], "records")
     with case(f"{node.name}: headers, null, timestamps and acks of milena produce arrive"):
-        # Nobody says that a topic that is new has no leader yet to who wants no acknowledgement: it is acks=all that makes it.
+        milena(node, "topic", "create", "said", "--config", "retention.ms=-1")
+        # A producer with acks=0 does not learn that a new topic has no leader yet, so acks=all comes first.
         for number, acks in enumerate(("all", "1", "0")):
             milena(
                 node,

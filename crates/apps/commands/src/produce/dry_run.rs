@@ -46,11 +46,10 @@ pub(super) async fn count(
     let mut count: u64 = 0;
     while let Some(chunk) = records.next_chunk().await? {
         rules.check_chunk(&defaults, &chunk, &records.form, Clock::System.now_ms())?;
-        expiry.look_at(&chunk, &records).await;
+        expiry.check(&chunk, &records).await?;
         count += chunk.count(&records.form);
     }
     drop(records);
-    expiry.finish();
     log_output::print(format_args!("{} would be sent to {name}", words::counted(count, "record")));
     Ok(())
 }

@@ -100,7 +100,6 @@ async fn send_all(
 ) -> Result<(), Failure> {
     let read = send_read(arguments, producer, &mut records, &mut expiry, sent).await;
     drop(records);
-    expiry.finish();
     // Records before an error are sent: after a correction, the input can continue at the error.
     producer.flush().await;
     sent.settle_all().await;
@@ -129,7 +128,7 @@ async fn send_read(
     while sent.failure.is_none()
         && let Some(chunk) = records.next_chunk().await?
     {
-        expiry.look_at(&chunk, records).await;
+        expiry.check(&chunk, records).await?;
         sent.send_chunk(producer, &defaults, &chunk, &records.form).await?;
     }
     Ok(())

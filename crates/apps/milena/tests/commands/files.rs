@@ -26,6 +26,7 @@ fn packed(bytes: &[u8]) -> Vec<u8> {
 #[test]
 fn a_file_is_sent_as_what_it_says() {
     let node = node();
+    node.done(&["config", "set", "topic", "t", "retention.ms=-1"]);
     let text = "k1\tZürich\r\nk2\t\r\n";
     let utf16: Vec<u8> =
         std::iter::once(0xfeff).chain(text.encode_utf16()).flat_map(u16::to_le_bytes).collect();

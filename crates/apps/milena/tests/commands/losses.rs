@@ -26,9 +26,18 @@ fn records_that_will_be_deleted_are_counted_first() {
     let file = node.directory().join("old.csv");
     std::fs::write(&file, "at,v\n2012/01/01,aa\n1 Jan 2013,bb\n,cc\n").expect("written");
     let produce = words("produce t --csv --timestamp-column=at --value-column=v");
-    let sent = node.ask(&[&produce[..], &[file.to_str().expect("text")]].concat()).err;
-    assert!(sent.starts_with("warning: the input has 2 records (4 B) older than the retention"), "{sent}");
-    assert!(sent.ends_with("retention.ms=-1\n3 records sent to t\n"), "{sent}");
+    let from_file = [&produce[..], &[file.to_str().expect("text")]].concat();
+    let piped = node.ask_with_input(&produce, &std::fs::read(&file).expect("read"));
+    for told in [node.ask(&from_file), node.ask(&[&from_file[..], &["--dry-run"]].concat()), piped] {
+        assert!(
+            told.err.starts_with("error[input]: the input has 2 records (4 B) older than the"),
+            "{told:?}"
+        );
+    }
+    assert_eq!(node.done(&words("consume t -e")), "");
+    node.done(&words("config set topic t retention.ms=-1"));
+    assert_eq!(node.ask(&from_file).err, "3 records sent to t\n");
+    node.done(&words("config unset topic t retention.ms"));
     for (line, expected) in [
         (
             "config set broker all log.retention.ms=2d --dry-run",

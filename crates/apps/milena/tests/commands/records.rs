@@ -22,7 +22,7 @@ fn consume(node: &Node, words: &[&str]) -> String {
 
 fn node() -> Node {
     let node = Node::start();
-    node.done(&["topic", "create", "t", "-p", "2"]);
+    node.done(&["topic", "create", "t", "-p", "2", "-c", "retention.ms=-1"]);
     node
 }
 
