@@ -167,9 +167,11 @@ def groups(both):
     # The command asks for the groups there are before it describes one.
     with case("kafka-configs: a group's settings are described"):
         both.same("kafka-configs", "--describe", *GROUP)
-        both.same("kafka-configs", "--describe", "--all", *GROUP)
+        # The default of share.isolation.level is a listed difference.
+        committed = lambda text: text.replace("read_uncommitted", "read_committed")
+        both.same("kafka-configs", "--describe", "--all", *GROUP, mask=committed)
         alter(both, GROUP, added="consumer.session.timeout.ms=50000,share.isolation.level=read_committed")
-        both.same("kafka-configs", "--describe", "--all", *GROUP)
+        both.same("kafka-configs", "--describe", "--all", *GROUP, mask=committed)
         both.same("kafka-configs", "--describe", "--entity-type", "groups")
         alter(both, GROUP, deleted="consumer.session.timeout.ms")
         alter(both, GROUP, deleted="share.isolation.level")

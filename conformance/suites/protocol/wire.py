@@ -7,6 +7,7 @@ docs/differences.md.
 
 import collections
 import json
+from typing import Any
 
 from harness import processes
 from harness.checks import Mismatch, case, true
@@ -132,6 +133,13 @@ def own_settings(question, found, expected):
     return others != found and (others == expected or refused_settings(question, others, expected))
 
 
+def share_isolation(question: Any, found: Any, expected: Any) -> bool:
+    """The default of share.isolation.level is read_committed, and nothing else differs."""
+    ours, theirs = (json.dumps(answer, sort_keys=True) for answer in (found, expected))
+    committed = lambda text: text.replace("read_uncommitted", "read_committed")
+    return question[0] == "DESCRIBE_CONFIGS" and ours == committed(theirs)
+
+
 def unknown_settings(question, found, expected):
     """Settings of brokers that no Kafka knows, which Kafka keeps for plug-ins."""
     return "no.such.setting=7" in question[2]
@@ -166,6 +174,7 @@ DIFFERENCES = [
     ("automatic-creation", automatic_creation),
     ("refused-settings", refused_settings),
     ("own-settings", own_settings),
+    ("share-isolation", share_isolation),
     ("unknown-settings", unknown_settings),
     ("settings-in-normal-form", normal_form),
     ("good-and-invalid", good_and_invalid),

@@ -126,8 +126,9 @@ pub(crate) fn producer(
     Ok(Producer::new(NetworkClient::new(client), config, io::Clock::System, entropy))
 }
 
-/// A consumer with these settings, which has to be created in a runtime.
-pub(crate) fn consumer(options: &Options, properties: Properties) -> Outcome<Consumer> {
+/// A consumer with these settings and Kafka's defaults, which has to be created in a runtime.
+pub(crate) fn consumer(options: &Options, mut properties: Properties) -> Outcome<Consumer> {
+    set_default(&mut properties, "isolation.level", "read_uncommitted");
     let parse = |all: &[(&str, &str)]| ConsumerConfig::from_settings(all.iter().copied());
     let (client, config) = configured(options, properties, ClientKind::Consumer, parse)?;
     Ok(Consumer::new(&NetworkClient::new(client), config))

@@ -67,10 +67,12 @@ const SEARCH: &[(&str, &str)] = &[
     ("show", "Fields of JSON values, such as id,customer.name."),
     ("columns", "With any value: an export as CSV has the fields of show in place of the value."),
     ("exact", "With any value: an export has the stored bytes of the records that are found."),
-    ("committed", "With any value: leave out open and aborted transactions."),
+    UNCOMMITTED,
     ("limit", "The number of records on a page, from 1 to 200; the default is 50."),
     ("next", "Where to continue: the field next of the page before."),
 ];
+
+const UNCOMMITTED: (&str, &str) = ("uncommitted", "With any value: include open and aborted transactions.");
 
 const MAY: &[(&str, &str)] = &[
     ("find", "Only ACLs whose principal or name contains this text, in any case."),
@@ -100,13 +102,13 @@ pub(crate) const ROUTES: &[Route] = &[
     page("/topics", "The topics", &[FIND, ("internal", "With any value: also internal topics.")], topics::show),
     page("/topics/{topic}", "The partitions of a topic, its groups and its history", &[], topic::partitions),
     page("/topics/{topic}/records", "Records, or those that a search finds within a second", SEARCH, records::show),
-    page("/topics/{topic}/records/{partition}/{offset}", "One record", &[], record::show),
+    page("/topics/{topic}/records/{partition}/{offset}", "One record", &[UNCOMMITTED], record::show),
     page("/topics/{topic}/partitions/{partition}", "What a partition waits for", &[], topic::why),
     page("/topics/{topic}/settings", "The settings of a topic", &[FIND, CATEGORY], topic::settings),
     page("/topics/{topic}/producers", "The active producers of a topic", &[], topic::producers),
     page("/topics/{topic}/tier", "Where a topic keeps its records, the cost of each storage mode, and what waits or fails", &[], topic::tier),
     page("/topics/{topic}/access", "The ACLs for a topic", MAY, access::of_topic),
-    page("/topics/{topic}/analysis", "Sizes, nulls and distinct keys, as far as they are read within a second", &[], analysis::show),
+    page("/topics/{topic}/analysis", "Sizes, nulls and distinct keys, as far as they are read within a second", &[UNCOMMITTED], analysis::show),
     page("/groups", "The groups with their lag", &[FIND, ("state", "Only those in this state.")], groups::list),
     page("/group", "The offsets and members of a group, and what it waits for", &[GROUP], groups::describe),
     page("/group/in-flight", "The records that a share group has in flight, with their delivery counts", &[GROUP], queue::in_flight),
@@ -125,10 +127,10 @@ pub(crate) const ROUTES: &[Route] = &[
     page("/audit", "The latest events of the audit trail", AUDIT, audit::show),
     Route { path: "/topics/{topic}/records.jsonl", summary: "All records that a search finds, in the form of milena consume --json", parameters: SEARCH, show: Show::Other("application/jsonl", export::lines) },
     Route { path: "/topics/{topic}/records.csv", summary: "All records that a search finds, as a table", parameters: SEARCH, show: Show::Other("text/csv", export::table) },
-    Route { path: "/topics/{topic}/records/{partition}/{offset}/value", summary: "The bytes of a value", parameters: &[], show: Show::Other("application/octet-stream", record::value) },
+    Route { path: "/topics/{topic}/records/{partition}/{offset}/value", summary: "The bytes of a value", parameters: &[UNCOMMITTED], show: Show::Other("application/octet-stream", record::value) },
     Route { path: "/topics/{topic}/events/search", summary: "The progress of a search, as parts of its page", parameters: SEARCH, show: Show::Other(EVENTS, records::progress) },
     Route { path: "/topics/{topic}/events/tail", summary: "New records, as parts of a page", parameters: SEARCH, show: Show::Other(EVENTS, tail::tail) },
-    Route { path: "/topics/{topic}/events/analysis", summary: "The progress of an analysis, as parts of its page", parameters: &[], show: Show::Other(EVENTS, analysis::progress) },
+    Route { path: "/topics/{topic}/events/analysis", summary: "The progress of an analysis, as parts of its page", parameters: &[UNCOMMITTED], show: Show::Other(EVENTS, analysis::progress) },
     Route { path: "/change/{change}", summary: "A change", parameters: &[], show: Show::Change },
 ];
 

@@ -43,8 +43,7 @@ pub trait Deserializer<T>: Send + Sync {
 }
 
 /// The formats of Kafka's own serializers: text in UTF-8, numbers in big-endian order, bytes unchanged.
-/// Invalid UTF-8 in a text becomes U+FFFD instead of an error, so that such a record does not stop a
-/// consumer.
+/// Invalid UTF-8 is an error for a `String`; deserialize such data as `Vec<u8>`.
 ///
 /// ```
 /// # use client as milena_client;
@@ -54,7 +53,7 @@ pub trait Deserializer<T>: Send + Sync {
 /// let text: Result<String, String> = Plain.deserialize("orders", b"paid");
 /// assert_eq!(text.as_deref(), Ok("paid"));
 /// let other: Result<String, String> = Plain.deserialize("orders", b"\xa3 5");
-/// assert_eq!(other.as_deref(), Ok("\u{FFFD} 5"));
+/// assert_eq!(other, Err("byte 0 is not valid UTF-8".to_owned()));
 /// let short: Result<i64, String> = Plain.deserialize("orders", b"paid");
 /// assert_eq!(short, Err("8 bytes are needed, not 4".to_owned()));
 /// ```
@@ -87,7 +86,8 @@ impl Serializer<String> for Plain {
 
 impl Deserializer<String> for Plain {
     fn deserialize(&self, _: &str, bytes: &[u8]) -> Result<String, String> {
-        Ok(String::from_utf8_lossy(bytes).into_owned())
+        let text = str::from_utf8(bytes).map(str::to_owned);
+        text.map_err(|error| format!("byte {} is not valid UTF-8", error.valid_up_to()))
     }
 }
 

@@ -21,8 +21,11 @@ pub(super) async fn print_records(
     printer: Printer,
 ) -> Result<(), Stop> {
     let partitions = reading::partitions(arguments, client).await?;
+    let ends = match arguments.exit_at_end {
+        true => Some(reading::ends(client, &partitions, None, config.isolation_level).await?),
+        false => None,
+    };
     let consumer = Consumer::new(client, config);
-    let ends = if arguments.exit_at_end { Some(consumer.end_offsets(&partitions).await?) } else { None };
     // This happens before the member joins, so that a signal never ends the process without leaving the group.
     let mut signals = StopSignals::listen().map_err(|error| Failure::runtime("signal", error))?;
     consumer.subscribe(partitions.iter().map(|partition| partition.topic.clone()))?;

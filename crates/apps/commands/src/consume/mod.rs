@@ -90,7 +90,7 @@ pub struct ConsumeArguments {
     #[arg(short, long = "partition", value_name = "NUMBER", value_delimiter = ',', help_heading = "Records")]
     pub partitions: Vec<i32>,
 
-    /// Stop at the current end, instead of waiting for more records.
+    /// Stop at the current end, or at an open transaction, instead of waiting for more records.
     #[arg(short, long, help_heading = "Records")]
     pub exit_at_end: bool,
 
@@ -155,12 +155,12 @@ pub struct ConsumeArguments {
     #[command(flatten)]
     pub registry: RegistryArguments,
 
-    /// Read only committed transactions; the same as --isolation-level read_committed.
+    /// The same as --isolation-level read_committed, which is the default.
     #[arg(long, conflicts_with = "isolation_level", help_heading = "Records")]
     pub read_committed: bool,
 
-    /// Which transactions are read.
-    #[arg(long, default_value = "read_uncommitted", help_heading = "Records")]
+    /// With read_uncommitted, also print the records of open and aborted transactions.
+    #[arg(long, default_value = "read_committed", help_heading = "Records")]
     pub isolation_level: IsolationArgument,
 
     /// Set a setting of Kafka's consumer, such as max.poll.records=10; may be repeated.
@@ -199,7 +199,7 @@ impl ConsumeArguments {
     /// A client, and the settings of a consumer, which is a member of the group if there is one. Settings of `-X` override the
     /// other options.
     fn consumer(&self) -> Result<(NetworkClient, ConsumerConfig), Failure> {
-        let is_committed = self.read_committed || self.isolation_level == IsolationArgument::ReadCommitted;
+        let is_committed = self.isolation_level == IsolationArgument::ReadCommitted;
         let mut settings = vec![
             ("isolation.level", if is_committed { "read_committed" } else { "read_uncommitted" }),
             ("auto.offset.reset", if self.begins_at_first() { "earliest" } else { "latest" }),

@@ -1,9 +1,8 @@
 //! Reading topics as a member of a share group. A record is accepted only after it is written to the output.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::admin::{Admin, OffsetSpec};
+use client::admin::{Admin, ConfigResource, ResourceType};
 use client::consumer::IsolationLevel;
 use client::settings::ClientKind;
 use client::share_consumer::{AcknowledgeType, ShareConsumer, ShareConsumerConfig};
@@ -12,10 +11,11 @@ use record_formats::printer::{Printer, Stop};
 use terminal::failure::Failure;
 use terminal::stop_signals::StopSignals;
 use tokio::time::timeout;
-use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
+use types::ErrorCode;
 
+use super::reading::Offsets;
 use super::{ConsumeArguments, member, reading};
-use crate::connect;
+use crate::{connect, refusals};
 
 /// The options that choose records, or another kind of group. In a share group, the group's settings choose for all members.
 pub(super) const CONFLICTS: [&str; 12] = [
@@ -39,9 +39,6 @@ const POLL_RECORDS_MAX: u64 = 500;
 /// How often `--exit-at-end` asks for the group's offsets while no records come.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
-/// For `--exit-at-end`: the end of each partition when the command began.
-type Ends = BTreeMap<TopicPartition, Option<Offset>>;
-
 /// Prints records until there are enough or a signal comes. Then releases the records that are not printed, and leaves the group.
 pub(super) async fn print_records(
     arguments: &ConsumeArguments,
@@ -50,7 +47,10 @@ pub(super) async fn print_records(
 ) -> Result<(), Stop> {
     let (client, config) = configure(arguments, group)?;
     let (partitions, admin) = (reading::partitions(arguments, &client).await?, Admin::new(client.clone()));
-    let ends = if arguments.exit_at_end { Some(ends_of(&admin, &partitions).await?) } else { None };
+    let ends = match arguments.exit_at_end {
+        true => Some(reading::ends(&client, &partitions, None, isolation_level(&admin, group).await).await?),
+        false => None,
+    };
     let mut signals = StopSignals::listen().map_err(|error| Failure::runtime("signal", error))?;
     let mut consumer = ShareConsumer::new(&client, config);
     consumer.subscribe(partitions.into_iter().map(|partition| partition.topic));
@@ -80,7 +80,7 @@ fn configure(
 async fn work(
     consumer: &mut ShareConsumer,
     admin: &Admin,
-    ends: Option<&Ends>,
+    ends: Option<&Offsets>,
     signals: &mut StopSignals,
     mut printer: Printer,
 ) -> Result<(), Stop> {
@@ -125,22 +125,22 @@ fn explained(mut error: ClientError) -> ClientError {
     error
 }
 
-async fn ends_of(admin: &Admin, partitions: &[TopicPartition]) -> Result<Ends, ClientError> {
-    let asked = partitions.iter().map(|partition| (partition.clone(), OffsetSpec::Latest)).cold_collect();
-    let mut ends = Ends::new();
-    for (partition, end) in admin.list_offsets(&asked, IsolationLevel::ReadUncommitted).await? {
-        ends.insert(partition, end?.offset);
+/// The group's `share.isolation.level`; the default if its settings cannot be read.
+async fn isolation_level(admin: &Admin, group: &str) -> IsolationLevel {
+    let settings = refusals::settings(admin, ConfigResource::new(ResourceType::Group, group)).await;
+    match refusals::value(&settings.unwrap_or_default(), "share.isolation.level") {
+        Some("read_uncommitted") => IsolationLevel::ReadUncommitted,
+        _ => IsolationLevel::ReadCommitted,
     }
-    Ok(ends)
 }
 
 /// Whether the group has no open record before `ends`, at this member or at another.
-async fn has_finished(admin: &Admin, group: &str, ends: &Ends) -> Result<bool, ClientError> {
+async fn has_finished(admin: &Admin, group: &str, ends: &Offsets) -> Result<bool, ClientError> {
     let offsets = match admin.list_share_group_offsets(group).await {
         Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => return Ok(false),
         offsets => offsets?,
     };
     Ok(ends.iter().all(|(partition, end)| {
-        matches!(offsets.get(partition), Some(Ok(it)) if it.lag == Some(0) || it.start_offset >= *end)
+        matches!(offsets.get(partition), Some(Ok(it)) if it.lag == Some(0) || it.start_offset >= Some(*end))
     }))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
-use client::consumer::{Consumer, ConsumerConfig, OffsetReset};
+use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset};
 use record_formats::duration;
 use record_loops::perf;
 use terminal::failure::{Failure, FailureClass};
@@ -41,7 +41,10 @@ pub(crate) fn consume(arguments: &ConsumeArguments) -> Result<(), Failure> {
     let client = connect::client(&arguments.ask.cluster, "milena-perf")?;
     connection::block_on(&connection::runtime()?, async {
         let partitions = partitions(&client, &arguments.topic).await?;
-        let config = ConsumerConfig { offset_reset: OffsetReset::Earliest, ..ConsumerConfig::default() };
+        // The measurement covers all stored records, also those of open and aborted transactions.
+        let config = ConsumerConfig::default()
+            .auto_offset_reset(OffsetReset::Earliest)
+            .isolation_level(IsolationLevel::ReadUncommitted);
         let consumer = Consumer::new(&client, config);
         let figures = read(arguments, &consumer, &partitions).await?;
         consumer.close().await?;

@@ -36,6 +36,8 @@ pub(super) struct Reader {
     cursor: Cursor,
     /// The ends at the time of the request; empty for a response without an end.
     ends: Positions,
+    /// The partitions whose end is an open transaction.
+    open_transactions: Vec<i32>,
     /// The number of records in the output.
     count: usize,
     source: Source,
@@ -45,13 +47,20 @@ impl Reader {
     pub(super) async fn open(user: User, topic: Arc<TopicMetadata>, options: Options) -> Result<Self> {
         let admin = user.login.admin();
         let cursor = start::cursor(admin, &topic, &options).await?;
-        let ends = match options.wait {
-            Wait::Forever => Positions::new(),
-            Wait::UpTo(_) => {
-                Selection::of(&topic, &options)?.offsets(admin, OffsetSpec::Latest, options.isolation).await?
-            }
+        let (ends, open_transactions) = match options.wait {
+            Wait::Forever => (Positions::new(), Vec::new()),
+            Wait::UpTo(_) => Selection::of(&topic, &options)?.ends(admin, options.isolation).await?,
         };
-        Ok(Self { user, options, topic, cursor, ends, count: 0, source: Source::Undecided })
+        Ok(Self {
+            user,
+            options,
+            topic,
+            cursor,
+            ends,
+            open_transactions,
+            count: 0,
+            source: Source::Undecided,
+        })
     }
 
     pub(super) async fn run(mut self, output: &mut Output) -> Result<()> {
@@ -96,7 +105,11 @@ impl Reader {
                 Err(_) | Ok(Fetched::Quiet) => {}
             }
         }
-        output.notice("end", &object! { "next": self.cursor.to_string() }, Some(&self.cursor));
+        let mut end = object! { "next": self.cursor.to_string() };
+        if !self.open_transactions.is_empty() {
+            end = end.with("open_transactions", &self.open_transactions);
+        }
+        output.notice("end", &end, Some(&self.cursor));
         Ok(())
     }
 

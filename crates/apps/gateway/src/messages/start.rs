@@ -40,12 +40,35 @@ impl Selection {
             .map(|(of, (offset, epoch))| (of.partition, Position::new(offset, epoch)))
             .cold_collect())
     }
+
+    /// The current ends, and the partitions in which an open transaction holds records back.
+    pub(super) async fn ends(
+        &self,
+        admin: &Admin,
+        isolation: IsolationLevel,
+    ) -> Result<(Positions, Vec<i32>)> {
+        let written = self.offsets(admin, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
+        if isolation == IsolationLevel::ReadUncommitted {
+            return Ok((written, Vec::new()));
+        }
+        // These offsets are requested last, so only a transaction can make them the lower ones.
+        let stable = self.offsets(admin, OffsetSpec::Latest, isolation).await?;
+        let held =
+            stable.iter().filter(|(index, end)| written.get(*index).is_some_and(|it| end.offset < it.offset));
+        let held = held.map(|(index, _)| index.0).collect();
+        Ok((stable, held))
+    }
 }
 
 /// The first cursor of a request. That of the client is taken as it is.
 pub(super) async fn cursor(admin: &Admin, topic: &TopicMetadata, options: &Options) -> Result<Cursor> {
     let selection = Selection::of(topic, options)?;
-    let offsets = |spec| selection.offsets(admin, spec, options.isolation);
+    // An offset or a time may lie beyond an open transaction. Starting at that transaction would return earlier records.
+    let isolation = match options.start {
+        Start::At(_) | Start::Time(_) => IsolationLevel::ReadUncommitted,
+        _ => options.isolation,
+    };
+    let offsets = |spec| selection.offsets(admin, spec, isolation);
     let mut next = match &options.start {
         Start::After(cursor) => return Ok(cursor.clone()),
         Start::Earliest => offsets(OffsetSpec::Earliest).await?,

@@ -185,19 +185,20 @@ async fn waiting_streams_find_new_partitions_and_a_slow_one_misses_nothing() {
 }
 
 #[tokio::test]
-async fn a_response_ends_behind_an_aborted_transaction() {
+async fn a_response_ends_before_an_open_transaction_and_behind_an_aborted_one() {
     let (node, server) = Server::with_node(&[]).await;
     let producer = Producer::builder(node.bootstrap()).set("transactional.id", "x").build().unwrap();
     let mut producer = producer.init_transactions().await.unwrap();
     let transaction = producer.begin().await.unwrap();
     let record = ProducerRecord { topic: "t", partition: Some(0.into()), ..ProducerRecord::default() };
     transaction.send(record).await.unwrap().wait().await.unwrap();
+    server.play(r#"GET /topics/t/messages => 200 {"event":"end","open_transactions":[0]}"#).await;
     transaction.abort().await.unwrap();
     server
         .play(
             r#"
-        until GET /topics/t/messages?isolation=read_committed => 200 {"next":"…,0:2:0,1:0"}
-        GET /topics/t/messages => 200 {"offset":0} {"next":"…,0:2:0,1:0"}
+        until GET /topics/t/messages => 200 {"next":"…,0:2:0,1:0","open_transactions":null}
+        GET /topics/t/messages?isolation=read_uncommitted => 200 {"offset":0} {"next":"…,0:2:0,1:0"}
     "#,
         )
         .await;

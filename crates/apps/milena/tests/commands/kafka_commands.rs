@@ -84,13 +84,15 @@ fn what_is_not_there_is_refused_by_its_name() {
 }
 
 #[test]
-fn the_producer_warns_when_it_replaces_bytes() {
+fn the_producer_stops_at_bytes_that_are_not_utf_8() {
     let node = Node::start();
     let mut command = at(&node, "kafka-console-producer --bootstrap-server BROKER --topic names");
     let mut producer = command.stdin(Stdio::piped()).spawn().unwrap();
     producer.stdin.take().unwrap().write_all(b"Ann\nRen\xe9\n").unwrap();
-    let told = String::from_utf8(producer.wait_with_output().unwrap().stderr).unwrap();
-    assert!(told.contains("not UTF-8") && told.contains("line=2"), "{told}");
+    let output = producer.wait_with_output().unwrap();
+    let told = String::from_utf8(output.stderr).unwrap();
+    assert!(!output.status.success() && told.contains("Line number 2 is not valid UTF-8"), "{told}");
+    assert_eq!(node.done(&["consume", "names", "--exit-at-end"]), "Ann\n");
 }
 
 #[test]

@@ -21,7 +21,7 @@ use crate::polling::pause;
 
 /// A transactional producer with the oldest protocol that every broker supports: it adds partitions to its transaction
 /// explicitly.
-struct Producer {
+pub(super) struct Producer {
     wire: Wire,
     transactional_id: String,
     id: i64,
@@ -30,7 +30,7 @@ struct Producer {
 
 impl Producer {
     /// With a producer id from the coordinator.
-    fn new(node: &Node, transactional_id: &str) -> Self {
+    pub(super) fn new(node: &Node, transactional_id: &str) -> Self {
         let mut producer = Self::unknown(node, transactional_id, -1);
         let find = FindCoordinatorRequest {
             key: transactional_id.to_owned(),
@@ -65,7 +65,7 @@ impl Producer {
         Self { wire, transactional_id: transactional_id.to_owned(), id, epoch: 0 }
     }
 
-    fn add(&mut self, partitions: &[i32]) {
+    pub(super) fn add(&mut self, partitions: &[i32]) {
         let topic = AddPartitionsToTxnTopic {
             name: "t".to_owned(),
             partitions: partitions.to_vec(),
@@ -83,7 +83,7 @@ impl Producer {
         assert_eq!(added.map(|it| it.partition_error_code).collect::<Vec<_>>(), vec![0; partitions.len()]);
     }
 
-    fn produce(&mut self, partition: i32) {
+    pub(super) fn produce(&mut self, partition: i32) {
         let mut builder = BatchBuilder::new(BatchOptions {
             producer_id: ProducerId(self.id),
             producer_epoch: ProducerEpoch(self.epoch),
@@ -115,7 +115,7 @@ impl Producer {
         assert_eq!(told.responses[0].partition_responses[0].error_code, 0, "{told:?}");
     }
 
-    fn end(&mut self, committed: bool) {
+    pub(super) fn end(&mut self, committed: bool) {
         let request = EndTxnRequest {
             transactional_id: self.transactional_id.clone(),
             producer_id: self.id,
@@ -184,10 +184,34 @@ fn what_ends_in_markers_and_aborted_records_is_read_to_its_end() {
             pause();
         }
     }
-    let read = ["consume", "t", "--from-beginning", "--exit-at-end", "--read-committed"];
+    let read = ["consume", "t", "--from-beginning", "--exit-at-end"];
     assert_eq!(node.done(&read), "value\n");
     assert_eq!(node.done(&[&read[..], &["--group", "g"]].concat()), "value\n");
-    assert_eq!(node.done(&read[..4]), "value\nvalue\n");
+    assert_eq!(node.done(&[&read[..], &["--isolation-level=read_uncommitted"]].concat()), "value\nvalue\n");
+}
+
+#[test]
+fn consume_stops_at_an_open_transaction_and_reports_it() {
+    let node = Node::start();
+    node.done(&["topic", "create", "t"]);
+    node.ask_with_input(&["produce", "t"], b"before\n");
+    let mut producer = Producer::new(&node, "app");
+    producer.add(&[0]);
+    producer.produce(0);
+    node.ask_with_input(&["produce", "t"], b"after\n");
+    node.done(&[
+        "config",
+        "set",
+        "group",
+        "s",
+        "share.auto.offset.reset=earliest",
+        "share.isolation.level=read_committed",
+    ]);
+    for option in ["--from-beginning", "--group=g", "--share=s", "--until=2999-01-01"] {
+        let told = node.ask(&["consume", "t", "--exit-at-end", option]);
+        assert_eq!((told.code, told.out.as_str()), (Some(0), "before\n"), "{option}");
+        assert!(told.err.contains("t-0 is read only up to offset 1 of 3"), "{option}: {}", told.err);
+    }
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! Sends the lines of standard input, as `kafka-console-producer` does.
 
-use std::borrow::Cow;
 use std::io::{BufRead, IsTerminal};
 
 use client::ClientError;
@@ -36,20 +35,14 @@ pub fn send_lines<'a>(
     Box::pin(async move {
         let mut lines = read_lines(prompt).map_err(unreadable)?;
         let mut number = 0_u64;
-        let mut changed_lines = 0_u64;
         while let Some(line) = lines.recv().await {
             let line = line.map_err(unreadable)?;
-            let line = String::from_utf8_lossy(&line);
-            if matches!(line, Cow::Owned(_)) {
-                changed_lines += 1;
-                if changed_lines.is_power_of_two() {
-                    tracing::warn!(
-                        line = number + 1,
-                        changed_lines,
-                        "bytes that are not UTF-8 are replaced, as in Kafka; milena produce keeps them"
-                    );
-                }
-            }
+            let line = String::from_utf8(line).map_err(|_| {
+                let number = number + 1;
+                LineError::Input(format!(
+                    "Line number {number} is not valid UTF-8; milena produce --raw sends any bytes"
+                ))
+            })?;
             // As for Java, a carriage return ends a line, too.
             for line in line.strip_suffix('\r').unwrap_or(&line).split('\r') {
                 number += 1;

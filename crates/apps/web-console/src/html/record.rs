@@ -37,7 +37,7 @@ pub(crate) fn rows<'a>(
     let topic = visit.parts.text("topic");
     let search = request.matcher.filter.text();
     // The link to a record keeps these URL parameters, so that the record's page uses the same formats and marks the same search text.
-    let kept = ["text", "key-as", "value-as"]
+    let kept = ["text", "key-as", "value-as", "uncommitted"]
         .iter()
         .fold(Query::default(), |kept, name| kept.with(name, visit.query.text(name)));
     html! {

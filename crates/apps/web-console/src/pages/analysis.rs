@@ -1,6 +1,5 @@
 //! The analysis page of a topic: the sizes, null counts and distinct counts of its keys and values.
 
-use client::consumer::IsolationLevel;
 use maud::html;
 use terminal::failure::Failure;
 use terminal::output::{Column, column};
@@ -71,7 +70,7 @@ fn run(
     visit: &Visit,
     goes_on: &mut dyn FnMut(&Analysis, f64) -> bool,
 ) -> Result<(Analysis, Option<f64>), Failure> {
-    let mut reader = Reader::of_log(visit, IsolationLevel::ReadUncommitted)?.undecoded();
+    let mut reader = Reader::of_log(visit)?.undecoded();
     let ranges = reader.ranges()?;
     let mut analysis = Analysis::default();
     let mut left = ranges.clone();
@@ -101,7 +100,7 @@ fn results(visit: &Visit, analysis: &Analysis, progress: Option<f64>) -> Page {
             @if let Some(progress) = progress {
                 (format!("{:.0}", (progress * 100.0).floor())) " % of the topic is read. "
                 progress value=(format!("{progress:.3}")) aria-label="Read" {}
-            } @else { "The whole topic is read." }
+            } @else { "The whole topic is read." @if !visit.query.has("uncommitted") { " Aborted records, and records from an open transaction onward, are not counted." } }
         } }
     });
     page.facts(visit, "totals", TOTALS, &analysis.totals());

@@ -107,7 +107,7 @@ fn export(
 
 /// An export of the stored bytes needs no registry, unless its search does.
 fn open<'a>(visit: &'a Visit, request: &SearchRequest) -> Result<Reader<'a>, Failure> {
-    let reader = Reader::of_log(visit, request.isolation_level)?;
+    let reader = Reader::of_log(visit)?.awaiting_transactions();
     Ok(if visit.query.has("exact") && !request.reads_content { reader.undecoded() } else { reader })
 }
 

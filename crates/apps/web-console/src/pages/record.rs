@@ -3,7 +3,6 @@
 use std::iter::once;
 
 use ::record::TimestampType;
-use client::consumer::IsolationLevel;
 use maud::html;
 use record_formats::text_search::TextSearch;
 use registry_client::{Part, SchemaId, id_text};
@@ -24,6 +23,8 @@ const SHOWN_MAX: usize = 1 << 20;
 /// The size limit, in bytes, for a value that is downloaded. A larger value is refused.
 const SAVED_MAX: usize = 16 << 20;
 
+const UNCOMMITTED: &str = "the parameter uncommitted=on shows records of open and aborted transactions";
+
 const FACTS: &[Column] = &[
     column("topic", "topic"),
     column("partition", "partition"),
@@ -37,7 +38,7 @@ const FACTS: &[Column] = &[
 ];
 
 pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
-    let mut reader = Reader::of_log(visit, IsolationLevel::ReadUncommitted)?;
+    let mut reader = Reader::of_log(visit)?;
     let topic = visit.topic()?;
     let found = read(visit, &mut reader, SHOWN_MAX)?;
     let partition = found.partition;
@@ -81,7 +82,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
     page.html(marked_content(&found, search.as_ref()));
     page.is_partial = !found.is_whole();
     if found.value.is_some() {
-        page.html(html! { p { a href=(visit.href(format!("{records}/{partition}/{offset}/value"))) { "Save the bytes of the value" } } });
+        page.html(html! { p { a href=(visit.href(format!("{records}/{partition}/{offset}/value{}", visit.query))) { "Save the bytes of the value" } } });
     }
     page.data("record", found.item());
     Ok(page)
@@ -133,7 +134,7 @@ pub(crate) fn value(visit: &Visit) -> Result<Response, Failure> {
 
 /// Reads the record that the URL names, without decoding. Keeps at most `max` bytes of the value.
 pub(super) fn unchanged(visit: &Visit, max: usize) -> Result<Found, Failure> {
-    read(visit, &mut Reader::of_log(visit, IsolationLevel::ReadUncommitted)?.undecoded(), max)
+    read(visit, &mut Reader::of_log(visit)?.undecoded(), max)
 }
 
 fn read(visit: &Visit, reader: &mut Reader<'_>, max: usize) -> Result<Found, Failure> {
@@ -147,6 +148,9 @@ fn read(visit: &Visit, reader: &mut Reader<'_>, max: usize) -> Result<Found, Fai
         Some(range) if offset < range.start => {
             return Err(missing(format!("has deleted its records before {}", range.start)));
         }
+        Some(range) if offset >= range.end && !reader.open_transactions.is_empty() => {
+            return Err(missing(format!("has an open transaction at offset {}; {UNCOMMITTED}", range.end)));
+        }
         Some(range) if offset >= range.end => return Err(missing(format!("ends at offset {}", range.end))),
         Some(_) => offset..offset + 1,
     };
@@ -157,6 +161,9 @@ fn read(visit: &Visit, reader: &mut Reader<'_>, max: usize) -> Result<Found, Fai
         }
         Ok(Next::Read)
     })?;
-    found
-        .ok_or_else(|| missing(format!("has no record at {offset}: it was compacted, or ends a transaction")))
+    found.ok_or_else(|| {
+        missing(format!(
+            "has no record at {offset}: it was compacted, ends a transaction, or was aborted; {UNCOMMITTED}"
+        ))
+    })
 }

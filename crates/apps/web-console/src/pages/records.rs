@@ -43,7 +43,7 @@ fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
         request.order = Order::Newest;
         request.next = None;
     }
-    let mut reader = Reader::of_log(visit, request.isolation_level)?;
+    let mut reader = Reader::of_log(visit)?;
     let ranges = request.ranges(&mut reader)?;
     let ends = SearchRequest::next_of(ranges.iter().map(|(partition, range)| (*partition, range.end)));
     let mut search = Search::new(ranges, request.order, request.limit);
@@ -57,7 +57,7 @@ fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
     let tail = is_live.then(|| events("tail", visit.query.clone().with("next", ends)));
     let going_on = (!is_live && !search.is_complete()).then(|| events("search", visit.query.clone()));
     page.html(html! {
-        div #results data-tail=[tail] data-progress=[going_on] { (results(visit, &request, &search, &reader.offline)) }
+        div #results data-tail=[tail] data-progress=[going_on] { (results(visit, &request, &search, &reader.offline, &reader.open_transactions)) }
     });
     page.data("records", Value::list(search.found().map(Found::item)));
     page.data("next", Some(request.next_after(&search, &reader.offline)).filter(|next| !next.is_empty()));
@@ -76,6 +76,7 @@ fn first_results(visit: &Visit, page: &mut Page) -> Result<(), Failure> {
         );
     }
     page.data("offline_partitions", Value::list(reader.offline.clone()));
+    page.data("open_transactions", Value::list(reader.open_transactions.clone()));
     Ok(())
 }
 
@@ -109,7 +110,13 @@ pub(super) fn unjudged(request: &SearchRequest) -> Markup {
     }
 }
 
-fn results(visit: &Visit, request: &SearchRequest, search: &Search, offline: &[i32]) -> Markup {
+fn results(
+    visit: &Visit,
+    request: &SearchRequest,
+    search: &Search,
+    offline: &[i32],
+    open_transactions: &[i32],
+) -> Markup {
     let next = request.next_after(search, offline);
     let (records, bytes) = search.read;
     let count = search.found().len();
@@ -119,6 +126,10 @@ fn results(visit: &Visit, request: &SearchRequest, search: &Search, offline: &[i
         @if !offline.is_empty() {
             @let names: Vec<_> = offline.iter().map(i32::to_string).collect();
             p.finding.bad { "These partitions have no leader, so their records are missing: " (names.join(", ")) }
+        }
+        @if !open_transactions.is_empty() && !is_live {
+            @let names: Vec<_> = open_transactions.iter().map(i32::to_string).collect();
+            p.finding { "These partitions are shown only up to a transaction that is still open: " (names.join(", ")) }
         }
         div.status {
             span #status {
@@ -170,11 +181,11 @@ pub(super) fn events(
 pub(crate) fn progress(visit: &Visit) -> Result<Response, Failure> {
     events(visit, |visit, sink| {
         let request = SearchRequest::of(&visit.query, visit.parts.text("topic"))?;
-        let mut reader = Reader::of_log(visit, request.isolation_level)?;
+        let mut reader = Reader::of_log(visit)?;
         let mut search = Search::new(request.ranges(&mut reader)?, request.order, request.limit);
-        let offline = reader.offline.clone();
+        let (offline, open) = (reader.offline.clone(), reader.open_transactions.clone());
         let tell = |search: &Search| {
-            event(sink, "results", &results(visit, &request, search, &offline).into_string()).is_ok()
+            event(sink, "results", &results(visit, &request, search, &offline, &open).into_string()).is_ok()
         };
         let begun_at = Instant::now();
         let ended = request.run(&mut reader, &mut search, &mut |search| match begun_at.elapsed() {

@@ -47,7 +47,7 @@ const FILTERS: &[Field] = &[
     Field::new("show", "JSON fields", Kind::Text).hint("For rows and CSV columns, such as id,customer.name"),
     Field::new("expression", "Expression (CEL)", Kind::Lines)
         .hint("Such as event.data.amount > 100, as in milena consume --condition and in rules. Or about record.value, .key, .keyAsText, .valueAsText, .headers, .partition, .offset, .timestampMs."),
-    Field::new("committed", "Only committed transactions", Kind::Flag),
+    Field::new("uncommitted", "Include open and aborted transactions", Kind::Flag),
 ];
 
 pub(super) fn of(visit: &Visit) -> Markup {

@@ -28,7 +28,7 @@ pub(crate) fn tail(visit: &Visit) -> Result<Response, Failure> {
 fn follow(visit: &Visit, sink: &Sink) -> Result<(), Failure> {
     let request = SearchRequest::of(&visit.query, visit.parts.text("topic"))?;
     let topic = visit.topic()?;
-    let mut reader = Reader::new(visit, request.isolation_level, Duration::from_millis(200))?;
+    let mut reader = Reader::new(visit, Duration::from_millis(200))?;
     let begun_with = (reader.id, reader.online.clone());
     let mut checked_at = Instant::now();
     let mut new = VecDeque::new();

@@ -29,15 +29,19 @@ pub(crate) struct Reader<'a> {
     pub(crate) online: Vec<i32>,
     /// The partitions without a leader.
     pub(crate) offline: Vec<i32>,
+    /// The partitions whose range an open transaction has shortened.
+    pub(crate) open_transactions: Vec<i32>,
+    /// Whether ranges end before open transactions.
+    stops_at_transactions: bool,
 }
 
 impl<'a> Reader<'a> {
     /// Creates a reader for the topic that the URL names. `wait` is the consumer's `fetch.max.wait.ms`.
-    pub(crate) fn new(
-        visit: &'a Visit,
-        isolation_level: IsolationLevel,
-        wait: Duration,
-    ) -> Result<Self, Failure> {
+    pub(crate) fn new(visit: &'a Visit, wait: Duration) -> Result<Self, Failure> {
+        let isolation_level = match visit.query.has("uncommitted") {
+            true => IsolationLevel::ReadUncommitted,
+            false => IsolationLevel::ReadCommitted,
+        };
         let topic = visit.topic()?;
         let TopicDescription { id, partitions, .. } = visit.describe_anew(topic)?;
         let indexes = |is_led| {
@@ -71,18 +75,26 @@ impl<'a> Reader<'a> {
             id,
             online: indexes(true),
             offline: indexes(false),
+            open_transactions: Vec::new(),
+            stops_at_transactions: isolation_level == IsolationLevel::ReadCommitted,
         })
     }
 
     /// Creates a reader for records that are already in the log. The reader's fetches wait only 2 ms for new records.
-    pub(crate) fn of_log(visit: &'a Visit, isolation_level: IsolationLevel) -> Result<Self, Failure> {
-        Self::new(visit, isolation_level, Duration::from_millis(2))
+    pub(crate) fn of_log(visit: &'a Visit) -> Result<Self, Failure> {
+        Self::new(visit, Duration::from_millis(2))
     }
 
     /// Makes reading fail if records are deleted before they are read. Otherwise the reader continues after them.
     pub(crate) fn without_gaps(mut self) -> Self {
         let config = ConsumerConfig { offset_reset: OffsetReset::Fail, ..self.consumer().config().clone() };
         self.consumer = Some(Consumer::new(self.visit.admin().client(), config));
+        self
+    }
+
+    /// Makes ranges include open transactions, so that reading waits until they end.
+    pub(crate) fn awaiting_transactions(mut self) -> Self {
+        self.stops_at_transactions = false;
         self
     }
 
@@ -95,8 +107,15 @@ impl<'a> Reader<'a> {
     /// The offset of each online partition for `spec`. If `spec` is a time after a partition's last record, the result omits that
     /// partition.
     pub(crate) fn offsets(&self, spec: OffsetSpec) -> Result<BTreeMap<i32, i64>, Failure> {
+        self.list_offsets(spec, IsolationLevel::ReadUncommitted)
+    }
+
+    fn list_offsets(
+        &self,
+        spec: OffsetSpec,
+        isolation_level: IsolationLevel,
+    ) -> Result<BTreeMap<i32, i64>, Failure> {
         let specs = self.online.iter().map(|index| (self.partition(*index), spec)).cold_collect();
-        let isolation_level = self.consumer().config().isolation_level;
         let mut offsets = BTreeMap::new();
         for (partition, listed) in
             self.visit.wait(self.visit.admin().list_offsets(&specs, isolation_level))?
@@ -106,10 +125,17 @@ impl<'a> Reader<'a> {
         Ok(offsets)
     }
 
-    /// The current range of offsets in each online partition, from the earliest offset to the latest offset.
-    pub(crate) fn ranges(&self) -> Result<Ranges, Failure> {
+    /// The current range of offsets in each online partition, from the earliest offset to the end or to an open transaction.
+    pub(crate) fn ranges(&mut self) -> Result<Ranges, Failure> {
         let begins = self.offsets(OffsetSpec::Earliest)?;
-        let ends = self.offsets(OffsetSpec::Latest)?;
+        let mut ends = self.offsets(OffsetSpec::Latest)?;
+        if self.stops_at_transactions {
+            // These offsets are requested last, so only a transaction can make them the lower ones.
+            let stable = self.list_offsets(OffsetSpec::Latest, IsolationLevel::ReadCommitted)?;
+            let is_open = |index: &i32| stable.get(index) < ends.get(index);
+            self.open_transactions = self.online.iter().copied().filter(is_open).collect();
+            ends = stable;
+        }
         Ok(begins
             .iter()
             .filter_map(|(index, begin)| Some((*index, *begin..*ends.get(index)?)))
@@ -172,7 +198,10 @@ impl<'a> Reader<'a> {
             }
             if advanced_at.elapsed() > timeout {
                 let names: Vec<_> = left.keys().map(|index| self.partition(*index).to_string()).collect();
-                let text = format!("no records came from {}", names.join(", "));
+                let text = format!(
+                    "no records came from {}: a broker is slow, or a transaction is open",
+                    names.join(", ")
+                );
                 return Err(Failure::new(FailureClass::Unanswered, "unanswered", text));
             }
             if next == Next::Stop || self.feed.tick(listen)? == Next::Stop {

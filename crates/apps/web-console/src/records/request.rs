@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use client::admin::OffsetSpec;
-use client::consumer::IsolationLevel;
 use record_formats::filter::{Conditions, Filter};
 use record_loops::console::{ChosenFields, Matcher, Order, Ranges, Search};
 use terminal::failure::Failure;
@@ -22,7 +21,6 @@ pub(crate) struct SearchRequest {
     pub(crate) reads_content: bool,
     pub(crate) order: Order,
     pub(crate) limit: usize,
-    pub(crate) isolation_level: IsolationLevel,
     /// The partitions to search; empty means all partitions.
     partitions: Vec<i32>,
     offset: Option<i64>,
@@ -61,10 +59,6 @@ impl SearchRequest {
             reads_content: ["text", "key", "expression"].iter().any(|name| query.has(name)),
             order,
             limit: query.number("limit")?.unwrap_or(LIMIT).clamp(1, LIMIT_MAX),
-            isolation_level: match query.has("committed") {
-                true => IsolationLevel::ReadCommitted,
-                false => IsolationLevel::ReadUncommitted,
-            },
             partitions: partitions.map(|text| number("partition", text)).collect::<Result<_, _>>()?,
             offset,
             from,

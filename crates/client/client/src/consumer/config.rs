@@ -68,7 +68,7 @@ pub enum GroupProtocol {
 ///
 /// let config = ConsumerConfig::of_group("payments")
 ///     .auto_offset_reset(OffsetReset::Earliest)
-///     .isolation_level(IsolationLevel::ReadCommitted)
+///     .isolation_level(IsolationLevel::ReadUncommitted)
 ///     .group_protocol(GroupProtocol::Classic)
 ///     .partition_assignment_strategy([Assignor::CooperativeSticky])
 ///     .session_timeout(Duration::from_secs(10));
@@ -108,7 +108,7 @@ pub struct ConsumerConfig {
     /// `default.api.timeout.ms`: the time limit of calls that wait for a response, except `poll`. Default: 60
     /// seconds.
     pub default_api_timeout: Duration,
-    /// `isolation.level`. Default: `read_uncommitted`.
+    /// `isolation.level`. Default: `read_committed`, unlike Kafka's Java client.
     pub isolation_level: IsolationLevel,
     /// `auto.offset.reset`. Default: `latest`.
     pub offset_reset: OffsetReset,
@@ -150,7 +150,7 @@ impl Default for ConsumerConfig {
             auto_commit_interval: Duration::from_secs(5),
             allow_auto_create_topics: true,
             default_api_timeout: Duration::from_secs(60),
-            isolation_level: IsolationLevel::ReadUncommitted,
+            isolation_level: IsolationLevel::ReadCommitted,
             offset_reset: OffsetReset::Latest,
             fetch_min_bytes: 1,
             fetch_max_bytes: 50 << 20,
@@ -165,7 +165,7 @@ impl Default for ConsumerConfig {
 }
 
 impl ConsumerConfig {
-    /// Kafka's defaults for a member of this consumer group.
+    /// The defaults for a member of this consumer group.
     pub fn of_group(group_id: impl Into<String>) -> Self {
         Self { group_id: Some(group_id.into()), ..Self::default() }
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::consumer::iso_duration;
 use super::{ClientKind, ConfigKey, SettingError, Support};
 use crate::config::ClientConfig;
-use crate::consumer::{Assignor, ConsumerConfig, OffsetReset};
+use crate::consumer::{Assignor, ConsumerConfig, IsolationLevel, OffsetReset};
 use crate::producer::{Acks, Compression, ProducerConfig};
 
 const SERVERS: (&str, &str) = ("bootstrap.servers", "one:9092");
@@ -26,7 +26,7 @@ fn refusal<T: std::fmt::Debug>(outcome: Result<T, SettingError>) -> String {
 }
 
 #[test]
-fn without_settings_everything_has_kafkas_default() {
+fn without_settings_everything_has_its_default() {
     let shown = |client: ClientConfig| format!("{:?}", client.punctual());
     let client = shown(ClientConfig::new(vec!["one:9092".to_owned()], ""));
     let (producers, config) = ProducerConfig::from_settings([SERVERS]).expect("servers are enough");
@@ -42,6 +42,13 @@ fn without_settings_everything_has_kafkas_default() {
     let admins = ClientConfig::from_settings([SERVERS]).expect("servers are enough");
     assert_eq!(admins.connections_max_idle, Some(Duration::from_secs(300)), "an admin client asks rarely");
     assert_eq!(shown(admins.connections_max_idle(Some(Duration::from_secs(540)))), client);
+}
+
+#[test]
+fn aborted_records_are_read_only_on_request() {
+    let level = |settings| consumer(settings).expect("the settings are valid").isolation_level;
+    assert_eq!(level(&[]), IsolationLevel::ReadCommitted);
+    assert_eq!(level(&[("isolation.level", "read_uncommitted")]), IsolationLevel::ReadUncommitted);
 }
 
 #[test]

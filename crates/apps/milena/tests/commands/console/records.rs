@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::node_with;
 use super::visitor::{Visitor, form};
 use crate::commands::node::Node;
+use crate::commands::txn::Producer;
 
 /// The topic `t` with 300 records in three partitions, a second apart.
 fn filled() -> (Node, Visitor) {
@@ -158,4 +159,28 @@ fn a_record_that_an_expression_cannot_judge_is_named_and_fails_an_export() {
     let mut export =
         visitor.sent("GET", &format!("{}/topics/t/records.jsonl?{query}", visitor.cluster), &[], "");
     assert_eq!(export.read_to_end(&mut Vec::new()).unwrap_err().kind(), ErrorKind::ConnectionReset);
+}
+
+#[test]
+fn open_and_aborted_transactions_are_shown_only_on_request() {
+    let (node, visitor) = node_with(&[]);
+    node.done(&["topic", "create", "t"]);
+    node.ask_with_input(&["produce", "t"], b"before\n");
+    let mut producer = Producer::new(&node, "app");
+    producer.add(&[0]);
+    producer.produce(0);
+    node.ask_with_input(&["produce", "t"], b"after\n");
+    let search = |query: &str| {
+        let page = visitor.api(&format!("/topics/t/records?order=oldest{query}"));
+        let offsets = page["records"].as_array().expect("a list").iter().map(|it| it["offset"].clone());
+        json!([Value::from_iter(offsets), page["open_transactions"]])
+    };
+    assert_eq!(search(""), json!([[0], [0]]));
+    assert_eq!(search("&uncommitted=on"), json!([[0, 1, 2], []]));
+    producer.end(false);
+    // The export waits for the marker.
+    assert_eq!(visitor.get("/topics/t/records.jsonl").body.lines().count(), 2);
+    assert_eq!(search(""), json!([[0, 2], []]));
+    let record = |query| visitor.get(&format!("/topics/t/records/0/1{query}")).status;
+    assert_eq!(["", "?uncommitted=on"].map(record), [404, 200]);
 }
