@@ -30,17 +30,18 @@ rules:
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-cluster], verbs: [get, update]}
   - {apiGroups: [""], resources: [pods], verbs: [list]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [list]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch]}
+  {{- $pods := list }}
+  {{- range include "milena.nodes" $ | fromJsonArray }}{{ $pods = append $pods .pod }}{{ end }}
   {{- if eq $phase "pre" }}
   - {apiGroups: [""], resources: [configmaps, secrets], verbs: [create]}
   - {apiGroups: [""], resources: [secrets], resourceNames: {{ uniq $read | toJson }}, verbs: [get, update]}
-  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch]}
+  - {apiGroups: [""], resources: [pods], resourceNames: {{ toJson $pods }}, verbs: [patch]}
   {{- $sets := list }}
   {{- range $plan.pools }}{{ $sets = append $sets .name }}{{ end }}
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: {{ toJson $sets }}, verbs: [get, delete]}
   {{- else }}
   - {apiGroups: [""], resources: [secrets], resourceNames: {{ uniq $read | toJson }}, verbs: [get]}
-  {{- $pods := list }}
-  {{- range include "milena.nodes" $ | fromJsonArray }}{{ $pods = append $pods .pod }}{{ end }}
   - {apiGroups: [""], resources: [pods], resourceNames: {{ toJson $pods }}, verbs: [delete]}
   - {apiGroups: [""], resources: [pods/eviction], resourceNames: {{ toJson $pods }}, verbs: [create]}
   {{- end }}

@@ -11,7 +11,7 @@ use super::pods::{self, Wait};
 use super::restart::Restart;
 use super::scaling::Scaling;
 use super::secrets::Secrets;
-use super::{lease, pause, resources, stopped, tell};
+use super::{lease, pause, resources, stopped, tell, volumes};
 
 pub(super) fn apply(plan: &Plan) -> Result<(), Failure> {
     let patience = plan.patience()?;
@@ -39,6 +39,7 @@ pub(super) fn apply(plan: &Plan) -> Result<(), Failure> {
         while !wait.is_over(api, &pods::labelled(api, &plan.services_selector)?)? {
             pause();
         }
+        volumes::protect_claims(api, plan)?;
         tell("the cluster is as the values say");
         Ok(())
     })

@@ -5,7 +5,7 @@
 //! | `prepare`, `apply` | the Jobs before and after Helm changes its objects |
 //! | `plan` | what the values ask for |
 //! | `memory` | what a release remembers between its Jobs |
-//! | `secrets`, `volumes` | certificates and passwords; larger claims |
+//! | `secrets`, `volumes` | certificates and passwords; larger claims, and their protection from pruning |
 //! | `restart`, `scaling`, `resources` | outdated pods; brokers that come and go; topics, users and ACLs |
 //! | `containers` | what runs before a node or a service starts, and `helm test` |
 //! | `api`, `lease`, `pods` | Kubernetes |
