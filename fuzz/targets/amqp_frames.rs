@@ -33,7 +33,13 @@ fn run(input: &[u8]) {
         server.set_time(now_ms);
         let facts = |topic: &std::sync::Arc<str>, ends: &SortedMap<_, i64>| {
             let partitions = std::iter::once(0..ends.get(topic).copied().unwrap_or(0)).collect();
-            TopicFacts { topic: topic.clone(), id: [1; 16], is_created: true, partitions }
+            TopicFacts {
+                topic: topic.clone(),
+                id: [1; 16],
+                is_created: true,
+                is_retention_checked: true,
+                partitions,
+            }
         };
         while let (done, Some(Need::Opening(opening))) = server.receive(id, &bytes) {
             bytes.drain(..done);

@@ -224,7 +224,7 @@ def refused(server, jvm):
 
 def failed_commit(server, jvm):
     """a transaction that the brokers refuse leaves nothing, and gives its messages back"""
-    server.milena("topic", "create", "narrow", "--config", "max.message.bytes=2000")
+    server.milena("topic", "create", "narrow", "--config", "max.message.bytes=2000", "--config", "retention.ms=-1")
     with jvm.session(server.url, TRANSACTED) as session:
         source, wide, narrow = map(session.createQueue, ("source", "wide", "narrow"))
         send(session, source, "in"), session.commit()

@@ -75,6 +75,8 @@ def mirrored(jvm):
             for consumer in (archive, *map(session.createConsumer, (queue, left, namesake))):
                 consumer.receive(WAIT_MS)
         old.stop()
+        kept = ("--config", "retention.ms=-1", "-b", target.bootstrap)
+        processes.run([brokers.Milena.binary(), "topic", "create", "namesake", *kept])
         processes.run([brokers.Milena.binary(), "produce", "namesake", "-b", target.bootstrap], b"a\nb\n")
         link = Link(target).create(source, "--topics", "orders,news,_amqp_state")
         until(lambda: "_amqp_state" in link.do("describe"), "the mirrors exist")

@@ -66,7 +66,7 @@ def found(world, jvm):
         true("drops up to 1 message" in (preview := purge("")), f"the preview has the loss: {preview}")
         purge("confirm=1")
         node.until("and no trouble", "doctor", "--all")
-        node.milena("topic", "create", "theirs")
+        node.milena("topic", "create", "theirs", "--config", "retention.ms=7d")
         with jvm.session(node.addresses["amqp"]) as session:
             send(session, session.createQueue("theirs"), "one")
             node.until("milena topic alter theirs --config retention.ms=-1", "doctor")
@@ -158,18 +158,21 @@ def blind(world, jvm):
     with Secured() as node:
         node.add("localhost.services/amqp", {"trim.age.ms": 0})
         url, password = with_user(node)
-        node.milena("topic", "create", "shop.theirs", *ADMIN)
+        node.milena("topic", "create", "shop.theirs", "--config", "retention.ms=-1", *ADMIN)
         for user in ("ann", "amqp"):
             node.milena("acl", "allow", user, "all", "--topic", "shop.", "--prefix", *ADMIN)
         node.milena("acl", "deny", "amqp", "describe", "--cluster", *ADMIN)
-        node.milena("acl", "deny", "*", "describe-configs", "--topic", "shop.theirs", *ADMIN)
+        node.milena("topic", "create", "shop.hidden", *ADMIN)
+        node.milena("acl", "deny", "ann", "describe-configs", "--topic", "shop.theirs", *ADMIN)
+        node.milena("acl", "deny", "*", "describe-configs", "--topic", "shop.hidden", *ADMIN)
         node.milena("acl", "allow", "ann", "describe", "--cluster", *ADMIN)
         with jvm.session(url, login=("ann", password)) as session:
+            rejection = thrown(send, session, session.createQueue("shop.hidden"), "one")
+            true("the retention of the topic shop.hidden is unknown" in rejection, rejection)
             send(session, session.createQueue("shop.theirs"), "one")
             send(session, queue := session.createQueue("shop.own"), "one")
             rest(session.createConsumer(queue))
         until(lambda: "needs the right Describe on the cluster" in node.said(), "the log says why nothing is deleted")
-        true("the retention of this topic is unknown" in node.said(), "the log has the doubt")
         guaranteed(node.milena("consume", "shop.own", "--from-beginning", "--exit-at-end", *ADMIN), "one\n", "the topic")
         login = f'org.apache.kafka.common.security.scram.ScramLoginModule required username="ann" password="{password}";'
         shutil.copy(node.scratch / ADMIN[1], node.scratch / "security/ann.properties")

@@ -14,12 +14,15 @@ def run(world):
 
 
 def retention(server, jvm):
-    """a topic that others have made is not trimmed, and what its retention takes is reported"""
+    """a topic that others have made is a queue only once it keeps its messages, and deletions there are reported"""
     server.milena("topic", "create", "foreign", "--partitions", 1)
     with jvm.session(server.url) as session:
         queue = session.createQueue("foreign")
+        remedy = "milena topic alter foreign --config retention.ms=-1"
+        true(remedy in thrown(send, session, queue, "early"), "a producer is rejected")
+        true(remedy in thrown(session.createConsumer, queue), "a consumer is rejected")
+        server.milena(*remedy.split()[1:])
         send(session, queue, *range(5))
-        true(server.said("milena topic alter foreign --config retention.ms=-1"), "the log warns of its retention")
         server.milena("partition", "delete-records", "foreign-0=3")
         equal(rest(session.createConsumer(queue)), ["3", "4"], "the rest")
         equal(server.subscription("queue.foreign")["lost"], 3, "the lost messages")
@@ -89,7 +92,7 @@ def trimmed(server, jvm):
 
 def foreign(server, jvm):
     """the deletion of a queue keeps a topic that others have made, and says so first"""
-    server.milena("topic", "create", "theirs")
+    server.milena("topic", "create", "theirs", "--config", "retention.ms=-1")
     with jvm.session(server.url) as session:
         send(session, session.createQueue("theirs"), "kept")
     ended = server.jms("delete", "theirs")

@@ -129,7 +129,7 @@ impl Term {
 }
 
 /// The groups that show positions outlive the state.
-async fn warn_of_lost_state(Topics { admin, settings }: &Topics) {
+async fn warn_of_lost_state(Topics { admin, settings, .. }: &Topics) {
     let prefixes = ["queue", "subscription"].map(|kind| format!("{}.{kind}.", settings.member.group_id));
     let groups = admin.list_groups().await.unwrap_or_default();
     if let Some(group) = groups.iter().find(|it| prefixes.iter().any(|prefix| it.group.starts_with(prefix))) {
@@ -142,7 +142,7 @@ async fn warn_of_lost_state(Topics { admin, settings }: &Topics) {
 }
 
 /// After a restore, or once the link is deleted, nobody knows more than the names of the topics.
-async fn ask_links(Topics { admin, settings }: &Topics, server: &mut Server) -> Result<(), Fault> {
+async fn ask_links(Topics { admin, settings, .. }: &Topics, server: &mut Server) -> Result<(), Fault> {
     let links = match admin.list_links().await {
         Err(error) if error.code() == Some(ErrorCode::ClusterAuthorizationFailed) => {
             let cause = "the state is a copy, and the server's user may not ask which topics are mirrors";

@@ -11,6 +11,7 @@ use client::admin::{Admin, Effect, FencedBrokers, NewTopic, OffsetSpec};
 use client::consumer::IsolationLevel;
 use client::{AutoCreate, ClientError, ErrorCode, NetworkClient, TopicMetadata, TopicPartition};
 use connection::retention::{self, Deleting};
+use tokio::sync::OnceCell;
 use tokio::time::{sleep, timeout};
 
 use crate::settings::Settings;
@@ -21,11 +22,12 @@ const OPENING_TIME: Duration = Duration::from_secs(30);
 pub(crate) struct Topics {
     pub(crate) settings: Arc<Settings>,
     pub(crate) admin: Admin,
+    is_apache_kafka: OnceCell<bool>,
 }
 
 impl Topics {
     pub(crate) fn new(settings: Arc<Settings>) -> Self {
-        Self { admin: Admin::new(own_client(&settings)), settings }
+        Self { admin: Admin::new(own_client(&settings)), settings, is_apache_kafka: OnceCell::new() }
     }
 
     /// Describes a topic, which is created if it is missing. Without a user, the server acts for itself.
@@ -66,14 +68,11 @@ impl Topics {
         if let Some(known) = client.known_topic(topic).filter(|_| opening.is_open)
             && let Ok(Ok(facts)) = timeout(Duration::from_secs(1), self.facts_of(known, false)).await
         {
-            return Ok(facts);
+            return self.checked(opening, facts).await;
         }
         let is_created = self.look_up(topic).await?.is_none() && self.create(topic, user).await?;
         let facts = self.await_facts(topic).await?;
-        if !is_created && opening.is_new {
-            self.warn_of_retention(topic).await;
-        }
-        Ok(TopicFacts { is_created, ..facts })
+        self.checked(opening, TopicFacts { is_created, ..facts }).await
     }
 
     /// Asks a broker. The client's cache also keeps topics that have been deleted.
@@ -134,31 +133,44 @@ impl Topics {
         }
     }
 
-    /// Chooses the replicas, unless the settings have. A single one syncs each record, because a power cut would take it otherwise.
+    /// Chooses the replicas, unless the settings have. Apache Kafka syncs a single replica only with `flush.messages`.
     async fn durable(&self, mut topic: NewTopic) -> Result<NewTopic, ClientError> {
         let brokers = self.admin.describe_cluster(FencedBrokers::Included).await?.nodes.len();
         let replicas = *topic.replication_factor.get_or_insert(brokers.clamp(1, 3) as i16);
-        if (replicas == 1 || brokers == 1) && topic.configs.iter().all(|(key, _)| key != "flush.messages") {
+        if (replicas == 1 || brokers == 1)
+            && topic.configs.iter().all(|(key, _)| key != "flush.messages")
+            && self.is_apache_kafka().await?
+        {
             topic.configs.push(("flush.messages".to_owned(), "1".to_owned()));
         }
         Ok(topic)
     }
 
-    async fn warn_of_retention(&self, topic: &str) {
-        for found in retention::deleting(&self.admin, &[topic]).await {
-            match found {
-                Ok(Deleting { settings, remedy: help, .. }) => tracing::warn!(
-                    topic,
-                    help,
-                    "this topic has {settings}, which also deletes messages that nobody has received"
-                ),
-                Err(error) => tracing::warn!(
-                    topic,
-                    %error,
-                    "the retention of this topic is unknown, and may delete messages that nobody has received"
-                ),
-            }
+    /// Apache Kafka closes the connection at a request of Milena's, so this is asked once, with a separate client.
+    async fn is_apache_kafka(&self) -> Result<bool, ClientError> {
+        let ask = || async {
+            let status = Admin::new(own_client(&self.settings)).backup_status().await?;
+            Ok(status.failures.values().any(|it| matches!(it, ClientError::NotMilena { .. })))
+        };
+        self.is_apache_kafka.get_or_try_init(ask).await.copied()
+    }
+
+    /// Rejects a topic whose inherited retention would delete waiting messages. A value that is set on the topic is its owner's choice.
+    async fn checked(&self, opening: &Opening, facts: TopicFacts) -> Result<TopicFacts, Refusal> {
+        if !opening.checks_retention || facts.is_created {
+            return Ok(facts);
         }
+        let reason = match retention::deleting(&self.admin, &[&facts.topic]).await.pop() {
+            Some(Ok(Deleting { topic, settings, remedy, is_inherited: true })) => format!(
+                "the topic {topic} has {settings}, which deletes messages that nobody has received; run `{remedy}`, or set these values on the topic to accept that"
+            ),
+            Some(Err(error)) => format!(
+                "the retention of the topic {} is unknown, and may delete messages that nobody has received; the server's user needs DescribeConfigs: {error}",
+                facts.topic
+            ),
+            _ => return Ok(TopicFacts { is_retention_checked: true, ..facts }),
+        };
+        Err(Refusal::User(Condition::NotAllowed.because(reason)))
     }
 
     pub(crate) async fn facts_of(
@@ -205,6 +217,7 @@ impl Topics {
                 topic: Arc::from(&*topic.name),
                 id: *topic.id.as_bytes(),
                 is_created: false,
+                is_retention_checked: false,
                 partitions,
             })
         };

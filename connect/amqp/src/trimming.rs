@@ -119,7 +119,7 @@ async fn unsaved(admin: &Admin) -> Result<Needed, ClientError> {
     Ok(behind.map(|(partition, it)| (partition, it.saved_end)).collect())
 }
 
-async fn trim_once(hub: &Hub, Topics { admin, settings }: &Topics, age_ms: i64) -> Result<(), Fault> {
+async fn trim_once(hub: &Hub, Topics { admin, settings, .. }: &Topics, age_ms: i64) -> Result<(), Fault> {
     let mut floors = finished(hub, admin);
     if floors.is_empty() {
         return Ok(());

@@ -120,7 +120,7 @@ impl Server {
             None => Target::Any,
             Some((name, prefixed)) => {
                 let id = self.resolve(attach.channel.connection, name, Right::Write)?;
-                Target::Fixed(id, self.use_as(id, Kind::of_capabilities(capabilities).or(prefixed)))
+                Target::Fixed(id, self.use_as(id, Kind::of_capabilities(capabilities).or(prefixed))?)
             }
         };
         Ok((aim, attach.fields.encoded(field::TARGET).to_vec()))

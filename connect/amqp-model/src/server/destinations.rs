@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::Server;
 use super::parts::{ConnectionId, Need, Opening, Right, Stop, Target, short};
-use crate::address::{self, Kind};
+use crate::address::{self, DEAD_LETTERS, Kind};
 use crate::error::{Condition, Error};
 use crate::store::records::{DestinationRecord, Key};
 use crate::store::{Destination, DestinationId, LinkId, Log, Progress, Subscription};
@@ -19,6 +19,8 @@ pub struct TopicFacts {
     pub id: [u8; 16],
     /// Whether the server has just created it.
     pub is_created: bool,
+    /// Whether it has just passed [`Opening::checks_retention`].
+    pub is_retention_checked: bool,
     /// The offsets of each partition, up to the high watermark. A start that was not asked for is 0.
     pub partitions: Vec<Range<i64>>,
 }
@@ -83,7 +85,16 @@ impl Server {
             Some(known) => (known.record.topic.clone(), known.is_open),
             None => (self.has_room(false).and_then(|()| address::topic(short(name)?))?.into(), false),
         };
-        Ok(Opening { name: name.into(), topic, right: None, is_open, is_new: !self.names.contains_key(name) })
+        Ok(Opening { name: name.into(), topic, right: None, is_open, checks_retention: false })
+    }
+
+    /// Asks the brokers, unless [`Destination::keeps_messages`]. A rejection is not remembered, so a corrected topic works immediately.
+    pub(super) fn require_retention(&self, id: DestinationId) -> Result<(), Stop> {
+        if self.destinations[&id].keeps_messages() {
+            return Ok(());
+        }
+        let opening = self.opening(&self.destinations[&id].name)?;
+        Err(Stop::Need(Need::Opening(Opening { checks_retention: true, ..opening })))
     }
 
     fn has_room(&self, is_temporary: bool) -> Result<(), Error> {
@@ -100,7 +111,13 @@ impl Server {
         let mut openings = Vec::new();
         for name in std::mem::take(&mut self.wanted) {
             match self.opening(&name) {
-                Ok(opening) => openings.push(opening),
+                Ok(opening) => {
+                    let is_own = self.names.get(&*name).is_some_and(|id| self.destinations[id].record.is_own);
+                    openings.push(Opening {
+                        checks_retention: !is_own && name.starts_with(DEAD_LETTERS),
+                        ..opening
+                    });
+                }
                 Err(error) => self.notice_once(format!("dead letters stay in their queue: {error}")),
             }
         }
@@ -157,6 +174,7 @@ impl Server {
             DestinationRecord { topic: facts.topic, topic_id: facts.id, cluster_id, is_own, ..known },
         );
         let destination = self.destinations.get_mut(&id).expect("it was added above");
+        destination.is_retention_checked |= facts.is_retention_checked;
         let was_open = std::mem::replace(&mut destination.is_open, true);
         destination.logs.resize_with(destination.logs.len().max(facts.partitions.len()), Log::default);
         for (log, offsets) in destination.logs.iter_mut().zip(&facts.partitions) {
@@ -198,7 +216,8 @@ impl Server {
         self.notices.push(text);
         let Some(destination) = self.destinations.get_mut(&id) else { return };
         self.reads.weight -= destination.logs.iter().map(|log| log.weight).sum::<usize>();
-        (destination.is_open, destination.logs) = (false, Vec::new());
+        (destination.is_open, destination.is_retention_checked, destination.logs) =
+            (false, false, Vec::new());
         self.wanted.extend((destination.sent > destination.answered).then(|| name.to_owned()));
         for id in &destination.subscriptions {
             self.subscriptions.get_mut(id).into_iter().for_each(|subscription| subscription.views.clear());
@@ -280,10 +299,13 @@ impl Server {
     }
 
     /// Decides what a client means by a name, and remembers it for clients that do not say so.
-    pub(super) fn use_as(&mut self, id: DestinationId, said: Option<Kind>) -> Kind {
+    pub(super) fn use_as(&mut self, id: DestinationId, said: Option<Kind>) -> Result<Kind, Stop> {
         let Destination { record, queue, owner, .. } = &*self.destinations[&id];
         let usual = if record.is_topic && queue.is_none() { Kind::Topic } else { Kind::Queue };
         let kind = said.filter(|_| owner.is_none()).unwrap_or(usual);
+        if kind == Kind::Queue {
+            self.require_retention(id)?;
+        }
         match kind {
             Kind::Queue => _ = self.queue(id),
             Kind::Topic if !record.is_topic => {
@@ -291,7 +313,7 @@ impl Server {
             }
             Kind::Topic => {}
         }
-        kind
+        Ok(kind)
     }
 
     fn set_record(&mut self, id: DestinationId, record: DestinationRecord) {
@@ -329,7 +351,9 @@ impl Server {
         let destination = self.destinations.get_mut(&id).expect("it was added above");
         (destination.owner, destination.is_open, destination.logs) =
             (Some(owner), true, vec![Log::default()]);
-        self.use_as(id, None);
+        if kind == Kind::Queue {
+            self.queue(id);
+        }
         Ok((id, name))
     }
 

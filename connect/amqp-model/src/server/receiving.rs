@@ -92,18 +92,38 @@ impl Server {
         transfer: &Fields<'_>,
         payload: &[u8],
     ) -> Result<(), Stop> {
-        if let Some(link) = self.link(channel, transfer.required_number(0)?)? {
-            match self.take_frame(link, transfer, payload) {
-                Err(Stop::Close(error)) => self.fail_link(link, &error),
-                other => other?,
+        let link = self.link(channel, transfer.required_number(0)?)?;
+        let state = transfer.inner(7)?.filter(|it| it.descriptor == codes::TRANSACTIONAL_STATE);
+        let named = state.map(|it| id_in(&it)).transpose();
+        let earlier = link.and_then(|it| self.producers.get(&it)?.incoming.as_ref()?.head.transaction);
+        let transaction = named.as_ref().ok().copied().flatten().or(earlier);
+        let taken = match (link, named) {
+            (None, _) => Err(Condition::IllegalState.because("the producer of a message was closed").into()),
+            (_, Err(error)) => Err(error.into()),
+            (Some(link), Ok(_)) => self.take_frame(link, transaction, transfer, payload),
+        };
+        match taken {
+            Err(Stop::Close(error)) => {
+                // A client may have sent without waiting, and must not commit only a part.
+                if let Some(transaction) = self.transaction(channel, transaction) {
+                    transaction.failure.get_or_insert_with(|| error.clone());
+                }
+                link.into_iter().for_each(|link| self.fail_link(link, &error));
             }
+            other => other?,
         }
         self.session(channel).into_iter().for_each(|it| it.next_incoming = it.next_incoming.wrapping_add(1));
         Ok(())
     }
 
     /// An error ends the link. If the frame has to wait, all is as before.
-    fn take_frame(&mut self, link: LinkId, transfer: &Fields<'_>, payload: &[u8]) -> Result<(), Stop> {
+    fn take_frame(
+        &mut self,
+        link: LinkId,
+        transaction: Option<u64>,
+        transfer: &Fields<'_>,
+        payload: &[u8],
+    ) -> Result<(), Stop> {
         let producer = self
             .producers
             .get_mut(&link)
@@ -120,9 +140,7 @@ impl Server {
             None => Head { delivery: transfer.required_number(1)?, is_settled: false, transaction: None },
         };
         head.is_settled |= transfer.flag(4)?;
-        if let Some(state) = transfer.inner(7)?.filter(|it| it.descriptor == codes::TRANSACTIONAL_STATE) {
-            head.transaction = Some(id_in(&state)?);
-        }
+        head.transaction = transaction;
         let earlier = incoming.as_ref().map_or(0, |it| it.bytes.len());
         if earlier + payload.len() > self.limits.message_bytes {
             let text = format!(
@@ -141,11 +159,12 @@ impl Server {
             incoming.bytes.extend_from_slice(payload);
             incoming.head = head;
         }
+        let (channel, target) = (producer.channel, producer.target);
         if has_more && !is_aborted {
             producer.incoming = incoming;
+            self.transaction(channel, transaction).map(|it| it.incomplete.insert(link));
             return Ok(());
         }
-        let (channel, target) = (producer.channel, producer.target);
         let bytes = incoming.as_ref().map_or(payload, |it| &it.bytes);
         let routed = match (!is_aborted).then(|| self.route(link, channel, target, bytes)) {
             Some(Err(Stop::Need(need))) => {
@@ -157,6 +176,8 @@ impl Server {
             Some(Ok(outgoing)) => Some(Ok(outgoing)),
             None => None,
         };
+        self.transaction(channel, transaction.filter(|_| incoming.is_some()))
+            .map(|it| it.incomplete.remove(&link));
         self.connections.get_mut(&channel.connection).into_iter().for_each(|it| it.answer = None);
         if let Some(producer) = self.producers.get_mut(&link) {
             producer.pipelining =
@@ -193,8 +214,14 @@ impl Server {
         let (destination, kind) = match target {
             Target::Coordinator => (DestinationId::default(), Kind::Queue),
             Target::Fixed(id, kind) => {
-                match self.destinations.get(&id).filter(|it| !it.is_open).map(|it| it.name.clone()) {
-                    Some(name) => (self.resolve(channel.connection, &name, Right::Write)?, kind),
+                let destination = self.destinations.get(&id);
+                let unready =
+                    destination.filter(|it| !it.is_open || kind == Kind::Queue && !it.keeps_messages());
+                match unready.map(|it| it.name.clone()) {
+                    Some(name) => {
+                        let id = self.resolve(channel.connection, &name, Right::Write)?;
+                        (id, self.use_as(id, Some(kind))?)
+                    }
                     None => (id, kind),
                 }
             }
@@ -209,11 +236,8 @@ impl Server {
                     .find(|(key, _)| *key == "x-opt-jms-dest")
                     .and_then(|it| it.1.integer());
                 let id = self.resolve(channel.connection, name, Right::Write)?;
-                let kind = self.use_as(
-                    id,
-                    said.map(|it| if it % 2 == 0 { Kind::Queue } else { Kind::Topic }).or(prefixed),
-                );
-                (id, kind)
+                let said = said.map(|it| if it % 2 == 0 { Kind::Queue } else { Kind::Topic });
+                (id, self.use_as(id, said.or(prefixed))?)
             }
         };
         let connection = &self.connections[&channel.connection];

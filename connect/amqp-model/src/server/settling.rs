@@ -109,7 +109,11 @@ impl Server {
         }
         let (name, progress) =
             (format!("{DEAD_LETTERS}{}", destination.name), &mut subscription.partitions[span.partition]);
-        let graveyard = self.names.get(&*name).copied().filter(|it| self.destinations[it].is_open);
+        let graveyard = self
+            .names
+            .get(&*name)
+            .copied()
+            .filter(|it| self.destinations[it].is_open && self.destinations[it].keeps_messages());
         let mut charge = self.budget.charge();
         let has_room =
             self.commits.waiting_bytes() < BURIAL_BYTES_MAX && charge.add(message.weight()).is_ok();

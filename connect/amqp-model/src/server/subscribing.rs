@@ -35,12 +35,15 @@ impl Server {
                 (self.resolve(connection, name, Right::Read)?, attach.fields.encoded(field::SOURCE).to_vec())
             }
         };
-        let id = match self.use_as(destination, kind) {
+        let id = match self.use_as(destination, kind)? {
             Kind::Queue if source.text(DISTRIBUTION_MODE)? == Some("copy") => self.browser(destination),
             Kind::Queue => self.queue(destination),
             Kind::Topic => {
                 let is_durable =
                     source.number(DURABLE)? > Some(0) || source.text(EXPIRY_POLICY)? == Some("never");
+                if is_durable {
+                    self.require_retention(destination)?;
+                }
                 let is_shared = capabilities.has("shared");
                 let name = (is_durable || is_shared)
                     .then(|| self.subscription_name(attach, capabilities, is_durable));

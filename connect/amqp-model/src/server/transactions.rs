@@ -8,7 +8,7 @@ use super::parts::{
     no_xa, unknown,
 };
 use crate::codec::{Fields, Value, codes};
-use crate::error::{Error, malformed};
+use crate::error::{Condition, Error, malformed};
 use crate::message::Message;
 use crate::store::LinkId;
 
@@ -36,7 +36,13 @@ impl Server {
         let unit = Unit { sends: Vec::new(), settlements: Vec::new(), ticket: None, is_alone: false, charge };
         self.connection(connection).transactions.insert(
             id,
-            Transaction { coordinator: ticket.link, unit, failure: None, full_queues: SortedSet::new() },
+            Transaction {
+                coordinator: ticket.link,
+                unit,
+                failure: None,
+                incomplete: SortedSet::new(),
+                full_queues: SortedSet::new(),
+            },
         );
         self.answer_with(ticket, 1, &|state| {
             _ = state.composite(codes::DECLARED, &|it| _ = it.binary(&id.to_be_bytes()))
@@ -55,6 +61,11 @@ impl Server {
         let open = transactions.get(&id).is_some_and(|it| it.unit.ticket.is_none());
         let mut transaction = open.then(|| transactions.remove(&id)).flatten().ok_or_else(unknown)?;
         transaction.unit.ticket = Some(ticket);
+        if !transaction.incomplete.is_empty() {
+            transaction.failure.get_or_insert_with(|| {
+                Condition::IllegalState.because("a message has not arrived completely")
+            });
+        }
         if is_rollback {
             self.roll_back(&transaction.unit, Outcome::Failed);
             self.answer(ticket, Ok(()));
@@ -88,6 +99,12 @@ impl Server {
             Some(error) => self.fail(&unit, &error),
             None => self.commit(unit),
         }
+    }
+
+    /// The open transaction of a connection with this id.
+    pub(super) fn transaction(&mut self, channel: Channel, id: Option<u64>) -> Option<&mut Transaction> {
+        let id = id?;
+        self.connection(channel.connection).transactions.get_mut(&id)
     }
 
     /// With `must_wait`, the commit waits for room in the queue of this message.

@@ -17,6 +17,8 @@ pub(crate) struct Destination {
     pub(crate) owner: Option<LinkId>,
     /// Whether its topic has been seen since the start, and not been missed since.
     pub(crate) is_open: bool,
+    /// Whether its open topic has passed the check of its retention.
+    pub(crate) is_retention_checked: bool,
     pub(crate) logs: Vec<Log>,
     pub(crate) queue: Option<SubscriptionId>,
     /// With the queue.
@@ -25,6 +27,13 @@ pub(crate) struct Destination {
     pub(crate) sent: u64,
     pub(crate) answered: u64,
     pub(crate) accepted: u64,
+}
+
+impl Destination {
+    /// Whether messages may wait here: no retention deletes them, unless somebody has asked for that.
+    pub(crate) fn keeps_messages(&self) -> bool {
+        self.record.is_own || self.owner.is_some() || self.is_retention_checked
+    }
 }
 
 #[derive(Default)]

@@ -1,6 +1,6 @@
 //! The settings with which a topic deletes records that nobody has read. They matter where the topic is a queue of JMS.
 
-use client::admin::{Admin, ConfigResource, ResourceType};
+use client::admin::{Admin, ConfigResource, ConfigSource, ResourceType};
 use client::{ClientError, ErrorCode};
 
 /// The keys that can delete records, with the values that do not.
@@ -13,6 +13,8 @@ pub struct Deleting {
     pub topic: String,
     /// Those that delete, as `KEY=VALUE, KEY=VALUE`.
     pub settings: String,
+    /// Whether the topic inherits one of them from the brokers, so that nobody has chosen it for this topic.
+    pub is_inherited: bool,
     /// The command that keeps the records.
     pub remedy: String,
 }
@@ -31,11 +33,13 @@ pub async fn deleting(admin: &Admin, topics: &[&str]) -> Vec<Result<Deleting, Cl
     let mut found = Vec::new();
     for (ConfigResource { name: topic, .. }, entries) in described {
         let (mut settings, mut remedy) = (Vec::new(), format!("milena topic alter {topic}"));
+        let mut is_inherited = false;
         for entry in entries.iter().flatten() {
             let value = entry.value.as_deref().unwrap_or_default();
             if let Some((key, kept)) = KEEPING.iter().find(|(key, kept)| *key == entry.name && *kept != value)
             {
                 settings.push(format!("{key}={value}"));
+                is_inherited |= entry.source != ConfigSource::DynamicTopic;
                 remedy += &format!(" --config {key}={kept}");
             }
         }
@@ -43,7 +47,8 @@ pub async fn deleting(admin: &Admin, topics: &[&str]) -> Vec<Result<Deleting, Cl
             entries.err().filter(|it| it.code() != Some(ErrorCode::UnknownTopicOrPartition)).map(Err),
         );
         found.extend(
-            (!settings.is_empty()).then(|| Ok(Deleting { topic, settings: settings.join(", "), remedy })),
+            (!settings.is_empty())
+                .then(|| Ok(Deleting { topic, settings: settings.join(", "), is_inherited, remedy })),
         );
     }
     found

@@ -26,8 +26,8 @@ pub struct Opening {
     pub right: Option<Right>,
     /// Whether the server uses the topic already, and needs only its ends.
     pub is_open: bool,
-    /// Whether the server has never used it.
-    pub is_new: bool,
+    /// Whether the request must fail if the topic's retention would delete waiting messages.
+    pub checks_retention: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -61,6 +61,8 @@ pub(crate) struct Transaction {
     pub(crate) unit: Unit,
     /// Why it cannot be committed.
     pub(crate) failure: Option<Error>,
+    /// The links on which a message of it has started and not ended. It cannot be committed without that message.
+    pub(crate) incomplete: SortedSet<LinkId>,
     /// The queues that had no room for its messages. Its unit has a ticket while the commit waits for them.
     pub(crate) full_queues: SortedSet<DestinationId>,
 }

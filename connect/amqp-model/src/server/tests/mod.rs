@@ -2,6 +2,7 @@
 
 mod full_queues;
 mod groups;
+mod rejections;
 
 use std::sync::Arc;
 
@@ -57,6 +58,7 @@ impl Brokers {
             topic: topic.clone(),
             id: [1; 16],
             is_created: false,
+            is_retention_checked: true,
             partitions: (0..=self.further_partitions).map(offsets).collect(),
         }
     }
