@@ -93,12 +93,14 @@ def place_coordinators(cluster: Cluster) -> None:
 
 
 def refused(cluster: Cluster) -> None:
-    with case("a compacted topic gets the letters with keys, and the others do not stop the queue"):
+    with case("a compacted topic rejects a letter without a key, whose record waits until the topic is corrected"):
         queue = queue_with_letters(cluster, "refused", 2, cleanup_policy="compact")
         kcat.produce(cluster, queue.name, [b"a:bad 1", b"bad 2", b"c:bad 3"], "-K", ":")
         with queue.member():
+            processes.wait_until(lambda: cluster.broker(1).said("dead letters are rejected"), SECONDS, "a rejection", pause=0.2)
+            queue.configure({"cleanup.policy": "delete"}, ("--topic", "dlq.refused"))
             queue.await_no_lag()
-        equal(kcat.consume(cluster, "dlq.refused"), [b"bad 1", b"bad 3"], "the letters")
+        equal(kcat.consume(cluster, "dlq.refused"), [b"bad 1", b"bad 2", b"bad 3"], "the letters")
 
 
 def paused(cluster: Cluster) -> None:

@@ -24,10 +24,10 @@ HAS_LETTERS = kafka.VERSION == kafka.NEWEST
 
 
 def run(world: Any) -> None:
-    # Only Milena is asked to notice a reset despite old sessions, and to survive a full disk.
+    # Only Milena is asked to notice a reset despite old sessions, to keep records without letters, and to survive a full disk.
     # Kafka keeps the records of a throttled fetch locked, and delivers them again later (docs/differences.md).
     is_milena = world.target == "milena"
-    scenarios = [*[resets] * is_milena, by_duration, *[quota] * is_milena, *[letter_topics] * HAS_LETTERS, levels]
+    scenarios = [*[resets] * is_milena, by_duration, *[quota] * is_milena, *[letter_topics] * (HAS_LETTERS and is_milena), levels]
     play("one node", Cluster([world.target], (), overrides=SETTINGS), *scenarios)
     play("with ACLs", SecuredCluster([world.target] * 2, (), overrides=SETTINGS), secured)
     if is_milena:
@@ -108,21 +108,22 @@ def quota(cluster: Cluster) -> None:
 def letter_topics(cluster: Cluster) -> None:
     queue = Queue(cluster, "rejecting", with_letters("dlq.missing"))
     with queue.member() as member:
-        with case("without its topic for dead letters, a queue goes on"):
+        with case("without its dead-letter topic, a rejected record stays open, and later ones are delivered"):
             queue.write("bad 1", "good")
             member.does(["bad 1", "good"])
-            queue.await_no_lag()
             equal(cluster.partitions("dlq.missing"), [], "the partitions of that topic")
-        with case("the topic is created as soon as the brokers may"):
+        with case("the topic is created as soon as the brokers may, and gets the letter"):
             queue.configure({"errors.deadletterqueue.auto.create.topics.enable": "true"}, ("--broker-defaults",))
-            queue.write("bad 2")
             queue.await_no_lag()
-            equal(kcat.consume(cluster, "dlq.missing"), [b"bad 2"], "the letters")
-        with case("a topic that does not allow dead letters gets none"):
+            equal(kcat.consume(cluster, "dlq.missing"), [b"bad 1"], "the letters")
+        with case("a topic gets its letters only once it allows them"):
             queue.configure({"errors.deadletterqueue.group.enable": "false"}, ("--topic", "dlq.missing"))
-            queue.write("bad 3")
+            queue.write("bad 2")
+            member.does(["bad 1", "good", "bad 2"])
+            equal(kcat.consume(cluster, "dlq.missing"), [b"bad 1"], "the letters")
+            queue.configure({"errors.deadletterqueue.group.enable": "true"}, ("--topic", "dlq.missing"))
             queue.await_no_lag()
-            equal(kcat.consume(cluster, "dlq.missing"), [b"bad 2"], "the letters")
+            equal(kcat.consume(cluster, "dlq.missing"), [b"bad 1", b"bad 2"], "the letters")
 
 
 def levels(cluster: Cluster) -> None:
@@ -130,12 +131,13 @@ def levels(cluster: Cluster) -> None:
     cluster.create_topic("dlq.levels", [[1]], **({"errors_deadletterqueue_group_enable": "true"} if HAS_LETTERS else {}))
     level = lambda verb, number: queue.tool("kafka-features", verb, "--feature", f"share.version={number}")
     level("downgrade", 1)
+    early = [b"bad 1"] * (HAS_LETTERS and cluster.broker(1).kind == "milena")
     with queue.member() as member:
-        with case("at share.version 1, a rejected record becomes no dead letter"):
+        with case("at share.version 1, a rejected record becomes a dead letter only in Milena"):
             queue.write("bad 1")
             member.does(["bad 1"])
             queue.await_no_lag()
-            equal(kcat.consume(cluster, "dlq.levels"), [], "the letters")
+            equal(kcat.consume(cluster, "dlq.levels"), early, "the letters")
         with case("at share.version 0, members are refused"):
             level("downgrade", 0)
             member.fails("UnsupportedVersionException")
@@ -145,7 +147,7 @@ def levels(cluster: Cluster) -> None:
         with queue.member() as member:
             member.does(["bad 2"])
             queue.await_no_lag()
-        equal(kcat.consume(cluster, "dlq.levels"), [b"bad 2"] * HAS_LETTERS, "the letters")
+        equal(kcat.consume(cluster, "dlq.levels"), early + [b"bad 2"] * HAS_LETTERS, "the letters")
 
 
 def secured(cluster: SecuredCluster) -> None:

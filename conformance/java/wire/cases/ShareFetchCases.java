@@ -158,6 +158,10 @@ final class ShareFetchCases {
         for (String setting : all) {
             resource.configs().add(new AlterableConfig().setName(setting.split("=")[0]).setValue(setting.split("=")[1]));
         }
+        // Kafka's default, which Milena applies only on request.
+        if (Exchange.IS_ORACLE_NEWEST) {
+            resource.configs().add(new AlterableConfig().setName("errors.deadletterqueue.topic.name").setValue(""));
+        }
         var request = new IncrementalAlterConfigsRequestData();
         request.resources().add(resource);
         exchange.last(ApiKeys.INCREMENTAL_ALTER_CONFIGS, name, request);

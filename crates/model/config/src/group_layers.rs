@@ -26,8 +26,8 @@ pub struct GroupConfig {
     pub consumer_heartbeat_interval_ms: i32,
     pub consumer_session_timeout_ms: i32,
     pub errors_deadletterqueue_copy_record_enable: bool,
-    /// Empty for none.
-    pub errors_deadletterqueue_topic_name: String,
+    /// `None` unless the group sets it; empty for no topic. See [`Self::dead_letter_topic`].
+    pub errors_deadletterqueue_topic_name: Option<String>,
     pub share_assignment_interval_ms: i32,
     pub share_auto_offset_reset: OffsetReset,
     pub share_delivery_count_limit: i32,
@@ -97,7 +97,9 @@ impl GroupLayers<'_> {
             consumer_session_timeout_ms: int("consumer.session.timeout.ms"),
             errors_deadletterqueue_copy_record_enable: value("errors.deadletterqueue.copy.record.enable")
                 == Value::Boolean(true),
-            errors_deadletterqueue_topic_name: text("errors.deadletterqueue.topic.name"),
+            errors_deadletterqueue_topic_name: Some("errors.deadletterqueue.topic.name")
+                .filter(is_set)
+                .map(text),
             share_assignment_interval_ms: int("share.assignment.interval.ms"),
             share_auto_offset_reset: OffsetReset::parse(&text("share.auto.offset.reset"))
                 .expect("the key takes no other values"),

@@ -68,7 +68,7 @@ pub enum QueueWait {
         offset: i64,
     },
     /// The group has a topic for dead letters that cannot take them.
-    LettersAreDropped {
+    LettersAreRejected {
         /// What is wrong with it.
         reason: &'static str,
     },
@@ -95,13 +95,13 @@ impl From<&QueueWait> for Explanation {
                 "group.dead-letters-not-written",
                 "records that are given up stay open until their dead letters are written",
                 format!("the first has offset {offset}"),
-                "a write to the topic in the group's errors.deadletterqueue.topic.name",
+                "a write to the group's dead-letter topic",
             ),
-            QueueWait::LettersAreDropped { reason } => Self::of(
-                "group.dead-letters-are-dropped",
-                "records are given up without dead letters, although the group has errors.deadletterqueue.topic.name",
+            QueueWait::LettersAreRejected { reason } => Self::of(
+                "group.dead-letters-are-rejected",
+                "failed records stay open and block the queue, because the group's dead-letter topic cannot be written",
                 (*reason).to_owned(),
-                "a topic that takes dead letters",
+                "a usable topic in errors.deadletterqueue.topic.name; an empty value discards failed records",
             ),
         }
     }

@@ -34,12 +34,12 @@ pub(crate) async fn add_waits_of_leaders(
 
 /// Warns a person if the group's topic for dead letters cannot take them. All brokers that answer have to say so, because one may not
 /// know of a change yet. Kafka's brokers do not answer.
-pub(crate) async fn warn_of_dropped_letters(admin: &Admin, group: &str, caller: &Caller<'_>) {
+pub(crate) async fn warn_of_rejected_letters(admin: &Admin, group: &str, caller: &Caller<'_>) {
     let Caller::Shell = caller else { return };
     let answers = with_short_timeouts(admin).why_share_group(group).await.unwrap_or_default();
-    let dropped =
-        |it: QueueReport| it.waits.into_iter().find(|wait| wait.code == "group.dead-letters-are-dropped");
-    if let Some(Some(wait)) = answers.into_values().flatten().map(dropped).reduce(Option::and) {
+    let rejected =
+        |it: QueueReport| it.waits.into_iter().find(|wait| wait.code == "group.dead-letters-are-rejected");
+    if let Some(Some(wait)) = answers.into_values().flatten().map(rejected).reduce(Option::and) {
         let reason = wait.evidence.first().map_or("", String::as_str);
         caller.warn(format!("{}: {reason}", wait.cause));
     }

@@ -9,7 +9,7 @@ use client::ClientError;
 use client::admin::{Admin, GroupDescription, OffsetToCommit, Outcomes};
 use types::{ColdCollect, ErrorCode, Offset, TopicPartition};
 
-pub(crate) use deliveries::{add_waits_of_leaders, warn_of_dropped_letters};
+pub(crate) use deliveries::{add_waits_of_leaders, warn_of_rejected_letters};
 pub(crate) use description::GroupType;
 pub use description::{Described, describe};
 

@@ -19,7 +19,7 @@ const BLOCKED_WHEN_SETTLED: &[&str] = &[
     "group.log-not-read",
     "group.share-state-is-missing",
     "group.dead-letters-not-written",
-    "group.dead-letters-are-dropped",
+    "group.dead-letters-are-rejected",
     "group.application-shuts-down",
 ];
 

@@ -165,7 +165,7 @@ pub(super) fn alter(
         let altered = admin.incremental_alter_configs(&changes, arguments.effect()).await?;
         Failure::of_all(missing::settle(admin, altered).await.1)?;
         if is_about_letters && !arguments.dry_run {
-            crate::any_group::warn_of_dropped_letters(admin, &resource.name, caller).await;
+            crate::any_group::warn_of_rejected_letters(admin, &resource.name, caller).await;
         }
         Ok(())
     })?;

@@ -210,7 +210,7 @@ fn stopped_brokers_are_named_as_gaps_in_figures_and_in_the_preview_of_cancellati
 }
 
 #[test]
-fn a_queue_does_not_wait_for_a_topic_that_needs_more_brokers() {
+fn a_queue_reports_a_topic_that_needs_more_brokers_and_waits() {
     let node = queue(&[
         "--override=default.replication.factor=2",
         "--override=errors.deadletterqueue.auto.create.topics.enable=true",
@@ -220,6 +220,7 @@ fn a_queue_does_not_wait_for_a_topic_that_needs_more_brokers() {
     worker.fetch(&[], 1);
     worker.fetch(&[(0..=0, REJECT)], 0);
     until(&node, "why group workers", "the last letters were refused");
+    all_done(&node, &["config set group workers errors.deadletterqueue.topic.name="]);
     assert_eq!(node.done(&words("consume jobs --share workers --exit-at-end")), "");
 }
 

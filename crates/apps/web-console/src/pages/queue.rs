@@ -59,7 +59,7 @@ pub(crate) fn dead_letters(visit: &Visit) -> Result<Page, Failure> {
     match &result.failure {
         Some(failure) if matches!(failure.each()[..], [("dead-letters", _)]) => {
             page.html(html! {
-                p.empty { "The group keeps no dead letters: its setting " code { "errors.deadletterqueue.topic.name" } " names no topic." }
+                p.empty { "There are no dead letters: the group has no dead-letter topic (" code { "errors.deadletterqueue.topic.name" } ")." }
             });
         }
         Some(failure) => page.failure(failure),

@@ -28,7 +28,7 @@ pub(super) struct LedSharePartition {
     pub(super) changed: Notify,
     /// Wakes the loop that expires locks, after records were locked.
     pub(super) locked: Notify,
-    /// The group's topic for dead letters, if the last write to this topic has left records without letters.
+    /// The group's topic for dead letters, if it has rejected the last write.
     pub(super) refusing_topic: Mutex<Option<String>>,
 }
 

@@ -48,7 +48,7 @@ pub use offsets::{ShareOffset, ShareOffsetsError};
 pub use requests::{AcknowledgeResults, ChargeQuota, ShareAcknowledge, ShareFetchOutcome};
 pub use sessions::AcknowledgeFailure;
 
-/// The feature that enables share groups at level 1, and dead letters at level 2.
+/// The feature that enables share groups at level 1. From level 2, the stored state can have records that wait for dead letters.
 const SHARE_VERSION: &str = "share.version";
 
 type Job = Pin<Box<dyn Future<Output = ()> + Send>>;
@@ -134,7 +134,7 @@ impl ShareGroups {
             locks_max: config.share_partition_max_record_locks.into(),
             lock_ms: config.share_record_lock_duration_ms.into(),
             may_renew: config.share_renew_acknowledge_enable,
-            has_dead_letters: !config.errors_deadletterqueue_topic_name.is_empty() && self.version() >= 2,
+            has_dead_letters: config.has_dead_letters(),
         }
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use config::OffsetReset;
 use share_coordinator::partition::SharePartition;
-use share_coordinator::{ReadState, ShareState, WriteState};
+use share_coordinator::{ReadState, ShareState, StateBatch, WriteState};
 use tokio::time::sleep;
 use types::{ErrorCode, Offset, TopicIdPartition};
 
@@ -130,7 +130,13 @@ impl ShareGroups {
         loop {
             self.check(share_partition, stored).await?;
             let next = share_partition.state().as_ref().and_then(SharePartition::next_write);
-            if let Some((change, ticket)) = next {
+            if let Some((mut change, ticket)) = next {
+                if self.version() < 2 {
+                    // Older brokers do not know this state. After a change of leader, the records are delivered once more.
+                    let waiting =
+                        change.batches.iter_mut().filter(|it| it.delivery_state == StateBatch::ARCHIVING);
+                    waiting.for_each(|it| it.delivery_state = StateBatch::AVAILABLE);
+                }
                 let start_offset = change.start_offset;
                 self.persist_while_needed(share_partition, WriteState(change)).await?;
                 stored.1 = start_offset;

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use clap::Args;
-use client::admin::{Admin, ConfigResource, ResourceType};
+use client::admin::{Admin, ConfigResource, ConfigSource, ResourceType};
 use terminal::failure::Failure;
 use types::TopicPartition;
 
@@ -31,7 +31,7 @@ pub struct LetterArguments {
     #[arg(value_name = "LETTER")]
     pub letters: Vec<LetterRange>,
 
-    /// The topic of dead letters [default: the group's errors.deadletterqueue.topic.name].
+    /// The topic of dead letters [default: the group's errors.deadletterqueue.topic.name, or dlq.share.GROUP].
     #[arg(long, value_name = "TOPIC", add = completion::topics())]
     pub from: Option<String>,
 
@@ -171,14 +171,24 @@ impl<'a> Letters<'a> {
 async fn topic_of(admin: &Admin, group: &str) -> Result<String, Failure> {
     let described = admin.describe_configs(&[ConfigResource::new(ResourceType::Group, group)]).await?;
     let mut entries = described.into_values().next().transpose()?.into_iter().flatten();
-    match entries.find(|entry| entry.name == TOPIC_KEY).and_then(|entry| entry.value) {
+    let entry = entries.find(|entry| entry.name == TOPIC_KEY);
+    let is_set = entry.as_ref().is_some_and(|it| it.source == ConfigSource::Group);
+    let default = config::default_dead_letter_topic(group);
+    match entry.and_then(|entry| entry.value) {
         Some(topic) if !topic.is_empty() => Ok(topic),
+        _ if log_reader::find_topic(admin, &default).await?.is_some() => Ok(default),
         _ if Group::find(admin, group).await?.description.is_none() => {
             Err(missing::group(admin, group).await)
         }
+        _ if is_set => Err(Failure::not_found(
+            "dead-letters",
+            format!("the group {group} discards failed records: its {TOPIC_KEY} is empty"),
+        )),
         _ => Err(Failure::not_found(
             "dead-letters",
-            format!("the group {group} has no topic for dead letters: its {TOPIC_KEY} is not set"),
+            format!(
+                "the group {group} has no dead letters: its {TOPIC_KEY} is not set, and {default} does not exist"
+            ),
         )),
     }
 }

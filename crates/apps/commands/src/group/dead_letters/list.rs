@@ -48,7 +48,7 @@ pub struct DeadLettersArguments {
 
 pub(crate) fn list(arguments: &DeadLettersArguments, caller: &Caller<'_>) -> Result<(), Failure> {
     caller.ask(&arguments.ask, async |admin| {
-        any_group::warn_of_dropped_letters(admin, &arguments.which.group, caller).await;
+        any_group::warn_of_rejected_letters(admin, &arguments.which.group, caller).await;
         list_letters(arguments, caller, admin).await
     })
 }

@@ -88,7 +88,7 @@ fn a_slow_record_is_seen_in_flight_in_the_metrics_and_as_the_cause_of_a_wait() {
     done(&node, "topic delete dlq.jobs");
     let doctor = node.ask(&["doctor"]).out;
     assert!(
-        doctor.contains("[group.dead-letters-are-dropped]") && doctor.contains("that topic does not exist"),
+        doctor.contains("[group.dead-letters-are-rejected]") && doctor.contains("that topic does not exist"),
         "{doctor}"
     );
     done(&node, "acl deny ANONYMOUS all --topic jobs");

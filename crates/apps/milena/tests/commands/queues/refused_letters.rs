@@ -1,37 +1,60 @@
-//! Dead letters that can never be written do not stop a queue, and are reported.
+//! A failed record becomes a dead letter or stays open, unless the group is told to discard it.
 
 use serde_json::json;
 
-use super::worker::{REJECT, Worker};
+use super::worker::{REJECT, RELEASE, Worker};
 use super::{done, produce, queue};
 use crate::commands::node::Node;
+use crate::commands::tiers::wait_until;
 
-/// Rejects the first `count` records, waits until the group has finished them, and expects a report of refused letters.
+const FINISH: &str = "consume jobs --share workers --exit-at-end";
+
+/// Rejects the first `count` records, and waits for the report of rejected letters.
 fn reject(node: &Node, count: i32) {
     let mut worker = Worker::of(node, "workers");
     worker.fetch(&[], count);
     worker.fetch(&[(0..=i64::from(count) - 1, REJECT)], 0);
-    assert_eq!(done(node, "consume jobs --share workers --exit-at-end"), "");
-    let why = done(node, "why group workers");
-    assert!(why.contains("jobs-0: the last letters were refused"), "{why}");
+    wait_until("a letter is rejected", &|| {
+        done(node, "why group workers").contains("jobs-0: the last letters were refused")
+    });
 }
 
 #[test]
-fn a_compacted_topic_gets_the_letters_that_have_keys() {
+fn by_default_a_record_at_its_delivery_limit_becomes_a_dead_letter_without_its_content() {
+    let node = queue(1);
+    done(&node, "config unset group workers errors.deadletterqueue.topic.name");
+    done(&node, "config set group workers share.delivery.count.limit=2");
+    let mut worker = Worker::of(&node, "workers");
+    worker.fetch(&[], 1);
+    worker.fetch(&[(0..=0, RELEASE)], 1);
+    worker.fetch(&[(0..=0, RELEASE)], 0);
+    assert_eq!(done(&node, FINISH), "");
+    let letters = done(&node, "group dead-letters workers -o template={from}:{offset}:{has_copy}");
+    assert_eq!(letters, "dlq.share.workers:0:false\n");
+}
+
+#[test]
+fn a_record_stays_open_until_its_topic_accepts_the_letter() {
     let node = queue(1);
     produce(&node, "jobs", [json!({"value": "no key"}), json!({"key": "k2", "value": "v2"})]);
     done(&node, "config set topic dlq.jobs cleanup.policy=compact");
     done(&node, "config set group workers errors.deadletterqueue.copy.record.enable=true");
     reject(&node, 3);
-    assert_eq!(done(&node, "consume dlq.jobs --exit-at-end"), "v0\nv2\n");
+    assert_eq!(done(&node, "consume dlq.jobs --exit-at-end"), "v0\n");
+    done(&node, "config set topic dlq.jobs cleanup.policy=delete");
+    assert_eq!(done(&node, FINISH), "");
+    assert_eq!(done(&node, "consume dlq.jobs --exit-at-end"), "v0\nno key\nv2\n");
 }
 
 #[test]
-fn a_topic_that_cannot_be_created_is_not_waited_for() {
+fn an_empty_topic_name_discards_the_records_that_wait_for_their_letters() {
     let node = queue(1);
     done(&node, "config set broker all errors.deadletterqueue.auto.create.topics.enable=true");
     done(&node, "config set group workers errors.deadletterqueue.topic.name=dlq.no/name");
     reject(&node, 1);
+    done(&node, "config set group workers errors.deadletterqueue.topic.name=");
+    assert_eq!(done(&node, FINISH), "");
+    assert!(!done(&node, "topic list -o name").contains("dlq.share"));
 }
 
 #[test]

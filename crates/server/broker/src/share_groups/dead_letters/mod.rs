@@ -4,8 +4,8 @@
 //! The broker takes three steps: it durably marks the failed record as "archiving", writes the dead letter, and archives the failed record.
 //! So a crash may duplicate a dead letter, but never loses one.
 //!
-//! A write is retried as long as its failure may end by itself. If a letter is refused for good, its record is archived without a letter,
-//! as in Kafka: an open record would stop the queue.
+//! A write is retried until it succeeds. Meanwhile the record stays open, and eventually blocks the queue. A record is archived without a
+//! letter only if the group's topic name is explicitly empty.
 
 mod batch;
 mod originals;
@@ -15,6 +15,7 @@ use std::convert::Infallible;
 use std::ops::Range;
 use std::time::Duration;
 
+use config::GroupConfig;
 use share_coordinator::partition::DeadLetters;
 use types::TopicIdPartition;
 
@@ -34,14 +35,6 @@ const RETRY_BACKOFF: Duration = Duration::from_secs(1);
 /// a damaged or missing segment never becomes readable. A letter's headers still identify the original record.
 const FAILED_READS_MAX: u32 = 60;
 
-/// The records that a write has dealt with.
-struct Progress {
-    /// The offset after the last of these records.
-    end: i64,
-    /// How many of these records have no letter, and why the last letter was refused.
-    dropped: Option<(i64, String)>,
-}
-
 impl ShareGroups {
     pub(super) async fn write_dead_letters(&self, share_partition: &LedSharePartition) -> Infallible {
         let mut written = share_partition.written.subscribe();
@@ -59,43 +52,48 @@ impl ShareGroups {
             };
             // Cannot fail: `durable` returns an error only after the driver task has ended, and this loop runs in the driver task.
             let _ = share_partition.durable(ticket).await;
-            let Progress { end, dropped } = match self
-                .send(share_partition, &letters, &mut failed_reads)
-                .await
-            {
-                Ok(progress) => progress,
+            let config = self.parts.groups.config(&share_partition.key.group_id);
+            let sent = match config.has_dead_letters() {
+                true => self.send(share_partition, &config, &letters, &mut failed_reads).await,
+                false => Ok(letters.offsets.end),
+            };
+            match sent {
+                Ok(end) => {
+                    share_partition.refusing_topic.lock().take();
+                    share_partition.change(|partition| partition.archive(letters.offsets.start..end));
+                    failed_reads = 0;
+                    continue;
+                }
                 Err(WriteFailure::Refused(reason)) => {
-                    let Range { start, end } = letters.offsets;
-                    Progress { end, dropped: Some((end - start, reason)) }
+                    let topic = config.dead_letter_topic(&share_partition.key.group_id);
+                    if share_partition.refusing_topic.lock().replace(topic.clone()).as_ref() != Some(&topic) {
+                        tracing::warn!(share_partition = %share_partition.key, topic, reason, "dead letters are rejected, so their records stay open");
+                    }
+                    // The operator may delete or reset the group instead of repairing the topic.
+                    share_partition.request_state_check(self.parts.ports.uptime_ms());
                 }
                 Err(WriteFailure::Temporary(reason)) => {
                     tracing::warn!(share_partition = %share_partition.key, reason, "dead letters are not written yet");
-                    // Wakes the driver task (`partition_driver`), which checks whether this broker still leads the partition.
-                    share_partition.changed.notify_one();
-                    tokio::time::sleep(RETRY_BACKOFF).await;
-                    continue;
                 }
-            };
-            let offsets = letters.offsets.start..end;
-            *share_partition.refusing_topic.lock() = dropped.map(|(count, reason)| {
-                tracing::warn!(share_partition = %share_partition.key, ?offsets, count, reason, "records are archived without dead letters");
-                self.parts.groups.config(&share_partition.key.group_id).errors_deadletterqueue_topic_name.clone()
-            });
-            share_partition.change(|partition| partition.archive(offsets));
-            failed_reads = 0;
+            }
+            // Wakes the driver task (`partition_driver`), which checks whether this broker still leads the partition.
+            share_partition.changed.notify_one();
+            tokio::time::sleep(RETRY_BACKOFF).await;
         }
     }
 
-    /// Writes as many of the letters as fit into one batch. `failed_reads` counts the attempts that could not read the originals.
+    /// Writes as many of the letters as fit into one batch, and returns the offset after the last one. `failed_reads` counts the attempts
+    /// that could not read the originals.
     async fn send(
         &self,
         share_partition: &LedSharePartition,
+        config: &GroupConfig,
         letters: &DeadLetters,
         failed_reads: &mut u32,
-    ) -> Result<Progress, WriteFailure> {
-        let config = self.parts.groups.config(&share_partition.key.group_id);
-        let (destination, bytes_max) =
-            self.destination(&config, share_partition.key.partition.partition).await?;
+    ) -> Result<i64, WriteFailure> {
+        let (destination, bytes_max) = self
+            .destination(&share_partition.key.group_id, config, share_partition.key.partition.partition)
+            .await?;
         let source = self
             .parts
             .leaders
@@ -128,20 +126,19 @@ impl ShareGroups {
             Err(WriteFailure::Refused(_)) => {
                 self.append_singly(destination, &batch, first..end, &originals).await
             }
-            appended => appended.map(|end| Progress { end, dropped: None }),
+            appended => appended,
         }
     }
 
-    /// Retries the dead letters of a refused batch one by one, so that one bad letter does not block the others. A letter that is refused
-    /// again is retried without the original key and value. For example, a compacted topic takes only the letters with keys.
+    /// Retries the dead letters of a rejected batch one by one, up to the first that fails, and returns its offset. A letter that is
+    /// rejected again is retried without the original key and value.
     async fn append_singly(
         &self,
         destination: TopicIdPartition,
         batch: &LetterBatch<'_>,
         offsets: Range<i64>,
         originals: &Originals,
-    ) -> Result<Progress, WriteFailure> {
-        let mut progress = Progress { end: offsets.start, dropped: None };
+    ) -> Result<i64, WriteFailure> {
         for offset in offsets.clone() {
             let mut appended = self.append_letters(destination, batch, offset..offset + 1, originals).await;
             if matches!(appended, Err(WriteFailure::Refused(_))) && originals.contains_key(&offset) {
@@ -150,15 +147,11 @@ impl ShareGroups {
             }
             match appended {
                 Ok(_) => {}
-                Err(WriteFailure::Refused(reason)) => {
-                    progress.dropped = Some((progress.dropped.map_or(1, |(count, _)| count + 1), reason));
-                }
                 Err(failure) if offset == offsets.start => return Err(failure),
-                Err(_) => break,
+                Err(_) => return Ok(offset),
             }
-            progress.end = offset + 1;
         }
-        Ok(progress)
+        Ok(offsets.end)
     }
 
     /// Appends one batch, and returns the first of `offsets` that the batch does not cover.

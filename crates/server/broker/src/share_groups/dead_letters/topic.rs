@@ -1,4 +1,4 @@
-//! Checks whether a share group's dead-letter topic is usable. Creates a missing topic if automatic creation is enabled.
+//! Checks whether a share group's dead-letter topic is usable. Creates the default topic, and a named one if automatic creation is enabled.
 
 use config::{GroupConfig, TopicConfig};
 use metadata::{ConfigResource, MetadataImage, refusals};
@@ -20,18 +20,19 @@ impl ShareGroups {
     /// missing dead-letter topic if the settings allow automatic creation.
     pub(super) async fn destination(
         &self,
+        group_id: &str,
         config: &GroupConfig,
         source: PartitionIndex,
     ) -> Result<(TopicIdPartition, usize), WriteFailure> {
-        let name = &config.errors_deadletterqueue_topic_name;
+        let name = &config.dead_letter_topic(group_id);
         let metadata = self.parts.leaders.partitions.metadata();
-        if self.why_topic_is_unusable(config, &metadata.image()).is_none()
+        if self.why_topic_is_unusable(name, config, &metadata.image()).is_none()
             && metadata.image().topics.by_name(name).is_none()
         {
-            self.create(name).await?;
+            self.create(name, config.errors_deadletterqueue_topic_name.is_none()).await?;
         }
         let image = metadata.image();
-        if let Some(reason) = self.why_topic_is_unusable(config, &image) {
+        if let Some(reason) = self.why_topic_is_unusable(name, config, &image) {
             return Err(WriteFailure::Refused(format!("errors.deadletterqueue.topic.name={name}: {reason}")));
         }
         let topic = image.topics.by_name(name).ok_or("the new topic is not known here yet")?;
@@ -49,25 +50,27 @@ impl ShareGroups {
             .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
     }
 
-    /// Why a group gets no dead letters although its settings name a dead-letter topic.
-    pub(crate) fn why_no_letters(&self, config: &GroupConfig) -> Option<&'static str> {
-        if config.errors_deadletterqueue_topic_name.is_empty() {
-            None
-        } else if self.version() < 2 {
-            Some("share.version is below 2")
-        } else {
-            self.why_topic_is_unusable(config, &self.parts.leaders.partitions.metadata().image())
-        }
+    /// Why the settings prevent the dead letters of a group that should have them.
+    pub(crate) fn why_no_letters(&self, group_id: &str, config: &GroupConfig) -> Option<&'static str> {
+        let image = self.parts.leaders.partitions.metadata().image();
+        self.why_topic_is_unusable(&config.dead_letter_topic(group_id), config, &image)
+            .filter(|_| config.has_dead_letters())
     }
 
     /// Why a group's dead-letter topic cannot be used. The text omits the topic name, because the client may not be allowed to see the
     /// topic.
-    fn why_topic_is_unusable(&self, config: &GroupConfig, image: &MetadataImage) -> Option<&'static str> {
-        let name = &config.errors_deadletterqueue_topic_name;
-        if name.is_empty() || !name.starts_with(&config.errors_deadletterqueue_topic_name_prefix) {
+    fn why_topic_is_unusable(
+        &self,
+        name: &str,
+        config: &GroupConfig,
+        image: &MetadataImage,
+    ) -> Option<&'static str> {
+        let is_named = config.errors_deadletterqueue_topic_name.is_some();
+        if is_named && !name.starts_with(&config.errors_deadletterqueue_topic_name_prefix) {
             Some("that name does not begin with errors.deadletterqueue.topic.name.prefix")
         } else if image.topics.by_name(name).is_none() {
-            (!config.errors_deadletterqueue_auto_create_topics_enable).then_some("that topic does not exist")
+            (is_named && !config.errors_deadletterqueue_auto_create_topics_enable)
+                .then_some("that topic does not exist")
         } else if !Self::takes_letters(image, name) {
             Some("that topic does not have errors.deadletterqueue.group.enable=true")
         } else {
@@ -81,19 +84,22 @@ impl ShareGroups {
         }
     }
 
-    async fn create(&self, name: &str) -> Result<(), WriteFailure> {
-        let configs = [(ENABLE, "true"), ("message.timestamp.type", "CreateTime")].map(|(name, value)| {
-            CreatableTopicConfig {
+    /// The default topic keeps its letters until somebody deletes them.
+    async fn create(&self, name: &str, is_default: bool) -> Result<(), WriteFailure> {
+        let kept = [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
+        let configs = [(ENABLE, "true"), ("message.timestamp.type", "CreateTime")]
+            .into_iter()
+            .chain(kept.into_iter().filter(|_| is_default))
+            .map(|(name, value)| CreatableTopicConfig {
                 name: name.to_owned(),
                 value: Some(value.to_owned()),
                 ..Default::default()
-            }
-        });
+            });
         let topic = CreatableTopic {
             name: name.to_owned(),
-            num_partitions: -1,
+            num_partitions: if is_default { 1 } else { -1 },
             replication_factor: -1,
-            configs: configs.into(),
+            configs: configs.collect(),
             ..Default::default()
         };
         let refused =
@@ -106,7 +112,7 @@ impl ShareGroups {
     }
 }
 
-/// Decides whether a creation that the controller has refused is tried again.
+/// Decides whether a creation that the controller has rejected needs an operator.
 ///
 /// INVALID_REPLICATION_FACTOR has two causes, and only the error message tells them apart. If all brokers are fenced, the failure is
 /// temporary. If too few brokers are registered, the failure is permanent, because stopped brokers already count as registered.

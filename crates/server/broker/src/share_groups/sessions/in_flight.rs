@@ -12,7 +12,7 @@ use crate::share_groups::ShareGroups;
 /// up to one extra range for each partition.
 const LISTED_MAX: usize = 5_000;
 
-/// The reason that a report gives if dead letters are dropped although the settings look right. The report does not quote the actual error,
+/// The reason that a report gives if dead letters are rejected although the settings look right. The report does not quote the actual error,
 /// which may name a topic that the client must not see.
 const REFUSED: &str = "the last letters were refused; the log of the partition's leader says why";
 
@@ -34,10 +34,10 @@ impl ShareGroups {
     pub fn why(&self, group_id: &str, may_see: impl Fn(&str) -> bool) -> QueueReport {
         let mut report = QueueReport::default();
         if !self.registry().share_partitions.contains_key(group_id) {
-            let fault = self.why_no_letters(&self.parts.groups.config(group_id));
+            let fault = self.why_no_letters(group_id, &self.parts.groups.config(group_id));
             report
                 .waits
-                .extend(fault.map(|reason| Explanation::from(&QueueWait::LettersAreDropped { reason })));
+                .extend(fault.map(|reason| Explanation::from(&QueueWait::LettersAreRejected { reason })));
             return report;
         }
         let mut waits = Vec::new();
@@ -70,22 +70,21 @@ impl ShareGroups {
         let config = self.parts.groups.config(group_id);
         let now_ms = self.parts.ports.uptime_ms();
         let limits = self.limits_of(&config);
-        let fault = self.why_no_letters(&config);
+        let (fault, topic) = (self.why_no_letters(group_id, &config), config.dead_letter_topic(group_id));
         all.into_iter().filter(|share_partition| self.is_current(share_partition)).filter_map(
             move |share_partition| {
                 let source = self.parts.leaders.partitions.get(&share_partition.key.partition)?;
                 let partition = source.name().clone();
                 let end = source.log().high_watermark();
-                let is_refused = share_partition.refusing_topic.lock().as_ref()
-                    == Some(&config.errors_deadletterqueue_topic_name);
-                let dropped = fault
+                let is_refused = share_partition.refusing_topic.lock().as_ref() == Some(&topic);
+                let rejected = fault
                     .or(is_refused.then_some(REFUSED))
-                    .map(|reason| QueueWait::LettersAreDropped { reason });
+                    .map(|reason| QueueWait::LettersAreRejected { reason });
                 let mut seen = Deliveries {
                     partition,
                     records: [0; 3],
                     listed: Vec::new(),
-                    waits: Vec::from_iter(dropped),
+                    waits: Vec::from_iter(rejected),
                 };
                 let Some(state) = &*share_partition.state() else {
                     seen.waits.push(QueueWait::ShareCoordinator);
