@@ -88,7 +88,7 @@ def move(source: Any, target: clusters.Cluster) -> None:
             guaranteed(committed(target, topic), committed(source, topic), topic)
         read = kcat.run(target, "-G", "billing", "-X", "auto.offset.reset=earliest", "-e", "-q", "orders")
         guaranteed(sorted(read.splitlines()), sorted(lines(10, 5000) * 2), "what the group reads here")
-    with case("producers with the ids of the source's producers lose nothing"):
+    with case("new producers lose nothing"):
         for index in range(3):
             kcat.produce(target, "orders", lines(5000, 9000), "-p", str(index), "-X", "enable.idempotence=true")
         guaranteed(target.end_offsets("orders", 4), [10_010, 10_000, 10_000, 10], "the ends")

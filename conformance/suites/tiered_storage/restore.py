@@ -154,7 +154,7 @@ def running(store: Bucket) -> None:
         unguarded = Site(1, store, old)
         unguarded.overrides = {key: value for key, value in old.overrides.items() if not re.search("authorizer|super", key)}
         with unguarded:
-            search("ACLs protect nothing", "\n".join(unguarded.do(f"{old.restoring} --dry-run")["notes"]))
+            search("has no authorizer", unguarded.refusal(*old.restoring.split(), "--dry-run"))
         search("still runs", new.refusal(*old.restoring.split()))
         search("milena feature set", new.refusal(*old.restoring.split(), "--topic", "orders"))
         search(r"milena\.restore\.sources", new.refusal("restore", "--from", f"s3://{BUCKET}/other"))
@@ -224,7 +224,7 @@ def secured(store: Bucket) -> None:
         old.diskless_topic("guarded", [[1]])
         old.send("guarded", 0, 3)
         old.do("acl allow alice read --topic guarded")
-        old.do("acl deny Group:guests read --topic guarded")
+        old.do("acl allow Group:guests read --topic guarded")
         old.do("group reset readers --execute -t guarded --to-offset 2")
         is_denied(old, "backup")
         equal(old.do("backup")["complete"], False, "whether a backup without the passwords is complete")
@@ -235,7 +235,7 @@ def secured(store: Bucket) -> None:
         is_denied(new, new.restoring)
         notes = "\n".join(new.do(new.restoring)["notes"])
         search("passwords and secret settings that the catalog lacks", notes)
-        search("ACLs for groups of users, also denials, have no effect", notes)
+        search("ACLs for groups of users have no effect", notes)
         equal((new.do("acl list"), new.positions("readers")), (acls, [("guarded", "0", "2")]), "the ACLs and offsets")
         new.is_read("guarded", 0, 3, *alice)
         written = processes.finish(kcat.command(new, ("-P", "-t", "guarded", *alice)), b"x\n")

@@ -232,22 +232,60 @@ fn the_credentials_of_a_user_are_in_one_request() {
 }
 
 #[test]
-fn defaults_of_logs_are_noted_if_the_cluster_has_topics_of_its_own() {
+fn a_default_that_could_delete_records_of_an_existing_topic_is_rejected() {
     let restored = ["log.retention.ms", "num.io.threads"].map(|name| {
-        MetadataRecord::from(ConfigRecord { resource_type: 4, name: name.into(), ..Default::default() })
+        MetadataRecord::from(ConfigRecord {
+            resource_type: 4,
+            name: name.into(),
+            value: Some("9".into()),
+            ..Default::default()
+        })
     });
     let mut image = MetadataImage::default();
-    for (number, name, notes) in [(7, "__consumer_offsets", 0), (8, "t", 1)] {
+    for (number, name, is_safe) in [(7, "__consumer_offsets", true), (8, "t", false)] {
         let topic = TopicRecord { name: name.into(), topic_id: id(number), ..Default::default() };
         image.replay(&topic.into()).unwrap();
-        assert_eq!(notes_on_defaults(&image, &restored).len(), notes);
+        assert_eq!(check_records(&image, &restored, false).is_ok(), is_safe);
     }
+    image.replay(&restored[0]).unwrap();
+    assert_eq!(check_records(&image, &restored, false), Ok(()), "the operator has accepted it");
 }
 
 #[test]
-fn acls_are_noted_if_nothing_enforces_them() {
-    assert!(note_on_acls(1, false).is_some());
-    assert_eq!([note_on_acls(0, false), note_on_acls(1, true)], [None, None]);
+fn a_live_cluster_gets_no_revoked_permission_back_and_acls_need_an_authorizer() {
+    let (deny, allow) = (2, 3);
+    let acl = |number, topic: &str, permission_type| {
+        MetadataRecord::from(AccessControlEntryRecord {
+            id: id(number),
+            resource_type: 2,
+            pattern_type: 3,
+            resource_name: topic.into(),
+            principal: format!("User:{number}"),
+            operation: 3,
+            permission_type,
+            ..Default::default()
+        })
+    };
+    let image_with = |acls: &[MetadataRecord]| {
+        let mut image = MetadataImage::default();
+        let version =
+            FeatureLevelRecord { name: "metadata.version".into(), feature_level: 20, ..Default::default() };
+        image.replay(&version.into()).unwrap();
+        acls.iter().for_each(|it| image.replay(it).unwrap());
+        image
+    };
+    let saved = [acl(1, "t", allow), acl(2, "t", deny), acl(3, "other", deny)];
+    let (catalog, live) =
+        (catalog_of(&image_with(&saved), false).unwrap(), image_with(&[acl(4, "t", allow)]));
+    let MetadataRecord::AccessControlEntry(denial) = acl(5, "t", deny) else { unreachable!() };
+    let of_group = AccessControlEntryRecord { principal: "Group:guests".into(), ..denial };
+    assert!(check_records(&live, &[of_group.into()], true).is_err(), "no node reads groups");
+    let names = [("t", "u")].into_iter().collect();
+    assert_eq!(live_acls(&catalog, &live, &names).unwrap(), [acl(2, "u", deny), acl(4, "u", allow)]);
+    assert_eq!(
+        [true, false].map(|has_authorizer| check_records(&live, &saved, has_authorizer).is_ok()),
+        [true, false]
+    );
 }
 
 #[test]

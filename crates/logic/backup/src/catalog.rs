@@ -13,7 +13,7 @@ use types::SortedMap;
 use crate::topic::restore_of;
 
 /// The codes of the resource type and the pattern type of an ACL for exactly one topic.
-const LITERAL_TOPIC: (i8, i8) = (2, 3);
+pub(crate) const LITERAL_TOPIC: (i8, i8) = (2, 3);
 
 /// The catalog of a cluster, without its time and all offsets. It has secrets only if it `may_have_secrets`.
 ///

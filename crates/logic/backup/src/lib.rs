@@ -16,7 +16,7 @@
 //! | `stretch` | many pieces as one entry in memory |
 //! | `coverage` | whether the archive has all that the catalogs call saved |
 //! | `extent` | which offsets and leader epochs the source had |
-//! | `notes` | what the operator is told about restored defaults and ACLs |
+//! | `safeguards` | what a restore must not change or expose in the cluster that it writes to |
 //!
 //! *Invariant:* a restored partition has consecutive offsets of one history of its source.
 
@@ -28,9 +28,9 @@ mod coverage;
 mod deletion;
 mod extent;
 mod history;
-mod notes;
 mod ownership;
 mod route;
+mod safeguards;
 mod selection;
 mod source;
 mod stretch;
@@ -46,9 +46,9 @@ pub use coverage::{Coverage, PartitionCoverage};
 pub use deletion::{Candidate, Ground};
 pub use extent::{EPOCH_LEAP, dividing_epoch, source_offsets};
 pub use history::{AtGap, History, newest_segment};
-pub use notes::{note_on_acls, notes_on_defaults};
 pub use ownership::{Evidence, Replacement, Standing};
 pub use route::{Route, uncovered};
+pub use safeguards::{check_records, has_topics_of, live_acls};
 pub use selection::{Content, Selection, Treatment};
 pub use source::{Source, choose_source, is_wanted};
 pub use stretch::Stretch;

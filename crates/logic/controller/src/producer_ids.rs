@@ -1,12 +1,16 @@
 //! Blocks of producer ids for brokers (KIP-730).
 
+use metadata::{MetadataRecord, ProducerIdsImage};
 use protocol::records::producer_ids_record::ProducerIdsRecord;
 use types::{BrokerEpoch, NodeId, ProducerId};
 
-use crate::{Controller, ControllerError, Decision};
+use crate::{Controller, ControllerError, Decision, Random};
 
 /// Ids in one block.
 pub const BLOCK_SIZE: i32 = 1000;
+
+/// The number of possible jumps. Ids stay exact in JSON (below 2^53) for about a thousand jumps.
+const JUMP_CHOICES: u64 = 1 << 44;
 
 /// Ids that belong to one broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,5 +41,17 @@ impl Controller {
             ..Default::default()
         };
         Ok(Decision::sequence(vec![record.into()], ProducerIdsBlock { first, count: BLOCK_SIZE }))
+    }
+
+    /// Moves the next producer id far above `used` and all ids of this cluster.
+    ///
+    /// A producer keeps its id when it follows its topics to this cluster. If a new producer got the same id, the records of one would be
+    /// dropped as retries of the other. The distance is random, because the other cluster continues to allocate ids and jumps too, and
+    /// because several clusters can be restored from one backup.
+    pub(crate) fn jump_producer_ids(&self, used: i64, random: Random<'_>) -> MetadataRecord {
+        let own = self.image().producer_ids.next().map_or(0, |id| id.0);
+        let distance = ProducerIdsImage::JUMP_MIN + (random() % JUMP_CHOICES) as i64;
+        let next_producer_id = used.min(i64::MAX / 2).max(own).saturating_add(distance);
+        ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id, ..Default::default() }.into()
     }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use controller_channel::ControllerChannel;
 use io::TaskSet;
+use metadata::ProducerIdsImage;
 use protocol::messages::allocate_producer_ids_request::AllocateProducerIdsRequest;
 use tokio::sync::Mutex;
 use types::{ErrorCode, ProducerId};
@@ -100,20 +101,23 @@ impl ProducerIds {
         }
     }
 
-    /// Gives up the blocks that this broker has, because the producers of a restored cluster may have their ids.
-    #[io::boxed]
-    pub async fn renew(&self) {
-        *self.blocks.lock().await = Blocks::default();
-        self.request_first_block().await;
-    }
-
-    /// The next id.
+    /// The next id. Blocks from before a jump of the `cluster`'s ids are discarded.
     ///
     /// # Errors
     /// When the block is used up and the controller allots no other now.
-    pub async fn next(&self) -> Result<ProducerId, ProducerIdsError> {
+    pub async fn next(&self, cluster: ProducerIdsImage) -> Result<ProducerId, ProducerIdsError> {
         let mut blocks = self.blocks.lock().await;
-        let Blocks { left, reserve, next, requests } = &mut *blocks;
+        loop {
+            let id = self.take(&mut blocks).await?;
+            if !cluster.is_before_jump(id) {
+                return Ok(id);
+            }
+            blocks.left.length = 0;
+        }
+    }
+
+    async fn take(&self, blocks: &mut Blocks) -> Result<ProducerId, ProducerIdsError> {
+        let Blocks { left, reserve, next, requests } = blocks;
         // A request that failed is repeated.
         if let Some(Ok(Ok(block))) = requests.try_join_next() {
             *next = Some(block);
@@ -151,6 +155,8 @@ impl std::fmt::Debug for ProducerIds {
 mod tests {
     use std::sync::atomic::{AtomicI64, Ordering};
 
+    use protocol::records::producer_ids_record::ProducerIdsRecord;
+
     use super::*;
 
     #[tokio::test]
@@ -162,9 +168,25 @@ mod tests {
         }));
         let mut given = Vec::new();
         for _ in 0..5 {
-            given.push(ids.next().await.expect("allotted").0);
+            given.push(ids.next(ProducerIdsImage::default()).await.expect("allotted").0);
         }
         assert_eq!(given, [0, 1, 10, 11, 20]);
+    }
+
+    #[tokio::test]
+    async fn blocks_from_before_a_jump_are_discarded() {
+        const FAR: i64 = 1 << 40;
+        let asked = Arc::new(AtomicI64::new(0));
+        let ids = ProducerIds::new(Arc::new(move || {
+            let first = ProducerId(FAR * asked.fetch_add(1, Ordering::Relaxed));
+            Box::pin(async move { Ok(ProducerIdBlock { first, length: 1000 }) })
+        }));
+        let mut image = metadata::MetadataImage::default();
+        assert_eq!(ids.next(image.producer_ids).await, Ok(ProducerId(0)));
+        let jump = ProducerIdsRecord { next_producer_id: FAR, ..Default::default() };
+        image.replay(&jump.into()).expect("it contradicts nothing");
+        assert_eq!(ids.next(image.producer_ids).await, Ok(ProducerId(FAR)));
+        assert_eq!(ids.next(image.producer_ids).await, Ok(ProducerId(FAR + 1)));
     }
 
     #[tokio::test]
@@ -179,8 +201,8 @@ mod tests {
                 Ok(ProducerIdBlock { first: ProducerId(7), length: 1 })
             })
         }));
-        assert!(ids.next().await.is_err());
-        assert_eq!(ids.next().await, Ok(ProducerId(7)));
+        assert!(ids.next(ProducerIdsImage::default()).await.is_err());
+        assert_eq!(ids.next(ProducerIdsImage::default()).await, Ok(ProducerId(7)));
     }
 
     #[tokio::test]
@@ -199,12 +221,12 @@ mod tests {
         }));
         for (id, requests) in [(35, 1), (36, 2), (38, 3), (40, 3)] {
             while ids.blocks.lock().await.left.first.0 < id {
-                ids.next().await.expect("some are left");
+                ids.next(ProducerIdsImage::default()).await.expect("some are left");
                 tokio::task::yield_now().await;
             }
             assert_eq!(asked.load(Ordering::Relaxed), requests, "before id {id}");
         }
-        assert_eq!(ids.next().await, Ok(ProducerId(200)), "nobody has to wait");
+        assert_eq!(ids.next(ProducerIdsImage::default()).await, Ok(ProducerId(200)), "nobody has to wait");
     }
 
     #[tokio::test]
@@ -218,7 +240,7 @@ mod tests {
         ids.request_first_block().await;
         tokio::task::yield_now().await;
         assert_eq!(asked.load(Ordering::Relaxed), 1);
-        assert_eq!(ids.next().await, Ok(ProducerId(7)));
+        assert_eq!(ids.next(ProducerIdsImage::default()).await, Ok(ProducerId(7)));
         ids.request_first_block().await;
         assert_eq!(asked.load(Ordering::Relaxed), 1);
     }

@@ -20,7 +20,6 @@ fn a_topic_moves_to_another_cluster_and_back() {
     assert_ne!(produce(&new, "refused\n"), Some(0));
 
     new.done(&["link", "promote", "old"]);
-    // Both producers are the first of their clusters, and have the same id.
     assert_eq!((produce(&new, "second\n"), produce(&old, "late\n")), (Some(0), Some(0)));
     assert_eq!(records(&new), "first\nsecond\n");
     assert_eq!(new.answer(&["link", "describe", "old"])["partitions"][0]["stop_point"], 1);
@@ -31,4 +30,20 @@ fn a_topic_moves_to_another_cluster_and_back() {
     old.done(&["link", "promote", "new"]);
     assert_eq!(produce(&old, "third\n"), Some(0));
     assert_eq!(records(&old), "first\nsecond\nthird\n");
+}
+
+#[test]
+fn a_cluster_without_an_authorizer_mirrors_protected_topics_only_on_request() {
+    let old = Node::start_with(&[
+        "--ephemeral",
+        "--override=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "--override=super.users=User:ANONYMOUS",
+    ]);
+    old.done(&["topic", "create", "orders", "-p", "1"]);
+    old.done(&["acl", "allow", "ann", "read", "--topic", "orders"]);
+    let (new, create) = (Node::start(), ["link", "create", "old", "--from", &old.bootstrap]);
+    let told = new.ask(&create);
+    assert!(told.code == Some(1) && format!("{told:?}").contains("acls.include="), "{told:?}");
+    assert_eq!(new.done(&["topic", "list", "-o", "name"]), "");
+    assert!(new.done(&[&create[..], &["-c", "acls.include="]].concat()).contains("1 topic"));
 }

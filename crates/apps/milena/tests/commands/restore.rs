@@ -140,7 +140,8 @@ fn a_cluster_with_topics_is_told_what_they_lack_and_what_changes_for_them() {
     produce(&old, "l", "a\nb\n");
     old.done(&words("config set broker all log.retention.ms=3600000"));
     old.done(&words("backup"));
-    new.refused(&words(&format!("{restore} --dry-run --require-all")), 1, "log.retention.ms also applies");
+    new.refused(&words(&restore), 1, "log.retention.ms=3600000 could delete records of existing topics");
+    new.done(&words("topic alter l --config retention.ms=-1"));
 
     let told = new.ask(&words(&restore));
     assert_eq!(told.code, Some(0), "{told:?}");

@@ -67,6 +67,21 @@ fn grows(cluster: &mut Cluster, count: i32) -> bool {
 }
 
 #[test]
+fn producer_ids_jump_when_a_link_is_created_and_when_it_stops() {
+    let cluster = &mut linked();
+    let ids = |cluster: &Cluster| cluster.controller.image().producer_ids;
+    assert!(ids(cluster).is_before_jump(types::ProducerId(0)));
+    let before = ids(cluster);
+    assert!(takes(cluster, LinkStep::Put, &[]) && takes(cluster, LinkStep::Mirror, &[0]));
+    assert_eq!(ids(cluster), before);
+    assert!(takes(cluster, LinkStep::Stop, &[]));
+    assert!(ids(cluster).is_before_jump(before.next().unwrap()));
+    let after = ids(cluster);
+    assert!(takes(cluster, LinkStep::Stop, &[]));
+    assert_eq!(ids(cluster), after, "a retry changes nothing");
+}
+
+#[test]
 fn epochs_stay_above_those_of_the_source() {
     let cluster = &mut linked();
     assert!(takes(cluster, LinkStep::Mirror, &[0, 500]) && takes(cluster, LinkStep::Raise, &[6, 507]));

@@ -40,7 +40,7 @@ impl Controller {
             return Err(invalid(format!("links need the feature {LINKING_FEATURE}")));
         }
         let records = match (step, self.image().links.by_id(change.link_id)) {
-            (LinkStep::Put, known) => self.put_link(change, known.map(AsRef::as_ref)),
+            (LinkStep::Put, known) => self.put_link(change, known.map(AsRef::as_ref), random),
             (LinkStep::Delete, None) => Ok(Vec::new()),
             (_, None) => Err(invalid("the link is deleted")),
             (LinkStep::Pause, Some(link)) => in_state(link, LinkState::Paused),
@@ -52,7 +52,7 @@ impl Controller {
             (LinkStep::Fail, Some(_)) => Ok(self.fail_mirrors(change)),
             (LinkStep::Cut, Some(link)) => self.cut_topics(link, change),
             (LinkStep::Follow, Some(_)) => Ok(self.follow_after_cut(change)),
-            (LinkStep::Stop, Some(link)) => Ok(self.stop_mirrors(link, change)),
+            (LinkStep::Stop, Some(link)) => Ok(self.stop_mirrors(link, change, random)),
             (LinkStep::Open, Some(_)) => Ok(self.open_mirrors(change)),
         };
         let mut batch = BatchRecords::default();
@@ -60,7 +60,7 @@ impl Controller {
         Ok(Decision::atomic(batch.into_vec(), ()))
     }
 
-    fn put_link(&self, change: &LinkChange, known: Option<&LinkRecord>) -> Records {
+    fn put_link(&self, change: &LinkChange, known: Option<&LinkRecord>, random: Random<'_>) -> Records {
         let setting = |name: &String, value: &String| LinkSetting {
             name: name.clone(),
             value: value.clone(),
@@ -82,7 +82,9 @@ impl Controller {
                 ..Default::default()
             },
         };
-        Ok(vec![link.into()])
+        // Producers that start here before the promotion need their own ids too.
+        let jump = known.is_none().then(|| self.jump_producer_ids(0, random));
+        Ok(std::iter::once(link.into()).chain(jump).collect())
     }
 
     fn resume_link(&self, link: &LinkRecord) -> Records {

@@ -9,10 +9,15 @@ use protocol::private_messages::mirror_record::{MirrorRecord, StopPoint};
 use types::LeaderEpoch;
 
 use super::mirror_in;
-use crate::Controller;
+use crate::{Controller, Random};
 
 impl Controller {
-    pub(super) fn stop_mirrors(&self, link: &LinkRecord, change: &LinkChange) -> Vec<MetadataRecord> {
+    pub(super) fn stop_mirrors(
+        &self,
+        link: &LinkRecord,
+        change: &LinkChange,
+        random: Random<'_>,
+    ) -> Vec<MetadataRecord> {
         let (mut records, mut after) = (Vec::new(), link.clone());
         for (_, topic, mirror) in self.mirrors_in(change, &[LinkState::Mirroring, LinkState::Failed]) {
             let (epoch, raised) = self.in_common_epoch(topic, LeaderEpoch(0));
@@ -26,6 +31,9 @@ impl Controller {
             (after.state, after.released) = (LinkState::Stopped.code(), Vec::new());
         }
         records.extend((after != *link).then(|| after.into()));
+        if !records.is_empty() {
+            records.push(self.jump_producer_ids(0, random));
+        }
         records
     }
 

@@ -139,9 +139,7 @@ impl Controller {
                     });
                 }
                 MetadataRecord::ProducerIds(it) => {
-                    let is_higher =
-                        it.next_producer_id > self.image().producer_ids.next().map_or(0, |id| id.0);
-                    records.extend(is_higher.then(|| record.clone()));
+                    records.push(self.jump_producer_ids(it.next_producer_id, random));
                 }
                 MetadataRecord::UserScramCredential(it) => {
                     // A restored password would lock out the administrator who runs the restore.
@@ -212,6 +210,7 @@ fn invalid(reason: &str) -> ControllerError {
 mod tests {
     use metadata::ConfigResource;
     use protocol::records::client_quota_record::{ClientQuotaRecord, EntityData};
+    use protocol::records::producer_ids_record::ProducerIdsRecord;
     use protocol::records::remove_topic_record::RemoveTopicRecord;
     use protocol::records::user_scram_credential_record::UserScramCredentialRecord;
 
@@ -265,6 +264,19 @@ mod tests {
                 cluster.controller.decide_restore(ID, &add(iterations), &mut cluster.random()).unwrap();
             assert_eq!((decided.records.len(), decided.response.len()), (0, refusals));
         }
+    }
+
+    #[test]
+    fn two_restores_of_one_catalog_allocate_different_producer_ids() {
+        let cluster = &mut Cluster::of(1);
+        let saved = ProducerIdsRecord { next_producer_id: 1 << 50, ..Default::default() };
+        let step = RestoreStep::Add(vec![saved.into()]);
+        let [first, second] = [7, 7_000_000_000].map(|number| {
+            let decided = cluster.controller.decide_restore(ID, &step, &mut || number).unwrap();
+            let [MetadataRecord::ProducerIds(it)] = &decided.records[..] else { panic!("one record") };
+            it.next_producer_id
+        });
+        assert!(first > (1 << 50) + 1_000_000_000 && second > first + 1_000_000_000);
     }
 
     #[test]

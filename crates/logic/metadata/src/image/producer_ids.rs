@@ -12,6 +12,14 @@ pub struct ProducerIdsImage {
 }
 
 impl ProducerIdsImage {
+    /// The smallest jump of the next id when the cluster takes over topics from another cluster.
+    pub const JUMP_MIN: i64 = 1 << 32;
+
+    /// Whether the ids have jumped since `id` was allocated. A producer of another cluster may then have that id.
+    pub fn is_before_jump(self, id: ProducerId) -> bool {
+        self.next.is_some_and(|next| next.0.saturating_sub(id.0) >= Self::JUMP_MIN)
+    }
+
     /// The first id of the next block; `None` before the first block is assigned.
     pub fn next(self) -> Option<ProducerId> {
         self.next

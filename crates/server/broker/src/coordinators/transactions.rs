@@ -13,7 +13,7 @@ use crate::fetch::DelayedFetches;
 use crate::partitions::Partitions;
 use crate::ports::Ports;
 use crate::produce::DelayedProduces;
-use crate::{AppliedMetadata, BrokerSettings, ProducerIds};
+use crate::{AppliedMetadata, BrokerSettings, ProducerIds, ProducerIdsError};
 
 /// The internal topic of transactions.
 pub const TRANSACTIONS_TOPIC: &str = "__transaction_state";
@@ -94,6 +94,15 @@ impl TransactionCoordinator {
         &self.producer_ids
     }
 
+    /// An id for a new producer.
+    ///
+    /// # Errors
+    /// If the controller allocates no ids now.
+    pub async fn new_producer_id(&self) -> Result<ProducerId, ProducerIdsError> {
+        let cluster = self.metadata.image().producer_ids;
+        self.producer_ids.next(cluster).await
+    }
+
     /// The state of a transactional id, and what it waits for.
     ///
     /// # Errors
@@ -156,7 +165,7 @@ impl TransactionCoordinator {
         if !matches!(&reply, Ok(reply) if needs_producer_id(reply)) {
             return reply;
         }
-        let fresh = self.producer_ids.next().await.map_err(|error| {
+        let fresh = self.new_producer_id().await.map_err(|error| {
             tracing::warn!(%error, transactional_id, "no producer id for a transactional id");
             Unavailable::Loading
         })?;

@@ -72,8 +72,7 @@ async fn give(
     }
     let expected = expected(&body)?;
     let Some(transactional_id) = body.transactional_id else {
-        let id =
-            transactions.producer_ids().next().await.map_err(|_| ErrorCode::CoordinatorLoadInProgress)?;
+        let id = transactions.new_producer_id().await.map_err(|_| ErrorCode::CoordinatorLoadInProgress)?;
         return Ok(Producer { id, epoch: ProducerEpoch(0) });
     };
     if transactional_id.is_empty() {

@@ -26,9 +26,6 @@ pub(crate) fn handle(handlers: &Handlers, request: &Request) -> Handled {
     }
     let broker = handlers.broker.clone();
     shard_replies::answer_later(&request.header, async move {
-        if body.renews_producer_ids {
-            broker.transactions().producer_ids().renew().await;
-        }
         match restore_replicas(broker.partitions(), body).await {
             Ok(()) => response(ErrorCode::None, None),
             Err(reason) => response(ErrorCode::UnknownServerError, Some(reason)),

@@ -17,28 +17,31 @@ const ACLS_PER_STEP: usize = 2_000;
 impl Round<'_> {
     /// Returns whether new mirrors may be created.
     pub(super) async fn sync_acls(&mut self, chosen: &[String], groups: &[SourceGroup]) -> bool {
-        let is_wanted = self.links.surroundings.has_authorizer && !self.source.settings.acls.is_empty();
+        let (is_wanted, has_authorizer) =
+            (!self.source.settings.acls.is_empty(), self.links.surroundings.has_authorizer);
         if !is_wanted && self.purpose != Purpose::Check {
             return true;
         }
         let without = format!("or leave ACLs out with -c acls.include= for the link {}", self.record.name);
         let finding = match self.source.acls().await {
-            Ok(source) if is_wanted => match self.copy_acls(&source, chosen, groups).await {
-                Ok(()) => return true,
-                Err(reason) => problem(
-                    "",
-                    format!("this cluster refuses an ACL, so no topic is added: {reason}"),
-                    format!("narrow acls.include, {without}"),
-                ),
-            },
-            Ok(source) if source.is_empty() || self.source.settings.acls.is_empty() => return true,
-            Ok(source) => note(
+            Ok(source) if is_wanted && has_authorizer => {
+                match self.copy_acls(&source, chosen, groups).await {
+                    Ok(()) => return true,
+                    Err(reason) => problem(
+                        "",
+                        format!("this cluster refuses an ACL, so no topic is added: {reason}"),
+                        format!("narrow acls.include, {without}"),
+                    ),
+                }
+            }
+            Ok(source) if source.is_empty() || !is_wanted => return true,
+            Ok(source) => problem(
                 "",
                 format!(
-                    "the source has {} ACLs, and this cluster no authorizer: everybody can read the mirrors",
+                    "the source has {} ACLs and this cluster has no authorizer, so no topic is added: every client could read the mirrors",
                     source.len()
                 ),
-                "",
+                format!("set authorizer.class.name in this cluster, {without}"),
             ),
             Err(refusal) if refusal.code == ErrorCode::SecurityDisabled => return true,
             Err(refusal) if is_wanted => {

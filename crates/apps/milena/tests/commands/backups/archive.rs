@@ -84,6 +84,26 @@ fn a_topic_comes_back_as_it_was_before_its_records_were_deleted() {
 }
 
 #[test]
+fn a_live_cluster_keeps_its_acls_and_settings_when_it_restores_an_earlier_time() {
+    let site = Site::new();
+    let authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+    let node = site.start("old", &[ARCHIVE_ALL, authorizer, "super.users=User:ANONYMOUS"]);
+    all_done(
+        &node,
+        &[LOCAL, "config set broker all log.retention.ms=3600000", "acl allow former read --topic t"],
+    );
+    put(&node, "t", 0..5);
+    node.done(&words(BACKUP));
+    let until_ms = Clock::System.now_ms() + 1;
+    wait_until("that time is over", &|| Clock::System.now_ms() > until_ms);
+    all_done(&node, &["acl delete former", "config set broker all log.retention.ms=-1", "topic delete t"]);
+
+    let report = node.answer(&words(&site.restore(&format!("--until {until_ms}"))));
+    assert_eq!([&report["acls"], &report["settings"]], [0, 0]);
+    assert_eq!((read(&node, "t"), node.answer(&words("acl list"))), (lines(0..5), json!([])));
+}
+
+#[test]
 fn a_deleted_topic_comes_back_until_it_is_erased() {
     let site = Site::new();
     let node = site.start("old", &["milena.backup.topics=t"]);

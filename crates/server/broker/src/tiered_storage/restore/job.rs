@@ -35,6 +35,7 @@ struct Slot {
 struct Job {
     id: Uuid,
     request: RestoreRequest,
+    has_authorizer: bool,
     report: Mutex<RestoreResponse>,
     outcome: watch::Sender<Option<Result<(), String>>>,
 }
@@ -91,7 +92,16 @@ async fn perform(tier: &TieredStorage, job: &Job, creation: &TopicCreation) -> R
     };
     let mut listings_left = LISTINGS_MAX;
     loop {
-        let attempt = Restore { tier, store, id, action, request, report, is_outdated: false.into() };
+        let attempt = Restore {
+            tier,
+            store,
+            id,
+            action,
+            request,
+            has_authorizer: job.has_authorizer,
+            report,
+            is_outdated: false.into(),
+        };
         let outcome = match action {
             Action::Restore => attempt.run(creation).await,
             Action::Check | Action::Verify => attempt.check_own().await,
@@ -123,15 +133,13 @@ impl TieredStorage {
         request: RestoreRequest,
         has_authorizer: bool,
     ) -> Result<RestoreResponse, (ErrorCode, String)> {
-        let job = self.job_for(request)?;
+        let job = self.job_for(request, has_authorizer)?;
         _ = tokio::time::timeout(ANSWER_WAIT, job.outcome.subscribe().wait_for(Option::is_some)).await;
         let (outcome, report) = (job.outcome.borrow().clone(), job.report.lock());
         match outcome {
-            Some(outcome) => outcome.map_err(|reason| (ErrorCode::UnknownServerError, reason)).map(|()| {
-                let mut done = RestoreResponse { is_done: true, ..report.clone() };
-                done.notes.extend(backup::note_on_acls(done.acls, has_authorizer));
-                done
-            }),
+            Some(outcome) => outcome
+                .map_err(|reason| (ErrorCode::UnknownServerError, reason))
+                .map(|()| RestoreResponse { is_done: true, ..report.clone() }),
             None => Ok(RestoreResponse {
                 job_id: job.id,
                 progress: report.progress.clone(),
@@ -140,7 +148,11 @@ impl TieredStorage {
         }
     }
 
-    fn job_for(&self, request: RestoreRequest) -> Result<Arc<Job>, (ErrorCode, String)> {
+    fn job_for(
+        &self,
+        request: RestoreRequest,
+        has_authorizer: bool,
+    ) -> Result<Arc<Job>, (ErrorCode, String)> {
         let Jobs { checks, others, .. } = &self.restores;
         if !request.job_id.is_zero() {
             let mut known = [checks, others].into_iter().filter_map(|slot| slot.latest.lock().clone());
@@ -159,6 +171,7 @@ impl TieredStorage {
         let job = Job {
             id: self.ports.new_id(),
             request,
+            has_authorizer,
             report: Mutex::default(),
             outcome: watch::Sender::new(None),
         };

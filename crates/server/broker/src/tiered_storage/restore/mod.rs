@@ -73,6 +73,8 @@ struct Restore<'a> {
     id: Uuid,
     action: Action,
     request: &'a RestoreRequest,
+    /// Whether this broker enforces ACLs.
+    has_authorizer: bool,
     report: &'a Mutex<RestoreResponse>,
     /// Whether an object has gone since the store was listed.
     is_outdated: AtomicBool,

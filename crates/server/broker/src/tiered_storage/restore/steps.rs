@@ -14,9 +14,6 @@ use super::{AT_ONCE, Failed, Restore, all, patiently};
 use crate::TopicCreation;
 use crate::tiered_storage::backups::Occasion;
 
-/// Producers of the source may still run, also those that got their ids after the catalog was written.
-const PRODUCER_ID_LEAP: i64 = 1_000_000_000;
-
 impl Restore<'_> {
     #[io::boxed]
     pub(super) async fn run(&self, creation: &TopicCreation) -> Result<(), Failed> {
@@ -33,7 +30,9 @@ impl Restore<'_> {
             .any(|it| backup::restore_of(&image, &it.name).is_some());
         source.take_if(|it| is_own(it) && !found.is_empty() && (is_resumed || !it.has_records(None)));
         self.describe_source(source.as_ref())?;
-        if source.as_ref().is_some_and(is_own) {
+        let is_live = source.as_ref().is_some_and(|it| self.is_live(it, &image));
+        let is_rehearsal = source.as_ref().is_some_and(is_own);
+        if is_rehearsal {
             if !request.is_dry_run {
                 self.note("nothing is restored, because the catalog is this cluster's own; --topic T --as U copies a topic");
                 return Ok(());
@@ -66,12 +65,12 @@ impl Restore<'_> {
         // What an operator has changed since a restore stays.
         let catalog =
             (!topics.is_empty() || !was_restored).then(|| source.map(|it| it.catalog).unwrap_or_default());
-        if let Some(catalog) = catalog.as_ref().filter(|_| request.topic.is_none()) {
-            let notes = backup::notes_on_defaults(&image, &restored_records(catalog, None)?);
-            self.report.lock().notes.extend(notes);
+        if let Some(catalog) = catalog.as_ref().filter(|_| !is_live && !is_rehearsal) {
+            let records = restored_records(catalog, self.names_of(&topics))?;
+            backup::check_records(&image, &records, self.has_authorizer)?;
         }
         if request.is_dry_run {
-            return self.fill(&topics, catalog).await;
+            return self.fill(&topics, catalog, is_live).await;
         }
 
         let own = self.tier.become_source(creation).await?;
@@ -87,7 +86,7 @@ impl Restore<'_> {
         let rest = async {
             all(topics.iter().map(|topic| self.create(topic)).collect(), AT_ONCE).await?;
             self.tier.current_image().await?;
-            self.fill(&topics, catalog).await?;
+            self.fill(&topics, catalog, is_live).await?;
             if self.is_in_place() {
                 self.tell("writing the catalog of this cluster");
                 patiently(&|| {
@@ -105,8 +104,14 @@ impl Restore<'_> {
     }
 
     /// Gives closed topics their records, offsets and ACLs, and opens them. `catalog` is `None` if an earlier restore has done all that.
+    /// For `is_live`, see [`Self::is_live`].
     #[io::boxed]
-    pub(super) async fn fill(&self, topics: &[PlannedTopic], catalog: Option<Catalog>) -> Result<(), Failed> {
+    pub(super) async fn fill(
+        &self,
+        topics: &[PlannedTopic],
+        catalog: Option<Catalog>,
+        is_live: bool,
+    ) -> Result<(), Failed> {
         let Some(catalog) = catalog else { return Ok(()) };
         let builds = topics
             .iter()
@@ -116,14 +121,11 @@ impl Restore<'_> {
         let mut built: Vec<Vec<_>> =
             topics.iter().map(|topic| partitions.by_ref().take(topic.surveys.len()).collect()).collect();
         self.restore_groups(&catalog.groups, topics, &mut built).await?;
-        let records = self.records_of(&catalog, topics)?;
+        let records = self.records_of(&catalog, topics, is_live)?;
         if !self.request.is_dry_run {
             self.add_records(&records).await?;
-            let renews_producer_ids = self.request.topic.is_none();
-            patiently(&|| {
-                self.ask_brokers(RestoreReplicasRequest { renews_producer_ids, ..Default::default() })
-            })
-            .await?;
+            // Every broker has the ACLs and the new producer ids before a topic opens.
+            patiently(&|| self.ask_brokers(RestoreReplicasRequest::default())).await?;
             all(topics.iter().zip(&built).map(|(topic, built)| self.open(topic, built)).collect(), AT_ONCE)
                 .await?;
             // Clients find the topics open at once. A broker that does not answer learns it later.
@@ -226,14 +228,34 @@ impl Restore<'_> {
         Ok(())
     }
 
+    /// Whether this cluster has continued from the source's catalog, so that its own ACLs and settings are the newer ones.
+    fn is_live(&self, source: &Source, image: &MetadataImage) -> bool {
+        let is_own = Some(source.id) == self.tier.source_id();
+        let is_successor = || backup::has_topics_of(image, &source.catalog, self.request.topic.is_none());
+        !self.is_in_place() && (is_own || self.until_ms().is_some() && is_successor())
+    }
+
+    /// The old and the new name, if a single topic is restored.
+    fn names_of<'a>(&'a self, topics: &'a [PlannedTopic]) -> Option<(&'a str, &'a str)> {
+        let named = self.request.topic.as_deref()?;
+        Some(topics.first().map_or((named, named), |it| (&*it.source.name, &*it.name)))
+    }
+
     /// What the controller adds, which is counted in the report.
-    fn records_of(&self, catalog: &Catalog, topics: &[PlannedTopic]) -> Result<Vec<MetadataRecord>, Failed> {
-        let names = self
-            .request
-            .topic
-            .as_deref()
-            .map(|named| topics.first().map_or((named, named), |it| (&*it.source.name, &*it.name)));
-        let (mut records, mut report) = (restored_records(catalog, names)?, self.report.lock());
+    fn records_of(
+        &self,
+        catalog: &Catalog,
+        topics: &[PlannedTopic],
+        is_live: bool,
+    ) -> Result<Vec<MetadataRecord>, Failed> {
+        let names = self.names_of(topics);
+        let mut records = if is_live {
+            let renamed = topics.iter().map(|it| (&*it.source.name, &*it.name)).collect();
+            backup::live_acls(catalog, &self.image(), &renamed)?
+        } else {
+            restored_records(catalog, names)?
+        };
+        let mut report = self.report.lock();
         for record in &records {
             match record {
                 MetadataRecord::AccessControlEntry(_) => report.acls += 1,
@@ -247,24 +269,26 @@ impl Restore<'_> {
             _ => false,
         };
         if records.iter().any(is_for_group) && !self.image().cluster.uses_groups() {
-            let note = "ACLs for groups of users, also denials, have no effect here: no node has milena.user.groups.*";
+            let note = "ACLs for groups of users have no effect here: no node has milena.user.groups.*";
             report.notes.push(note.to_owned());
         }
-        if names.is_none() {
-            if catalog.omitted_secrets > 0 {
-                report.notes.push(format!(
-                    "passwords and secret settings that the catalog lacks, because it is not encrypted: {}",
-                    catalog.omitted_secrets
-                ));
-            }
+        if names.is_none() && is_live {
+            let note = "this cluster keeps its current ACLs, users, quotas and settings; only missing topics are restored";
+            report.notes.push(note.to_owned());
+        } else if names.is_none() && catalog.omitted_secrets > 0 {
+            report.notes.push(format!(
+                "passwords and secret settings that the catalog lacks, because it is not encrypted: {}",
+                catalog.omitted_secrets
+            ));
+        }
+        if !is_live {
             records.push(producer_ids_after(catalog));
         }
         Ok(records)
     }
 }
 
-/// The record after which this cluster gives out no producer id of the catalog's cluster.
+/// Asks the controller to jump past the producer ids of the catalog's cluster.
 pub(super) fn producer_ids_after(catalog: &Catalog) -> MetadataRecord {
-    let next_producer_id = catalog.next_producer_id.clamp(0, i64::MAX / 2) + PRODUCER_ID_LEAP;
-    ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id, ..Default::default() }.into()
+    ProducerIdsRecord { next_producer_id: catalog.next_producer_id, ..Default::default() }.into()
 }

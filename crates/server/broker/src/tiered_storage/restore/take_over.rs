@@ -65,7 +65,7 @@ impl Restore<'_> {
             return Ok(());
         }
         self.add_records(&[producer_ids_after(&catalog)]).await?;
-        self.ask_brokers(RestoreReplicasRequest { renews_producer_ids: true, ..Default::default() }).await?;
+        self.ask_brokers(RestoreReplicasRequest::default()).await?;
         self.tier
             .stamp_as_new_owner(if differs && !is_forgetful { Standing::Forgetful } else { Standing::Owner })
             .await?;

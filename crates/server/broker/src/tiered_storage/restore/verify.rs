@@ -35,7 +35,7 @@ impl Restore<'_> {
         let selected = self.select(&empty, Some(&source), found).await?;
         let plans = selected.into_iter().map(|(topic, found)| self.plan(&empty, topic, found)).collect();
         let topics: Vec<_> = all(plans, AT_ONCE).await?.into_iter().flatten().collect();
-        self.fill(&topics, Some(source.catalog.clone())).await?;
+        self.fill(&topics, Some(source.catalog.clone()), false).await?;
         self.check_bounds(&source.catalog, &topics).await;
         self.check_tiers(&source.catalog, &copied, &segments).await;
         drop(topics);
