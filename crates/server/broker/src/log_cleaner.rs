@@ -102,12 +102,26 @@ fn begin(partitions: &Partitions, settings: CleanerSettings) -> Option<(TopicPar
     let now_ms = partitions.clock().now_ms();
     let dirty = partitions.log_dirs().next_to_clean(now_ms)?;
     match partitions.log_dirs().begin_cleaning(&dirty, settings, now_ms) {
-        Ok(cleaning) => Some((dirty.partition, cleaning?)),
+        Ok(cleaning) => {
+            let mut cleaning = cleaning?;
+            if !is_on_all_replicas(partitions, &dirty.partition) {
+                cleaning.keep_deletions();
+            }
+            Some((dirty.partition, cleaning))
+        }
         Err(error) => {
             tracing::error!(code = "log-not-cleaned", partition = %dirty.partition, %error, "a log cannot be cleaned now");
             None
         }
     }
+}
+
+/// Whether every replica has what is committed. One that misses a tombstone keeps the deleted value for good, and one that misses a
+/// marker takes the outcome of the producer's next transaction for that of the open one.
+fn is_on_all_replicas(partitions: &Partitions, name: &TopicPartition) -> bool {
+    let image = partitions.metadata().image();
+    let partition = image.topics.by_name(&name.topic).and_then(|topic| topic.partition(name.partition));
+    partition.is_some_and(|it| it.replicas.iter().all(|replica| it.isr.contains(replica)))
 }
 
 /// Goes through a cleaning. Returns whether the log is clean.

@@ -70,6 +70,7 @@ pub struct Cleaning {
     log: Arc<Log>,
     settings: CleanerSettings,
     now_ms: i64,
+    keeps_deletions: bool,
     range: Cleanable,
     /// The view of the log when it was made durable.
     view: Arc<View>,
@@ -118,6 +119,7 @@ impl Log {
         Some(Cleaning {
             settings,
             now_ms,
+            keeps_deletions: false,
             range,
             view,
             producers,
@@ -141,6 +143,11 @@ impl Drop for Cleaning {
 }
 
 impl Cleaning {
+    /// Keeps tombstones and transaction markers beyond `delete.retention.ms`, for a replica that has not copied them yet.
+    pub fn keep_deletions(&mut self) {
+        self.keeps_deletions = true;
+    }
+
     /// Executes a step of about [`CleanerSettings::read_bytes`]. Blocks on the disk. Must not be called again after it
     /// is complete or has failed.
     ///
@@ -307,6 +314,7 @@ impl Cleaning {
             high_watermark: self.view.high_watermark,
             now_ms: self.now_ms,
             delete_retention_ms: config.delete_retention_ms,
+            keeps_deletions: self.keeps_deletions,
             limits: limits::of_stored(&config),
         };
         let mut kept = Vec::new();

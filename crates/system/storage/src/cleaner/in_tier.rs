@@ -104,6 +104,7 @@ impl TierCleaning {
             high_watermark: segment.replaces.end,
             now_ms: self.now_ms,
             delete_retention_ms: config.delete_retention_ms,
+            keeps_deletions: false,
             limits: limits::of_stored(&config),
         };
         let copied = window.each_batch(offsets, &mut |batch| {

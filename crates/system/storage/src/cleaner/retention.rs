@@ -31,6 +31,8 @@ pub(super) struct Retention<'a> {
     pub(super) now_ms: i64,
     /// `delete.retention.ms`.
     pub(super) delete_retention_ms: i64,
+    /// Tombstones and markers stay beyond their delete horizon.
+    pub(super) keeps_deletions: bool,
     pub(super) limits: Limits,
 }
 
@@ -95,8 +97,7 @@ impl Retention<'_> {
                 Ok(Kept { batch: self.keep_records(batch, false, false)?, aborted })
             }
             MarkerFate::MayGo => {
-                let has_expired =
-                    current.header().delete_horizon_ms().is_some_and(|at_ms| at_ms <= self.now_ms);
+                let has_expired = !self.is_before_horizon(current);
                 Ok(Kept { batch: self.keep_records(batch, has_expired, true)?, aborted: None })
             }
         }
@@ -179,7 +180,8 @@ impl Retention<'_> {
     }
 
     fn is_before_horizon(&self, batch: &RecordBatch) -> bool {
-        batch.header().delete_horizon_ms().is_none_or(|horizon_ms| self.now_ms < horizon_ms)
+        self.keeps_deletions
+            || batch.header().delete_horizon_ms().is_none_or(|horizon_ms| self.now_ms < horizon_ms)
     }
 
     fn rewritten(

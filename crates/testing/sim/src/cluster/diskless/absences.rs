@@ -1,5 +1,5 @@
-//! As in Kafka, each replica of a local topic cleans its own log. A replica that is away for longer than `delete.retention.ms` can miss the
-//! tombstones of that time, and then keeps their values.
+//! Each replica of a local topic cleans its own log, and keeps tombstones while its metadata has a replica out of sync. Here, that metadata
+//! can be older than `delete.retention.ms`. So a replica that is away for longer can miss the tombstones of that time, and keep their values.
 
 use std::time::Duration;
 
