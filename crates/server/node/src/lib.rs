@@ -96,6 +96,8 @@ mod served;
 mod several_controllers_test;
 #[cfg(test)]
 mod simulated_network;
+#[cfg(test)]
+mod stale_replicas_test;
 mod starting_node;
 #[cfg(test)]
 mod taken_id_test;

@@ -156,6 +156,9 @@ impl StartingNode {
             images: metadata.images(),
             secured: security.applied(),
         }));
+        if is_synced {
+            tasks.spawn(lifecycle::report_progress(broker.clone(), new.clone()));
+        }
         tasks.spawn(lifecycle::renew(broker.clone(), new));
         // The first clients must not be judged by older rules.
         security.apply(&metadata.images().borrow());
@@ -184,7 +187,7 @@ async fn why_not_registered(error: LifecycleError, metadata: &mut MetadataSource
 }
 
 /// The last epoch of this broker, if it has all that it acknowledged in it; else −1 (KIP-966). That takes every directory that it had
-/// registered, and the log of each replica that may become a leader in place of another one.
+/// registered, as it was at the end, and the log of each replica that may become a leader in place of another one.
 fn previous_epoch(image: &MetadataImage, id: NodeId, log_dirs: &LogDirs) -> BrokerEpoch {
     let has_all = |epoch: &BrokerEpoch| {
         let (known, online) = (image.cluster.broker(id), log_dirs.online_ids());
@@ -192,6 +195,14 @@ fn previous_epoch(image: &MetadataImage, id: NodeId, log_dirs: &LogDirs) -> Brok
     };
     let known = log_dirs.clean_shutdown_epoch().or_else(|| log_dirs.synced_epoch());
     let Some(epoch) = known.filter(has_all) else { return BrokerEpoch(-1) };
+    let is_from_backup =
+        || image.cluster.broker(id).is_some_and(|it| lifecycle::is_from_backup(it, log_dirs));
+    if log_dirs.clean_shutdown_epoch().is_none() && is_from_backup() {
+        tracing::warn!(
+            "a data directory is an earlier copy: the controller will prefer the other replicas of this broker's partitions"
+        );
+        return BrokerEpoch(-1);
+    }
     let Some(partition) = lost_replica(image, id, log_dirs) else { return epoch };
     tracing::warn!(%partition, "the end of a log is missing: the controller will prefer the other replicas of this broker's partitions");
     BrokerEpoch(-1)

@@ -4,6 +4,7 @@
 
 #[cfg(test)]
 mod controller_test;
+mod progress;
 mod registration;
 mod renewal;
 
@@ -22,6 +23,7 @@ use types::ErrorCode;
 
 use crate::{AppliedMetadata, BrokerIdentity};
 
+pub use progress::{is_from_backup, report_progress};
 pub use registration::{Registration, register};
 pub use renewal::renew;
 

@@ -150,6 +150,10 @@ impl DataDirectory {
         &self.path
     }
 
+    pub(super) fn disk(&self) -> &Disk {
+        &self.disk
+    }
+
     /// Whether new logs are created here. Existing logs are used in any case.
     pub fn takes_new_logs(&self) -> bool {
         self.takes_new_logs

@@ -22,6 +22,7 @@ mod maintenance;
 mod moves;
 mod offline;
 mod open;
+mod progress;
 mod remote_start;
 mod shared_sync;
 mod survey;
