@@ -11,6 +11,7 @@ use client::admin::{Admin, Effect, FencedBrokers, NewTopic, OffsetSpec};
 use client::consumer::IsolationLevel;
 use client::{AutoCreate, ClientError, ErrorCode, NetworkClient, TopicMetadata, TopicPartition};
 use connection::retention::{self, Deleting};
+use connector::clients::growing_factor;
 use tokio::sync::OnceCell;
 use tokio::time::{sleep, timeout};
 
@@ -136,7 +137,10 @@ impl Topics {
     /// Chooses the replicas, unless the settings have. Apache Kafka syncs a single replica only with `flush.messages`.
     async fn durable(&self, mut topic: NewTopic) -> Result<NewTopic, ClientError> {
         let brokers = self.admin.describe_cluster(FencedBrokers::Included).await?.nodes.len();
-        let replicas = *topic.replication_factor.get_or_insert(brokers.clamp(1, 3) as i16);
+        let replicas = topic.replication_factor.unwrap_or(brokers.clamp(1, 3) as i16);
+        if topic.replication_factor.is_none() {
+            topic.replication_factor = growing_factor(&self.admin, &topic.name, replicas).await?;
+        }
         if (replicas == 1 || brokers == 1)
             && topic.configs.iter().all(|(key, _)| key != "flush.messages")
             && self.is_apache_kafka().await?

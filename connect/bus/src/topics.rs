@@ -7,6 +7,7 @@ use client::admin::{Admin, CommittedOffsets, ConfigResource, OffsetSpec, Resourc
 use client::consumer::IsolationLevel;
 use client::producer::{Producer, ProducerConfig};
 use client::{ClientConfig, ErrorCode, NetworkClient, Offset, TopicName, TopicPartition};
+use connector::clients::growing_factor;
 use connector::writer::producer_on;
 use connector::{Fault, Positions};
 use tokio::time::sleep;
@@ -126,10 +127,14 @@ pub(crate) async fn extent(admin: &Admin, name: &str) -> Result<Extent, Fault> {
     Ok(await_extents(admin, &[name.to_owned()]).await?.remove(0))
 }
 
-/// The replicas of a topic, for one that has to be as durable. The number of brokers would be too low during a restart.
-pub(crate) async fn replicas(admin: &Admin, name: &str) -> Result<Option<i16>, Fault> {
-    let described = admin.describe_topics(&[name.to_owned()]).await?.into_values().next().transpose()?;
-    Ok(described.and_then(|topic| topic.partitions.iter().map(|it| it.replicas.len() as i16).min()))
+/// The replication factor for the `new` topic, which has to be as durable as `model`. The number of brokers would be too low during a
+/// restart.
+pub(crate) async fn replicas(admin: &Admin, model: &str, new: &str) -> Result<Option<i16>, Fault> {
+    let described = admin.describe_topics(&[model.to_owned()]).await?.into_values().next().transpose()?;
+    match described.and_then(|topic| topic.partitions.iter().map(|it| it.replicas.len() as i16).min()) {
+        Some(wanted) => Ok(growing_factor(admin, new, wanted).await?),
+        None => Ok(None),
+    }
 }
 
 /// Returns when one of the topics does not exist. It asks every two seconds, and first after that time.

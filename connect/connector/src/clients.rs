@@ -98,17 +98,37 @@ pub async fn cluster_id(admin: &Admin) -> Result<String, Fault> {
 /// # Errors
 /// The cluster refuses, or does not answer.
 pub async fn create_missing(admin: &Admin, topic: &NewTopic) -> Result<(), Fault> {
-    match admin.describe_topics(slice::from_ref(&topic.name)).await?.into_values().next() {
-        Some(Ok(_)) => return Ok(()),
-        Some(Err(error)) if error.code() != Some(ErrorCode::UnknownTopicOrPartition) => {
-            return Err(error.into());
-        }
-        _ => {}
+    if !is_missing(admin, &topic.name).await? {
+        return Ok(());
     }
     match admin.create_topics(slice::from_ref(topic), Effect::Apply).await?.into_values().next() {
         Some(Err(error)) if error.code() != Some(ErrorCode::TopicAlreadyExists) => Err(error.into()),
         _ => Ok(()),
     }
+}
+
+/// Whether the cluster has no topic with this name.
+pub(crate) async fn is_missing(admin: &Admin, name: &str) -> Result<bool, ClientError> {
+    match admin.describe_topics(&[name.to_owned()]).await?.into_values().next() {
+        Some(Ok(_)) => Ok(false),
+        Some(Err(error)) if error.code() != Some(ErrorCode::UnknownTopicOrPartition) => Err(error),
+        _ => Ok(true),
+    }
+}
+
+/// The replication factor to request for a new topic that needs `wanted` replicas now, and up to three when the cluster grows. `None` if
+/// the cluster's default gives it as many: Milena adds replicas only to topics that were created without a number.
+///
+/// # Errors
+/// If no broker responds.
+pub async fn growing_factor(admin: &Admin, name: &str, wanted: i16) -> Result<Option<i16>, ClientError> {
+    if wanted >= 3 {
+        return Ok(Some(wanted));
+    }
+    let topic = NewTopic { name: name.to_owned(), partitions: Some(1), ..NewTopic::default() };
+    let validated = admin.create_topics(&[topic], Effect::ValidateOnly).await?.into_values().next();
+    let default = validated.and_then(Result::ok).map(|it| it.replication_factor.unwrap_or(1));
+    Ok(default.is_none_or(|default| default < wanted).then_some(wanted))
 }
 
 /// A topic without a name, of `partitions`, `replication.factor` and settings of topics. Users write the keys after `prefix`.

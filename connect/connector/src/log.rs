@@ -11,7 +11,7 @@ use io::TaskSet;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use crate::clients::create_missing;
+use crate::clients::{create_missing, growing_factor, is_missing};
 use crate::{Fault, Positions};
 
 /// How long a reader may stand still before the wait for it fails.
@@ -111,8 +111,13 @@ impl<T: Table> Log<T> {
 /// By default, a topic gets 3 replicas, or as many as there are brokers. One that restarts counts, if the cluster lists it (KIP-1073).
 async fn prepare(admin: &Admin, topic: &NewTopic) -> Result<(), Fault> {
     let brokers = admin.describe_cluster(FencedBrokers::Included).await?.nodes.len();
-    let replication_factor = topic.replication_factor.or(Some(brokers.clamp(1, 3) as i16));
-    create_missing(admin, &NewTopic { replication_factor, ..topic.clone() }).await?;
+    if is_missing(admin, &topic.name).await? {
+        let replication_factor = match topic.replication_factor {
+            None => growing_factor(admin, &topic.name, brokers.clamp(1, 3) as i16).await?,
+            chosen => chosen,
+        };
+        create_missing(admin, &NewTopic { replication_factor, ..topic.clone() }).await?;
+    }
     let described = admin.describe_configs(&[ConfigResource::new(ResourceType::Topic, &topic.name)]).await?;
     let entries = match described.into_values().next().transpose() {
         // Java's workers need no right for this check either.

@@ -123,14 +123,16 @@ async fn create(
         ("retention.bytes", "-1".to_owned()),
         ("retention.ms", (retention_days * DAY_MS).to_string()),
     ];
+    let missing = Vec::from_iter(names.iter().filter(|name| !present.contains_key(*name)));
+    let Some(first) = missing.first() else { return Ok(()) };
     let template = NewTopic {
         partitions: Some(partitions as i32),
-        replication_factor: topics::replicas(admin, &bus.name).await?,
+        replication_factor: topics::replicas(admin, &bus.name, first).await?,
         configs: configs.map(|(key, value)| (key.to_owned(), value)).into(),
         ..NewTopic::default()
     };
-    let missing = names.iter().filter(|name| !present.contains_key(*name));
-    let topics = Vec::from_iter(missing.map(|name| NewTopic { name: name.clone(), ..template.clone() }));
+    let topics =
+        Vec::from_iter(missing.into_iter().map(|name| NewTopic { name: name.clone(), ..template.clone() }));
     let mut errors = admin.create_topics(&topics, Effect::Apply).await?.into_values().filter_map(Result::err);
     match errors.find(|error| error.code() != Some(ErrorCode::TopicAlreadyExists)) {
         // The bus has that many replicas, so brokers are only away.

@@ -41,7 +41,7 @@ impl Store {
     /// New topics get as many replicas as the topic `model`.
     pub async fn open(client: &ClientConfig, model: &str) -> Result<Self, Fault> {
         let (admin, mut readers) = (Admin::new(NetworkClient::new(client.clone())), Readers::new());
-        let replication_factor = topics::replicas(&admin, model).await?;
+        let replication_factor = topics::replicas(&admin, model, RULES_TOPIC).await?;
         let topic = |name: &str| NewTopic {
             name: name.into(),
             partitions: Some(1),

@@ -11,6 +11,7 @@ use metadata::{
 use types::{NodeId, Offset, SortedMap};
 
 use crate::brokers::BrokerSessions;
+use crate::partitions::Departures;
 use crate::token_index::TokenIndex;
 use crate::topics::partition_budget::PartitionLimit;
 
@@ -41,6 +42,7 @@ pub struct Controller {
     pub(crate) settings: ControllerSettings,
     loader: ImageLoader,
     pub(crate) sessions: BrokerSessions,
+    pub(crate) departures: Departures,
     /// Offset of each broker's latest RegisterBrokerRecord: a broker that has read it knows its registration.
     pub(crate) registered_at: SortedMap<NodeId, Offset>,
     pub(crate) token_index: TokenIndex,
@@ -58,6 +60,7 @@ impl Controller {
             settings,
             loader,
             sessions: BrokerSessions::default(),
+            departures: Departures::default(),
             registered_at,
             token_index,
             unclean_elections: 0,
@@ -90,6 +93,7 @@ impl Controller {
     /// If the record contradicts earlier ones; then the controller must be loaded again.
     pub fn replay(&mut self, record: &MetadataRecord, offset: Offset) -> Result<(), ReplayError> {
         self.sessions.replay(self.loader.latest(), record, offset);
+        self.departures.replay(self.loader.latest(), record, offset);
         self.loader.replay(record, offset)?;
         self.token_index.replay(record, &self.settings.properties);
         match record {
@@ -108,6 +112,11 @@ impl Controller {
             _ => {}
         }
         Ok(())
+    }
+
+    /// See [`Departures::confirm`].
+    pub(crate) fn confirm_departures(&mut self, broker: NodeId, applied: Offset) {
+        self.departures.confirm(self.loader.latest(), broker, applied);
     }
 
     /// This controller after it has appended these records.

@@ -89,6 +89,13 @@ impl Cluster {
         }
     }
 
+    /// Another controller takes over from a snapshot.
+    pub(crate) fn fail_over(&mut self) {
+        let image = self.controller.image();
+        let loader = ImageLoader::from_snapshot(image.snapshot_records(), image.provenance);
+        self.controller = Controller::new(self.controller.settings.clone(), loader.expect("it is whole"));
+    }
+
     pub(crate) fn register(&mut self, id: NodeId) {
         self.register_with(id, |_| {});
     }
@@ -97,6 +104,7 @@ impl Cluster {
     pub(crate) fn register_with(&mut self, id: NodeId, edit: impl FnOnce(&mut NewBroker)) {
         let mut new = new_broker(id.0);
         edit(&mut new);
+        self.controller.note_registration(&new);
         let decided = self.controller.decide_register_broker(&new, self.next_offset, self.now);
         self.append(&decided.expect("the broker is fine").records);
     }

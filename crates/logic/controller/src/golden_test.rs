@@ -59,6 +59,8 @@ fn batches() -> Vec<Batch> {
 }
 
 fn controller() -> Controller {
+    let mut properties = config::NodeConfig::embedded_defaults();
+    properties.set("default.replication.factor", "1");
     let settings = ControllerSettings {
         cluster_id: "cluster".to_owned(),
         node_id: NodeId(1),
@@ -67,7 +69,7 @@ fn controller() -> Controller {
         partition_limit: PartitionLimit::NONE,
         delete_topic_enable: true,
         broker_session_timeout: Duration::from_secs(9),
-        properties: config::NodeConfig::embedded_defaults(),
+        properties,
     };
     Controller::new(settings, ImageLoader::default())
 }

@@ -44,6 +44,8 @@ mod golden_test;
 #[cfg(test)]
 mod moves_test;
 #[cfg(test)]
+mod outages_test;
+#[cfg(test)]
 mod random_test;
 #[cfg(test)]
 mod scenarios_test;

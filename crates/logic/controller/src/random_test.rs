@@ -176,6 +176,7 @@ impl Run {
         };
         let incarnation_id = Uuid::from_halves(9, self.draw(1 << 40));
         let new = NewBroker { incarnation_id, previous_epoch, ..new_broker(id.0) };
+        self.cluster.controller.note_registration(&new);
         let (end, now) = (self.cluster.next_offset, self.cluster.now);
         if let Ok(decided) = self.cluster.controller.decide_register_broker(&new, end, now) {
             self.append(decided.records);
@@ -229,6 +230,10 @@ impl Run {
 
 fn run(seed: u64, steps: usize) -> Run {
     let mut cluster = Cluster::of(BROKERS as i32);
+    if seed % 2 == 1 {
+        // The controller chooses the number of replicas.
+        cluster.controller.settings.properties.remove("default.replication.factor");
+    }
     cluster.reseed(seed);
     let mut run = Run { cluster, log: Vec::new(), blocks: Vec::new() };
     for _ in 0..steps {

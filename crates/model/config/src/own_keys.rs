@@ -101,7 +101,7 @@ pub(crate) const KEYS: &[NodeKey] = &[
     implemented("milena.replica.durability", Text, Some("synced"), OneOf(&["synced", "page-cache"]))
         .meaning("When this node may acknowledge records, committed offsets and transactions: once they are synced to the disk (synced), or once they are written, as in Apache Kafka (page-cache)."),
     implemented("milena.replicate.on.growth", Boolean, Some("false"), Any)
-        .meaning("Whether a single node that gets further brokers begins to replicate. Its internal topics get replicas on the second and the third broker; with the third one, default.replication.factor becomes 3 and min.insync.replicas 2. A node whose settings name the controllers leaves min.insync.replicas as it is, and one with either key in its file leaves both. Only controllers read this key."),
+        .meaning("Whether the replication settings of the internal topics are the defaults of a single node, so that these topics get replicas on the second and the third broker, and the controller replaces the replicas of unregistered brokers. It is true unless the settings have process.roles, and has no effect if they have default.replication.factor. Only controllers read this key."),
     implemented("milena.rest.config", Text, None, Any)
         .meaning("A file with further settings of the node's HTTP API, in the format of Confluent's kafka-rest.properties: TLS, origins of web pages, limits, and the address of the schema registry."),
     implemented("milena.rest.host.names", List, Some(""), Any)

@@ -60,10 +60,17 @@ listener.name.controller.sasl.enabled.mechanisms: PLAIN
 
 {{- define "milena.defaultSettings" -}}
 {{- $replicas := min 3 (include "milena.controllers" . | int) -}}
-{{- range list "default" "offsets.topic" "transaction.state.log" "share.coordinator.state.topic" }}
+{{- /* A single node leaves the replicas to its controller, which adds some when pools add brokers. */}}
+{{- if eq $replicas 1 }}
+milena.replicate.on.growth: true
+{{- else }}
+default.replication.factor: {{ $replicas }}
+min.insync.replicas: 2
+{{- end }}
+{{- range list "offsets.topic" "transaction.state.log" "share.coordinator.state.topic" }}
 {{ . }}.replication.factor: {{ $replicas }}
 {{- end }}
-{{- range list "min.insync.replicas" "transaction.state.log.min.isr" "share.coordinator.state.topic.min.isr" }}
+{{- range list "transaction.state.log.min.isr" "share.coordinator.state.topic.min.isr" }}
 {{ . }}: {{ min 2 $replicas }}
 {{- end }}
 {{- if .Values.security.enabled }}

@@ -1,4 +1,4 @@
-//! Checks how many replicas new topics get if nobody says it: clusters that an earlier version has grown lost this setting with their file.
+//! Checks how many replicas new topics get if nobody says it.
 
 use client::ClientError;
 use client::admin::{Admin, ConfigEntry, ConfigResource, ConfigSource, NodeDescription, ResourceType};
@@ -9,8 +9,8 @@ use crate::replicas::MIN_IN_SYNC;
 
 const FACTOR: &str = "default.replication.factor";
 
-/// Lets a cluster of Milena choose both settings itself.
-const CHOOSES: &str = "milena.replicate.on.growth";
+/// Only Milena has this setting.
+const OF_MILENA: &str = "milena.replicate.on.growth";
 
 /// Checks the settings of the node that creates topics: the one that leads the controllers.
 pub(super) async fn check(admin: &Admin, controller: &NodeDescription) -> Result<Vec<Finding>, ClientError> {
@@ -25,15 +25,14 @@ fn too_few(entries: &[ConfigEntry]) -> Option<Finding> {
         let entry = entries.iter().find(|entry| entry.name == name)?;
         Some((entry.value.as_ref()?.parse::<i32>().ok()?, entry.source))
     };
-    let ((factor, _), (minimum, source)) = (number(FACTOR)?, number(MIN_IN_SYNC)?);
+    let ((factor, source), (minimum, _)) = (number(FACTOR)?, number(MIN_IN_SYNC)?);
+    // Milena's default is up to three replicas.
+    let is_adaptive = source == ConfigSource::Default && entries.iter().any(|entry| entry.name == OF_MILENA);
+    let factor = if is_adaptive { 3 } else { factor };
     if factor >= minimum {
         return None;
     }
-    let chooses = entries.iter().any(|entry| entry.name == CHOOSES);
-    let setting = match source {
-        ConfigSource::DynamicDefaultBroker if chooses => format!("{CHOOSES}=true"),
-        _ => format!("{FACTOR}={}", minimum + 1),
-    };
+    let setting = format!("{FACTOR}={}", minimum + 1);
     let replicas = words::counted(factor, "replica");
     let text = format!("new topics get {replicas} by default, and {MIN_IN_SYNC} is {minimum}");
     let help = format!("write {setting} into the settings files of the controllers, and restart them");
@@ -56,26 +55,25 @@ mod tests {
         }
     }
 
-    /// What helps with these settings, which have this source.
+    /// What helps with these settings, where the replication factor has this source.
     fn help(factor: &str, minimum: &str, source: ConfigSource, is_milena: bool) -> Option<String> {
         let mut entries =
-            vec![entry(FACTOR, factor, ConfigSource::Default), entry(MIN_IN_SYNC, minimum, source)];
+            vec![entry(FACTOR, factor, source), entry(MIN_IN_SYNC, minimum, ConfigSource::StaticBroker)];
         if is_milena {
-            entries.push(entry(CHOOSES, "false", ConfigSource::Default));
+            entries.push(entry(OF_MILENA, "false", ConfigSource::Default));
         }
         too_few(&entries).and_then(|finding| finding.help)
     }
 
     #[test]
-    fn a_cluster_that_has_forgotten_its_growth_is_told_how_to_go_on() {
+    fn new_topics_need_as_many_replicas_as_have_to_be_in_sync() {
         let helps = |setting: &str| {
             Some(format!("write {setting} into the settings files of the controllers, and restart them"))
         };
-        let grown = ConfigSource::DynamicDefaultBroker;
-        assert_eq!(help("1", "2", grown, true), helps("milena.replicate.on.growth=true"));
-        assert_eq!(help("1", "2", grown, false), helps("default.replication.factor=3"));
+        assert_eq!(help("1", "2", ConfigSource::Default, true), None);
+        assert_eq!(help("1", "2", ConfigSource::Default, false), helps("default.replication.factor=3"));
         assert_eq!(help("1", "2", ConfigSource::StaticBroker, true), helps("default.replication.factor=3"));
-        assert_eq!(help("3", "2", grown, true), None);
+        assert_eq!(help("3", "2", ConfigSource::DynamicDefaultBroker, true), None);
         assert_eq!(help("1", "1", ConfigSource::Default, true), None);
     }
 }

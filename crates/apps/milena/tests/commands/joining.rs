@@ -120,7 +120,6 @@ fn a_topic_from_the_time_of_a_single_node_gets_replicas_on_the_others() {
     let sent = first.ask_with_input(&["produce", "flights"], b"LH1\nLH2\nLH3\nLH4\n");
     assert_eq!(sent.code, Some(0), "{}", sent.err);
     let _others = [first.joined_by_another(), first.joined_by_another()];
-    first.done(&["topic", "alter", "flights", "--replication-factor", "3"]);
     let in_sync = || {
         let partitions = first.answer(&["partition", "list", "flights"]);
         let partitions = partitions.as_array().into_iter().flatten();

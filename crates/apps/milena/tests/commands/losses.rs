@@ -83,7 +83,7 @@ fn a_dry_run_is_refused_like_its_command_and_names_the_setting() {
 #[test]
 fn results_say_what_a_stopped_broker_would_have_added() {
     let first =
-        node(&["--override=offsets.topic.num.partitions=2", "--override=offsets.topic.replication.factor=1"]);
+        node(&["--override=offsets.topic.num.partitions=2", "--override=default.replication.factor=1"]);
     let second = first.joined_with(&[
         "--override=offsets.topic.num.partitions=2",
         "--override=offsets.topic.replication.factor=1",

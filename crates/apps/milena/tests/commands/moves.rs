@@ -144,7 +144,7 @@ fn a_drained_broker_stays_empty_and_can_leave() {
 #[test]
 fn balancing_elects_the_leaders_of_its_plan_and_is_not_undone_without_leaders() {
     let first = Node::start();
-    first.done(&["topic", "create", "t", "-p", "2"]);
+    first.done(&["topic", "create", "t", "-p", "2", "--replication-factor", "1"]);
     let second = first.joined_by_another();
     first.done(&["partition", "reassign", "t-0=1,2", "t-1=2,1"]);
     let await_second =

@@ -19,6 +19,9 @@ const SMALL: [&str; 6] = [
     "--override=min.insync.replicas=1",
 ];
 
+/// Brokers that join get no replicas of the internal topics.
+const ONE_REPLICA: &str = "--override=default.replication.factor=1";
+
 const AUTHORIZER: [&str; 2] = [
     "--override=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "--override=allow.everyone.if.no.acl.found=true",
@@ -109,7 +112,7 @@ fn a_dry_run_of_send_back_knows_which_records_are_too_large() {
 
 #[test]
 fn a_dry_run_of_a_cancellation_checks_the_right_to_remove_throttles() {
-    let node = queue(&AUTHORIZER);
+    let node = queue(&[&AUTHORIZER[..], &[ONE_REPLICA]].concat());
     node.joined_with(&AUTHORIZER).stop();
     all_done(
         &node,
@@ -126,7 +129,7 @@ fn a_dry_run_of_a_cancellation_checks_the_right_to_remove_throttles() {
 
 #[test]
 fn a_dry_run_of_throttled_moves_checks_the_rights_on_their_topics() {
-    let node = queue(&AUTHORIZER);
+    let node = queue(&[&AUTHORIZER[..], &[ONE_REPLICA]].concat());
     all_done(
         &node,
         &["acl allow ANONYMOUS all --topic jobs", "acl deny ANONYMOUS alter-configs --topic jobs"],
@@ -170,7 +173,7 @@ fn a_dry_run_lacks_the_same_rights_as_its_command() {
 
 #[test]
 fn stopped_brokers_are_named_as_gaps_in_figures_and_in_the_preview_of_cancellations() {
-    let options = [&SMALL[..], &["--override=default.replication.factor=1"]].concat();
+    let options = [&SMALL[..], &[ONE_REPLICA]].concat();
     let first = queue(&options[SMALL.len()..]);
     first.done(&words("topic create t -p 2 -r 1"));
     let top = words("top --once --interval 1ms");

@@ -28,7 +28,7 @@ fn tiered_node_with(place: &Path, more: &[&str]) -> Node {
         "rsm.config.harmless=1",
         "rlmm.config.remote.log.metadata.topic.num.partitions=1",
         // Otherwise the controller moves the ledger when a broker joins, and `balance` refuses to run meanwhile.
-        "milena.replicate.on.growth=false",
+        "default.replication.factor=1",
         "remote.log.manager.task.interval.ms=20",
         "log.retention.check.interval.ms=20",
         "log.initial.task.delay.ms=0",

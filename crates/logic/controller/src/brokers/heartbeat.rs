@@ -58,6 +58,7 @@ impl Controller {
         if self.check_broker_epoch(heartbeat.id, heartbeat.epoch).is_ok() {
             self.sessions.note(heartbeat.id, heartbeat.epoch, now);
             self.sessions.note_metadata_offset(heartbeat.id, heartbeat.metadata_offset);
+            self.confirm_departures(heartbeat.id, heartbeat.metadata_offset);
         }
     }
 

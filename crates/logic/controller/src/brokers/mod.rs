@@ -12,7 +12,7 @@ pub(crate) use sessions::BrokerSessions;
 use protocol::records::broker_registration_change_record::BrokerRegistrationChangeRecord;
 use types::{BrokerEpoch, NodeId};
 
-use crate::partitions::BrokerEvent;
+use crate::partitions::{BrokerEvent, stand_ins};
 use crate::{Controller, ControllerError};
 use metadata::{BrokerRegistration, MetadataRecord};
 
@@ -36,6 +36,13 @@ impl Controller {
     /// The changes of partitions when a broker leaves their ISRs.
     pub(crate) fn leave_isrs(&self, id: NodeId) -> Vec<MetadataRecord> {
         self.partition_changes(BrokerEvent::Leaves(id), |partition| partition.isr.contains(&id))
+    }
+
+    /// The changes of partitions that could elect a broker from outside their ISRs, when it may have lost records.
+    fn end_candidacies(&self, id: NodeId) -> Vec<MetadataRecord> {
+        self.partition_changes(BrokerEvent::LostItsTail(id), |partition| {
+            partition.eligible_leader_replicas.contains(&id) || stand_ins(partition).contains(&id)
+        })
     }
 }
 

@@ -34,6 +34,14 @@ pub struct NewBroker {
 }
 
 impl Controller {
+    /// Records whether a broker vouches for its logs. Must be called before each [`Self::decide_register_broker`].
+    pub fn note_registration(&mut self, new: &NewBroker) {
+        let known = self.image().cluster.broker(new.id);
+        let is_amended = known.is_some_and(|known| known.incarnation_id == new.incarnation_id);
+        let is_intact = is_amended || self.has_kept_its_records(new);
+        self.departures.note_registration(new.id, is_intact);
+    }
+
     /// Registers a broker and answers with its epoch. A new incarnation starts fenced; its epoch is `next_offset`, the
     /// offset at which the log ends.
     ///
@@ -68,11 +76,7 @@ impl Controller {
         self.check_group_acls(new)?;
         let (mut records, epoch) = match same_incarnation {
             Some(known) => (Vec::new(), known.epoch),
-            None => {
-                let stopped_at = existing.map(|known| known.epoch);
-                let is_clean = new.previous_epoch.is_some() && new.previous_epoch == stopped_at;
-                (self.after_shutdown(new.id, is_clean), BrokerEpoch(next_offset.0))
-            }
+            None => (self.after_shutdown(new.id, self.has_kept_its_records(new)), BrokerEpoch(next_offset.0)),
         };
         let record = RegisterBrokerRecord {
             broker_epoch: epoch.0,
@@ -105,14 +109,18 @@ impl Controller {
         self.sessions.is_valid(new.id, known.epoch, now, silence_max)
     }
 
+    /// Whether a new incarnation has all that the registered one has acknowledged.
+    fn has_kept_its_records(&self, new: &NewBroker) -> bool {
+        self.image().cluster.broker(new.id).is_some_and(|known| new.previous_epoch == Some(known.epoch))
+    }
+
     /// The effects of an earlier incarnation. After an unclean stop, it may have lost records that were not synced.
     fn after_shutdown(&self, id: NodeId, is_clean: bool) -> Vec<MetadataRecord> {
         if is_clean || !self.image().features.has_eligible_leader_replicas() {
             return self.leave_isrs(id);
         }
-        let event = BrokerEvent::LostItsTail(id);
-        let mut records = self.partition_changes(event, |partition| partition.isr.contains(&id));
-        records.extend(self.partition_changes(event, |it| it.eligible_leader_replicas.contains(&id)));
+        let mut records = self.partition_changes(BrokerEvent::LostItsTail(id), |it| it.isr.contains(&id));
+        records.extend(self.end_candidacies(id));
         records
     }
 

@@ -3,7 +3,6 @@
 use protocol::records::unregister_broker_record::UnregisterBrokerRecord;
 use types::NodeId;
 
-use crate::partitions::BrokerEvent;
 use crate::{Controller, ControllerError, Decision};
 
 impl Controller {
@@ -14,10 +13,7 @@ impl Controller {
     pub fn decide_unregister_broker(&self, id: NodeId) -> Result<Decision<()>, ControllerError> {
         let broker = self.image().cluster.broker(id).ok_or(ControllerError::UnknownBroker { id })?;
         let mut records = self.leave_isrs(id);
-        let eligible = self.partition_changes(BrokerEvent::LostItsTail(id), |partition| {
-            partition.eligible_leader_replicas.contains(&id)
-        });
-        records.extend(eligible);
+        records.extend(self.end_candidacies(id));
         let record =
             UnregisterBrokerRecord { broker_id: id.0, broker_epoch: broker.epoch.0, ..Default::default() };
         let place = records.len();

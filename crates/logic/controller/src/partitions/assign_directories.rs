@@ -76,7 +76,7 @@ impl Controller {
             change.placed = Some((broker, directory));
             if has_lost {
                 change.lost_its_tail = Some(broker);
-                change.forgets_last_leader = partition.last_known_eligible == [broker];
+                change.forgets_last_leader = partition.last_known_eligible.last() == Some(&broker);
             }
         }))
     }

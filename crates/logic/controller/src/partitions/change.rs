@@ -1,8 +1,8 @@
 //! One partition's change: from a new ISR to the record, including the election of a leader (KIP-966).
 //!
 //! A leader comes from the ISR; when the ISR is empty, from the eligible leader replicas; when these are empty too, it
-//! may be the last known leader; and if the topic allows it, any replica. The last two can lose records, so the ISR
-//! becomes the leader alone, and the leader must recover (KIP-704).
+//! is the first of the last known eligible ones: a [stand-in](stand_ins), or the last leader; and if the topic allows it,
+//! any replica. The last two can lose records, so the ISR becomes the leader alone, and the leader must recover (KIP-704).
 
 use metadata::{LeaderRecoveryState, MetadataVersion, PartitionImage};
 use protocol::records::partition_change_record::PartitionChangeRecord;
@@ -40,6 +40,8 @@ pub(crate) struct PartitionChange<'a> {
     pub(crate) lost_its_tail: Option<NodeId>,
     /// The last known leader has lost its log.
     pub(crate) forgets_last_leader: bool,
+    /// The replicas that left the ISR in the current outage, the last one first ([`super::departures`]).
+    pub(crate) departed: Vec<NodeId>,
     /// This replica is in this directory.
     pub(crate) placed: Option<(NodeId, Uuid)>,
     pub(crate) replicas: Vec<NodeId>,
@@ -73,6 +75,7 @@ impl<'a> PartitionChange<'a> {
             isr: before.isr.clone(),
             lost_its_tail: None,
             forgets_last_leader: false,
+            departed: Vec::new(),
             placed: None,
             replicas: before.replicas.clone(),
             removing: before.removing_replicas.clone(),
@@ -185,23 +188,34 @@ impl<'a> PartitionChange<'a> {
         if let Some(leader) = self.last_known_leader() {
             return (Some(leader), true);
         }
-        let any = self.replicas.iter().copied().find(|id| (self.may_lead)(*id));
+        let intact = self.remaining(stand_ins(self.before));
+        let any = intact.into_iter().chain(self.replicas.iter().copied()).find(|id| (self.may_lead)(*id));
         match self.election {
             Election::Unclean if any.is_some() => (any, true),
             _ => (None, false),
         }
     }
 
-    /// The last leader before the partition lost all in-sync and eligible replicas, if it is back.
+    /// The best replica of a partition that has lost all in-sync and eligible ones, if it is back.
     fn last_known_leader(&self) -> Option<NodeId> {
         let has_others = !self.eligible.is_empty() || !self.isr.is_empty();
-        if !self.with_eligible_leader_replicas || has_others || self.forgets_last_leader {
+        if !self.with_eligible_leader_replicas || has_others {
             return None;
         }
-        match self.before.last_known_eligible.as_slice() {
-            [last] if (self.may_lead)(*last) => Some(*last),
-            _ => None,
-        }
+        self.last_known().first().copied().filter(|id| (self.may_lead)(*id))
+    }
+
+    /// What is left of the stand-ins and the last leader.
+    fn last_known(&self) -> Vec<NodeId> {
+        let mut known = self.remaining(stand_ins(self.before));
+        known.extend(self.before.last_known_eligible.last().filter(|_| !self.forgets_last_leader));
+        known
+    }
+
+    /// Those of the candidates that keep their replica and its records.
+    fn remaining(&self, candidates: &[NodeId]) -> Vec<NodeId> {
+        let remains = |id: &NodeId| self.replicas.contains(id) && Some(*id) != self.lost_its_tail;
+        candidates.iter().copied().filter(remains).collect()
     }
 
     /// Removed replicas must stop fetching: a new epoch fences them.
@@ -238,17 +252,21 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// The last leader is stored while there is none.
+    /// The last leader is stored while there is none, after its stand-ins.
     fn write_last_known_leader(&self, record: &mut PartitionChangeRecord) {
         if !self.with_eligible_leader_replicas {
             return;
         }
         let is_remembered = !self.before.last_known_eligible.is_empty();
         if record.leader == NodeId::NONE.0 && !is_remembered {
-            record.last_known_elr = Some(ids(self.before.leader.as_slice()));
-        } else if is_remembered && (record.leader >= 0 || self.forgets_last_leader) {
-            record.last_known_elr = Some(Vec::new());
-        } else if !is_remembered && !self.forgets_last_leader && self.loses_its_last_member(record) {
+            let mut known = self.remaining(&self.departed);
+            known.retain(|id| !self.eligible.contains(id));
+            known.extend(self.before.leader);
+            record.last_known_elr = Some(ids(&known));
+        } else if is_remembered {
+            let known = if record.leader >= 0 { Vec::new() } else { self.last_known() };
+            record.last_known_elr = (known != self.before.last_known_eligible).then(|| ids(&known));
+        } else if !self.forgets_last_leader && self.loses_its_last_member(record) {
             record.last_known_elr = Some(ids(&self.before.isr));
         }
     }
@@ -277,6 +295,12 @@ impl<'a> PartitionChange<'a> {
         record.removing_replicas = changed(&self.removing, &self.before.removing_replicas);
         record.adding_replicas = changed(&self.adding, &self.before.adding_replicas);
     }
+}
+
+/// The replicas that lead instead of the last leader if it and all eligible replicas have lost records, best first. They were in sync
+/// when the outage began. Apache Kafka lists only the last leader, and waits for an operator if the list is longer.
+pub(crate) fn stand_ins(partition: &PartitionImage) -> &[NodeId] {
+    partition.last_known_eligible.split_last().map_or(&[], |(_, others)| others)
 }
 
 fn same_members(left: &[NodeId], right: &[NodeId]) -> bool {

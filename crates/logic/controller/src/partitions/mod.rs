@@ -5,9 +5,11 @@ pub mod assign_directories;
 mod broker_events;
 mod change;
 mod changed;
+mod departures;
 pub mod elect_leaders;
 pub mod periodic_elections;
 pub mod reassign;
 
 pub(crate) use broker_events::BrokerEvent;
-pub(crate) use change::{Election, PartitionChange};
+pub(crate) use change::{Election, PartitionChange, stand_ins};
+pub(crate) use departures::Departures;

@@ -1,13 +1,14 @@
 //! What changes when a broker registers that the cluster did not have.
 //!
-//! The third broker raises the cluster's settings. Until there are three, the topics of the coordinators get a replica on
-//! each broker. Any new broker takes the place of one that was unregistered, in all partitions that other brokers lead.
+//! The third broker raises the cluster's settings. Until there are three, the topics whose number of replicas nobody has
+//! chosen get a replica on each broker. Any new broker takes the place of one that was unregistered, in all partitions that other brokers lead.
 
 use config::SET_BY_CONTROLLER;
-use metadata::{ConfigResource, MetadataRecord, PartitionImage};
+use metadata::{ConfigResource, MetadataRecord, PartitionImage, TopicImage};
 use protocol::records::config_record::ConfigRecord;
 use types::{NodeId, PartitionIndex};
 
+use super::chosen::has_chosen_factor;
 use super::{BROKERS, FACTOR, MINIMUM, cluster_setting, setting};
 use crate::Controller;
 use crate::bootstrap::MIN_INSYNC_REPLICAS;
@@ -23,8 +24,12 @@ impl Controller {
         let mut records = if brokers.len() == BROKERS { self.raised_settings() } else { Vec::new() };
         for topic in self.image().topics.iter() {
             let is_of_brokers = self.is_of_brokers(&topic.name);
+            let grows = brokers.len() <= BROKERS && !is_of_brokers && !has_chosen_factor(topic.id);
             for (index, partition) in &topic.partitions {
-                let replicas = replicas_with(new, &brokers, is_of_brokers, *index, partition);
+                let managed = || replicas_with(new, &brokers, is_of_brokers, *index, partition);
+                let added = || self.one_more_replica(new, brokers.len(), topic, partition);
+                let replicas = self.manages_replicas().then(managed).flatten();
+                let replicas = replicas.or_else(|| grows.then(added).flatten());
                 records
                     .extend(replicas.and_then(|it| self.begin_reassignment(topic, *index, partition, &it)));
             }
@@ -32,10 +37,27 @@ impl Controller {
         records
     }
 
+    /// The replicas of a partition with `new`, the last of so many `brokers`; `None` unless it had as many as there were brokers. With
+    /// another number, somebody has reassigned it.
+    fn one_more_replica(
+        &self,
+        new: NodeId,
+        brokers: usize,
+        topic: &TopicImage,
+        partition: &PartitionImage,
+    ) -> Option<Vec<NodeId>> {
+        let was_everywhere = partition.replicas.len() + 1 == brokers && !partition.replicas.contains(&new);
+        if !was_everywhere || !partition.removing_replicas.is_empty() {
+            return None;
+        }
+        let replicas = [&partition.replicas[..], &[new]].concat();
+        self.check_tiered_move(topic, partition, &replicas).is_ok().then_some(replicas)
+    }
+
     /// The cluster's values come last, because the others depend on what they were.
     fn raised_settings(&self) -> Vec<MetadataRecord> {
         let mut records = Vec::new();
-        if self.cluster_minimum() < MINIMUM && !self.names_controllers() {
+        if self.cluster_minimum() < MINIMUM && self.may_set_minimum() {
             let configs = self.minimums_of_topics();
             // With a larger minimum, eligible replicas stay eligible.
             let lowered: Vec<_> =
@@ -49,14 +71,14 @@ impl Controller {
     }
 
     /// What topics need when the cluster's `min.insync.replicas` is raised. Those with two replicas keep theirs: they could not be
-    /// written to after the failure of one broker. Topics of coordinators use the cluster's value.
+    /// written to after the failure of one broker, or while their third replica is being copied. Topics of coordinators use the cluster's value.
     fn minimums_of_topics(&self) -> Vec<ConfigRecord> {
         let mut records = Vec::new();
         for topic in self.image().topics.iter() {
             let resource = ConfigResource::topic(&*topic.name);
             let has_its_own = self.image().configs.of(&resource).contains_key(MIN_INSYNC_REPLICAS);
             let replicas = topic.partitions.values().map(|partition| partition.replicas.len()).max();
-            match self.is_of_brokers(&topic.name) {
+            match self.is_managed_internal(&topic.name) {
                 true if has_its_own => records.push(setting(resource, MIN_INSYNC_REPLICAS, None)),
                 false if !has_its_own && replicas == Some(2) => {
                     records.push(setting(resource, MIN_INSYNC_REPLICAS, Some(self.cluster_minimum())));
@@ -134,6 +156,39 @@ mod tests {
         assert!(!partition.is_reassigning() && partition.isr.len() == 3);
         assert!(!partition.directories.contains(&metadata::DirectoryId::UNASSIGNED));
         assert_eq!(minimum(&cluster, "__consumer_offsets"), 2);
+    }
+
+    #[test]
+    fn earlier_topics_grow_unless_somebody_has_chosen_their_replicas() {
+        let mut cluster = grown(1);
+        cluster.create("default", 1, -1);
+        cluster.create("reduced", 1, -1);
+        cluster.create("one", 1, 1);
+        cluster.assign("assigned", &[&[1]]);
+        cluster.controller.settings.properties.set(SET_BY_CONTROLLER, "1");
+        cluster.create("configured", 1, -1);
+        cluster.controller.settings.properties.remove(SET_BY_CONTROLLER);
+        cluster.fail_over();
+        join(&mut cluster, 2);
+        cluster.join_isr("reduced", 0, NodeId(2));
+        cluster.reassign("reduced", 0, &[1]);
+        cluster.create("two", 1, 2);
+        join(&mut cluster, 3);
+        join(&mut cluster, 4);
+        let topics = ["default", "reduced", "one", "assigned", "configured", "two"];
+        assert_eq!(topics.map(|topic| factor(&cluster, topic)), [3, 1, 1, 1, 1, 2]);
+    }
+
+    #[test]
+    fn a_growing_topic_stays_writable_and_then_needs_two_replicas() {
+        let mut cluster = grown(1);
+        cluster.create("t", 1, -1);
+        join(&mut cluster, 2);
+        join(&mut cluster, 3);
+        assert_eq!((cluster.partition("t", 0).leader, minimum(&cluster, "t")), (Some(NodeId(1)), 1));
+        cluster.join_isr("t", 0, NodeId(2));
+        cluster.join_isr("t", 0, NodeId(3));
+        assert_eq!((cluster.partition("t", 0).isr.len(), minimum(&cluster, "t")), (3, 2));
     }
 
     #[test]

@@ -55,7 +55,7 @@ impl Controller {
     }
 
     fn has_raised_minimum(&self) -> bool {
-        self.grown_factor().is_some() && self.cluster_minimum() >= MINIMUM
+        self.grown_factor().is_some() && self.may_set_minimum() && self.cluster_minimum() >= MINIMUM
     }
 }
 

@@ -15,7 +15,10 @@ impl Controller {
         if !self.may_protect() || self.grown_factor().is_none() {
             return Vec::new();
         }
-        let mut records = self.after(&self.lowered_settings()).replicas_of_lost_brokers();
+        let mut records = Vec::new();
+        if self.manages_replicas() {
+            records = self.after(&self.lowered_settings()).replicas_of_lost_brokers();
+        }
         records.extend(self.after(&records).lowered_settings());
         records
     }
@@ -26,7 +29,7 @@ impl Controller {
             return Vec::new();
         }
         let mut configs = Vec::new();
-        if self.cluster_minimum() == MINIMUM && !self.names_controllers() {
+        if self.cluster_minimum() == MINIMUM && self.may_set_minimum() {
             configs.push(cluster_setting(MIN_INSYNC_REPLICAS, Some(1)));
         }
         // It comes last: without it, the cluster has not grown.
@@ -51,7 +54,7 @@ mod tests {
         assert_eq!(minimum(&cluster, "t"), 2, "three brokers are left");
         cluster.unregister(NodeId(3));
         cluster.create("small", 1, -1);
-        assert_eq!((factor(&cluster, "t"), factor(&cluster, "small")), (3, 1));
+        assert_eq!((factor(&cluster, "t"), factor(&cluster, "small")), (3, 2));
         assert_eq!((minimum(&cluster, "t"), minimum(&cluster, "small")), (1, 1));
         join(&mut cluster, 5);
         assert_eq!((cluster.controller.default_factor(), minimum(&cluster, "t")), (3, 2));
@@ -60,13 +63,9 @@ mod tests {
     #[test]
     fn what_no_growth_would_set_again_stays() {
         let mut cluster = grown(3);
-        cluster.controller.settings.properties.set("controller.quorum.voters", "1@localhost:9093");
+        cluster.controller.settings.properties.set(MIN_INSYNC_REPLICAS, "2");
         cluster.unregister(NodeId(3));
-        assert_eq!((cluster.controller.default_factor(), cluster.controller.cluster_minimum()), (1, 2));
-        let mut cluster = grown(3);
-        cluster.controller.settings.properties.remove("milena.replicate.on.growth");
-        cluster.unregister(NodeId(3));
-        assert_eq!((cluster.controller.default_factor(), cluster.controller.cluster_minimum()), (2, 2));
+        assert_eq!((cluster.controller.grown_factor(), cluster.controller.cluster_minimum()), (None, 2));
     }
 
     #[test]
@@ -74,7 +73,7 @@ mod tests {
         let mut cluster = grown(3);
         cluster.append(&[cluster_setting(MIN_INSYNC_REPLICAS, Some(3)).into()]);
         cluster.unregister(NodeId(3));
-        assert_eq!((cluster.controller.default_factor(), cluster.controller.cluster_minimum()), (1, 3));
+        assert_eq!((cluster.controller.default_factor(), cluster.controller.cluster_minimum()), (2, 3));
     }
 
     #[test]

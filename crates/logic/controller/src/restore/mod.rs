@@ -107,7 +107,7 @@ impl Controller {
             return Err(invalid("the topic id is reserved, or the leader epoch is out of range"));
         }
         let Decision { mut records, response, .. } =
-            self.decide_create_topics(std::slice::from_ref(topic), false, &mut |_| Ok(()), random)?;
+            self.decide_create_topics(&[self.restored_topic(topic, id)], false, &mut |_| Ok(()), random)?;
         response.into_iter().try_for_each(|outcome| outcome.result.map(drop))?;
         for record in &mut records {
             match record {

@@ -141,6 +141,8 @@ impl Scenario {
             Ok(decided) => {
                 self.lines.extend(text(&decided.response));
                 self.cluster().append(&decided.records);
+                // A deliberate difference: Kafka's controller forgets the replicas that have left an ISR.
+                self.cluster().controller.departures = Default::default();
                 let image = self.cluster().controller.image();
                 let records = texts::records(image, &decided.records);
                 self.lines.extend(records);

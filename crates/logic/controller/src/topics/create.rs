@@ -15,6 +15,7 @@ use super::partition_budget::PartitionBudget;
 use super::{PARTITIONS_PER_REQUEST_MAX, counts};
 use crate::batch_records::BatchRecords;
 use crate::error::AssignmentError;
+use crate::protection::chosen::with_chosen_factor;
 use crate::{Charge, Controller, ControllerError, Decision, Random};
 
 /// A topic to create.
@@ -150,7 +151,7 @@ impl Controller {
         self.keep_pair_writable(partitions[0].replicas.len(), &mut overrides);
         budget.take(name, partitions.len())?;
         charge(partitions.len())?;
-        let id = self.new_topic_id(random);
+        let id = self.new_topic_id(self.is_factor_chosen(topic), random);
         let description = topic.may_be_described.then(|| TopicDescription {
             // Bounded by PARTITIONS_PER_REQUEST_MAX, replicas by the number of brokers.
             partitions: i32::try_from(partitions.len()).unwrap_or(i32::MAX),
@@ -272,10 +273,11 @@ impl Controller {
         placed.into_iter().map(new).collect()
     }
 
-    fn new_topic_id(&self, random: Random<'_>) -> Uuid {
+    fn new_topic_id(&self, is_factor_chosen: bool, random: Random<'_>) -> Uuid {
         loop {
             let halves = Uuid::from_halves(random(), random());
-            match Uuid::from_random(*halves.as_bytes()) {
+            let id = Uuid::from_random(*halves.as_bytes());
+            match id.map(|id| if is_factor_chosen { with_chosen_factor(id) } else { id }) {
                 Some(id) if self.image().topics.by_id(id).is_none() => return id,
                 _ => {}
             }

@@ -14,7 +14,7 @@ impl Controller {
             && self.topic_layers().resolve_topic(topic, overrides).remote_storage_enable
     }
 
-    pub(super) fn brokers_without_remote_storage(&self) -> Vec<NodeId> {
+    pub(crate) fn brokers_without_remote_storage(&self) -> Vec<NodeId> {
         let brokers = self.image().cluster.brokers();
         brokers.filter(|it| it.lacks_remote_storage()).map(|it| it.id).collect()
     }

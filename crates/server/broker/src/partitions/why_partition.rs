@@ -133,8 +133,8 @@ impl Partitions {
                 let mut eligible = in_sync.clone();
                 eligible.extend(state.eligible_leader_replicas.iter().filter(|node| !in_sync.contains(node)));
                 if eligible.is_empty() {
-                    // The last leader leads again when it is back, also after it was unregistered.
-                    eligible.clone_from(&state.last_known_eligible);
+                    // The first of them leads when it is back. The last leader does so even after it was unregistered.
+                    eligible.extend(state.last_known_eligible.first());
                 }
                 why.waits.push(PartitionWait::NoLeader { replicas, in_sync, eligible });
             }

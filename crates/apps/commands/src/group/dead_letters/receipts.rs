@@ -68,7 +68,8 @@ impl Receipts {
             let topic = NewTopic {
                 name: name.to_string(),
                 partitions: Some(1),
-                replication_factor: self.replicas,
+                // A single replica would count as chosen, and stay single when the cluster grows.
+                replication_factor: self.replicas.filter(|count| *count > 1),
                 configs: configs.map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
                 ..NewTopic::default()
             };

@@ -40,7 +40,7 @@ impl Place {
             &format!("broker.rack={zone}"),
             "rlmm.config.remote.log.metadata.topic.num.partitions=1",
             "remote.log.manager.task.interval.ms=100",
-            "milena.replicate.on.growth=false",
+            "default.replication.factor=1",
             // The disk of the developer may be nearly full.
             "milena.tiering.disk.reserve.bytes=0",
             "milena.http.listener=127.0.0.1:0",
