@@ -29,6 +29,8 @@ const UTF8MB4: u8 = 45;
 const NATIVE: &str = "mysql_native_password";
 const CACHING: &str = "caching_sha2_password";
 const NONCE_BYTES: usize = 20;
+const UNVERIFIED_REMEDY: &str = "set database.ssl.mode=verify_identity, or sslMode=VERIFY_IDENTITY in a URL; to trust any server, \
+    set the mode REQUIRED, or without TLS database.allowPublicKeyRetrieval=true (allowPublicKeyRetrieval=true in a URL)";
 
 /// Where a connection goes, and as which user.
 #[allow(missing_docs, reason = "the names say it")]
@@ -41,6 +43,10 @@ pub struct Login {
     /// It is used if the server offers TLS.
     pub tls: Option<ClientTls>,
     pub needs_tls: bool,
+    /// Whether the user has set the mode of TLS, and so has either demanded a verified server or decided to do without.
+    pub has_tls_mode: bool,
+    /// `allowPublicKeyRetrieval`: the password may be encrypted with a key that nobody has verified.
+    pub trusts_any_key: bool,
 }
 
 struct Greeting {
@@ -79,12 +85,19 @@ pub(super) async fn log_in(options: &Login) -> Result<Packets, Error> {
     answer.extend(database.as_deref().into_iter().chain([method]).flat_map(|name| name.bytes().chain([0])));
 
     packets.send(&answer).await?;
-    finish(&mut packets, Greeting { offers_tls: tls.is_some(), method, nonce }, password).await?;
+    let may_read_password = options.trusts_any_key || options.has_tls_mode && tls.is_some();
+    finish(&mut packets, Greeting { offers_tls: tls.is_some(), method, nonce }, password, may_read_password)
+        .await?;
     Ok(packets)
 }
 
 /// Follows the first proof up to the server's OK. Each step can come once, and only [`CACHING`] may ask for the password itself.
-async fn finish(packets: &mut Packets, agreed: Greeting, password: &[u8]) -> Result<(), Error> {
+async fn finish(
+    packets: &mut Packets,
+    agreed: Greeting,
+    password: &[u8],
+    may_read_password: bool,
+) -> Result<(), Error> {
     let Greeting { offers_tls, method, mut nonce } = agreed;
     let mut is_caching = method == CACHING;
     let mut reply = packets.read_in_login().await?;
@@ -102,6 +115,10 @@ async fn finish(packets: &mut Packets, agreed: Greeting, password: &[u8]) -> Res
         [0, ..] => return Ok(()),
         // The server's cache confirms the proof.
         [1, 3] if is_caching => {}
+        [1, 4] if is_caching && !may_read_password => {
+            let cause = "the server requests the password itself, and its identity is not verified";
+            return Err(Fault::lasting(cause, UNVERIFIED_REMEDY).into());
+        }
         // The cache lacks the password. Without TLS, the client asks for the server's key.
         [1, 4] if is_caching && offers_tls => packets.send(&whole_password).await?,
         [1, 4] if is_caching => {
@@ -190,9 +207,21 @@ mod tests {
             }
             far.shutdown().await.unwrap();
             let agreed = Greeting { offers_tls: true, method, nonce: vec![1; NONCE_BYTES] };
-            let end = finish(&mut Packets::new(Box::new(near), 0), agreed, &password).await;
+            let end = finish(&mut Packets::new(Box::new(near), 0), agreed, &password, true).await;
             let sent = far.read_to_end(&mut Vec::new()).await.unwrap();
             assert_eq!((end.is_ok(), sent), (is_ok, sent_bytes), "{replies:?}");
+        }
+    }
+
+    #[tokio::test]
+    async fn an_unverified_server_gets_nothing_when_it_requests_the_password() {
+        for offers_tls in [false, true] {
+            let (near, mut far) = tokio::io::duplex(1024);
+            far.write_all(&[2, 0, 0, 0, 1, 4]).await.unwrap();
+            let agreed = Greeting { offers_tls, method: CACHING, nonce: vec![1; NONCE_BYTES] };
+            let end = finish(&mut Packets::new(Box::new(near), 0), agreed, b"made-up", false).await;
+            assert_eq!(Fault::from(end.unwrap_err()).remedy.as_deref(), Some(UNVERIFIED_REMEDY));
+            assert_eq!(far.read_to_end(&mut Vec::new()).await.unwrap(), 0);
         }
     }
 }

@@ -57,6 +57,8 @@ pub struct Server {
     pub login: Login,
     /// `None` never asks for TLS.
     pub tls: Option<Tls>,
+    /// Whether the server gets the password itself if it asks for it; see [`crate::TlsOptions::has_mode`].
+    pub may_read_password: bool,
 }
 
 /// The kind of a session.
@@ -117,6 +119,13 @@ impl Server {
             let mut request = Reader(&body);
             match (request.u32().ok_or_else(malformed)?, &mut scram) {
                 (0, None) => return Ok(()),
+                (3, None) if !self.may_read_password => {
+                    return Err(Fault::lasting(
+                        "the server requests the password in clear text, and its identity is not verified",
+                        "set sslmode=verify-full (database.sslmode in a Debezium source), or use scram-sha-256 in pg_hba.conf; \
+                         sslmode=prefer sends the password to an unverified server",
+                    ));
+                }
                 (3, None) => connection.send(|out| frontend::password_message(password, out)).await?,
                 (5, None) => {
                     let salt = request.0.try_into().map_err(|_| malformed())?;
@@ -142,6 +151,34 @@ impl Server {
                     return Err(Fault::lasting("the server's method of login is not supported", remedy));
                 }
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    use super::*;
+    use crate::TlsOptions;
+
+    #[tokio::test]
+    async fn a_server_gets_a_readable_password_only_with_an_sslmode() {
+        for mode in [None, Some("prefer"), Some("verify-full")] {
+            let options = TlsOptions(mode.map(|mode| ("sslmode".into(), mode.into())).into_iter().collect());
+            let (address, database, user) = Default::default();
+            let login = Login { address, database, user, password: "made-up".into(), query_time: LOGIN_TIME };
+            let server = Server { login, tls: None, may_read_password: options.has_mode() };
+            let (near, mut far) = tokio::io::duplex(1024);
+            // The request for the password, and the acceptance.
+            far.write_all(b"R\0\0\0\x08\0\0\0\x03R\0\0\0\x08\0\0\0\0").await.unwrap();
+            let mut connection =
+                Connection { stream: Box::new(near), received: BytesMut::new(), query_time: LOGIN_TIME };
+            let end = server.authenticate(&mut connection).await;
+            drop(connection);
+            let mut sent = String::new();
+            far.read_to_string(&mut sent).await.unwrap();
+            assert_eq!((end.is_ok(), sent.contains("made-up")), (mode.is_some(), mode.is_some()), "{mode:?}");
         }
     }
 }

@@ -60,6 +60,11 @@ impl TlsOptions {
         Ok(Some(Tls { client, is_required: !matches!(mode, "allow" | "prefer") }))
     }
 
+    /// Whether the user has set `sslmode`, and so has either demanded a verified server or decided to do without.
+    pub fn has_mode(&self) -> bool {
+        self.get("sslmode").is_some()
+    }
+
     fn get(&self, key: &str) -> Option<&str> {
         self.0.get(key).map(String::as_str).filter(|text| !text.is_empty())
     }

@@ -35,7 +35,10 @@ def play(site: Site) -> None:
         # Only the first login of a user sends the password, which without TLS is encrypted with the server's key.
         password = secrets.token_hex(16)
         mysql.sql(f"create user '{mode}' identified by '{password}'; grant all on shop.* to '{mode}'")
-        attempt(mysql, f"caching_sha2_password with sslMode={mode}", f"user={mode}&password={password}&sslMode={mode}")
+        user = f"user={mode}&password={password}"
+        attempt(mysql, f"an unverified server gets no password of {mode}", f"{user}&sslMode=", "requests the password itself")
+        allowed = f"sslMode={mode}&allowPublicKeyRetrieval={str(mode == 'DISABLED').lower()}"
+        attempt(mysql, f"caching_sha2_password with sslMode={mode}", f"{user}&{allowed}")
     secure(site)
     attempt(postgres, "ssl=true checks the server", "ssl=true&sslrootcert=other/authority.pem", "help: correct sslmode")
     key = f"sslcert=ours/certified.certificate&sslkey=ours/certified.pk8&sslpassword={site.postgres.password}"

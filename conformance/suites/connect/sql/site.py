@@ -42,6 +42,9 @@ class Database(NamedTuple):
 
 def database_of(server: MariaDb) -> Database:
     url = f"jdbc:mysql://{server.bootstrap}/shop?user=shop&password={server.password}"
+    if isinstance(server, MySql):
+        # After each start, it requests the password itself.
+        url += "&sslMode=PREFERRED"
     return Database(server.name.lower(), url, server.bootstrap, server.sql, lambda: server.away(server.kill))
 
 

@@ -30,7 +30,7 @@ pub const KEYS: &[Key] = &[
     Key::string("column.mask.with.", "`N.chars`: patterns of columns whose strings become N asterisks, except in keys."),
     Key::string("column.truncate.to.", "`N.chars`: patterns of columns whose strings and bytes are cut, except in keys."),
     Key::string("message.key.columns", "Other keys than the primary keys: `TABLE:COLUMN,COLUMN;…`, with patterns."),
-    Key::list("skipped.operations", "The operations without records.").default("t").one_of(&["c", "u", "d", "t", "none"]),
+    Key::list("skipped.operations", "The operations without records. Without a value, none is skipped, and a `TRUNCATE` fails the task.").one_of(&["c", "u", "d", "t", "none"]),
     Key::boolean("skip.messages.without.change", "Whether an update is left out if `before` equals `after`.").default("false"),
     Key::boolean("tombstones.on.delete", "Whether a tombstone follows each delete.").default("true"),
     Key::string("snapshot.include.collection.list", "Patterns of the tables in the snapshot, if these are fewer."),
@@ -41,9 +41,8 @@ pub const KEYS: &[Key] = &[
     Key::boolean("milena.null.changes.schema", "Whether a field loses its default, or becomes optional, at its first null. Otherwise null can become the default or a zero.")
         .default("true"),
     Key::string("event.converting.failure.handling.mode", "Whether a value that its schema cannot hold fails the task, or becomes null and is counted.")
-        .default("warn")
+        .default("fail")
         .one_of(&["fail", "warn", "skip"]),
-    Key::string("event.processing.failure.handling.mode", "An unreadable change fails the task.").default("fail").one_of(&["fail"]),
     NameAdjustment::key("schema.name.adjustment.mode"),
     NameAdjustment::key("field.name.adjustment.mode"),
     Key::boolean("extended.headers.enabled", "Whether records have the headers `__debezium.context.*`.").default("true"),

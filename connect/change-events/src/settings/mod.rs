@@ -44,7 +44,8 @@ pub struct EventOptions {
     pub columns: Filter,
     pub edits: Vec<(Patterns, Edit)>,
     pub key_columns: Patterns,
-    skipped: Vec<Text>,
+    /// `None` until the user has decided what a `TRUNCATE` does.
+    skipped: Option<Vec<Text>>,
     pub skips_unchanged: bool,
 
     pub snapshot_tables: Filter,
@@ -54,7 +55,7 @@ pub struct EventOptions {
     pub signal_table: Option<String>,
     pub(crate) signal_topic: Option<SignalSettings>,
 
-    refuses_bad_values: bool,
+    pub rejects_bad_values: bool,
     pub adapts_to_nulls: bool,
     pub schema_names: NameAdjustment,
     pub field_names: NameAdjustment,
@@ -89,14 +90,17 @@ impl EventOptions {
             columns: Filter::read(settings, "column")?,
             edits: rules::edits(settings)?,
             key_columns: rules::key_columns(settings)?,
-            skipped: settings.get("skipped.operations")?,
+            skipped: settings
+                .text("skipped.operations")
+                .map(|_| settings.get("skipped.operations"))
+                .transpose()?,
             skips_unchanged: settings.get("skip.messages.without.change")?,
             snapshot_tables: Filter { included, ..Filter::default() },
             snapshot_queries: rules::queries(settings)?,
             chunk_rows: settings.get("incremental.snapshot.chunk.size")?,
             signal_table: settings.optional("signal.data.collection")?.filter(|_| has_channel("source")),
             signal_topic: has_channel("kafka").then(|| SignalSettings::read(settings)).transpose()?.flatten(),
-            refuses_bad_values: settings.text("event.converting.failure.handling.mode") == Some("fail"),
+            rejects_bad_values: settings.text("event.converting.failure.handling.mode") == Some("fail"),
             adapts_to_nulls: settings.get("milena.null.changes.schema")?,
             schema_names: settings.get("schema.name.adjustment.mode")?,
             field_names: settings.get("field.name.adjustment.mode")?,
@@ -128,7 +132,26 @@ impl EventOptions {
     }
 
     pub fn skips(&self, operation: &str) -> bool {
-        self.skipped.iter().any(|skipped| skipped == operation)
+        self.skipped.iter().flatten().any(|skipped| skipped == operation)
+    }
+
+    /// Whether a `TRUNCATE` of a captured table gets a record. A skipped one is counted.
+    ///
+    /// # Errors
+    /// `skipped.operations` is not set. Neither choice is safe for all consumers: without the record they keep the rows, and the
+    /// record has no key, so it is not ordered with the rows in other partitions.
+    pub fn reports_truncation(&self, table: &TableName, notices: &Notices) -> Result<bool, Fault> {
+        if self.skipped.is_none() {
+            return Err(Fault::lasting(
+                format!("{table} was truncated, and consumers of its topic still have its rows"),
+                "set skipped.operations=none to report each TRUNCATE as a record without a key, which a compacted topic rejects; \
+                 or empty the copies yourself, and set skipped.operations=t",
+            ));
+        }
+        if self.skips("t") {
+            notices.dropped("skipped.operations leaves out a TRUNCATE", 1, table);
+        }
+        Ok(!self.skips("t"))
     }
 
     /// Each unit of UTF-16 that Kafka refuses becomes `_`.
@@ -148,11 +171,18 @@ impl EventOptions {
         example: &str,
         notices: &Notices,
     ) -> Result<Value, Fault> {
-        if self.refuses_bad_values || !schema.is_optional() {
+        if self.rejects_bad_values || !schema.is_optional() {
             let cause = format!("the schema of {path} cannot hold a value, such as {example}");
+            let null = if schema.is_optional() {
+                "; event.converting.failure.handling.mode=warn writes null instead"
+            } else {
+                ""
+            };
             return Err(Fault::lasting(
                 cause,
-                "choose another handling mode for its type, or leave the column out",
+                format!(
+                    "choose another handling mode for its type, such as decimal.handling.mode=string, or exclude the column{null}"
+                ),
             ));
         }
         notices.dropped("a value that its schema cannot hold became null", 1, path);
@@ -193,5 +223,16 @@ pub(crate) mod tests {
         let required = KEYS.iter().filter(|key| key.is_required).map(|key| (key.name, "shop"));
         let config = required.chain(more.iter().copied()).map(|(key, value)| (key.into(), value.into()));
         EventOptions::read(&Settings::read(KEYS, &config.collect()).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn a_truncation_fails_until_the_user_decides() {
+        let reports = |more: &[(&str, &str)]| {
+            options(more).reports_truncation(&TableName::default(), &Notices::default())
+        };
+        assert!(reports(&[]).unwrap_err().remedy.unwrap().contains("skipped.operations=none"));
+        for (skipped, expected) in [("none", true), ("", true), ("u,d", true), ("t", false)] {
+            assert_eq!(reports(&[("skipped.operations", skipped)]), Ok(expected), "{skipped}");
+        }
     }
 }

@@ -17,8 +17,10 @@ pub enum Temporal {
     ZonedTimestamp {
         digits: usize,
     },
-    /// An interval in microseconds.
+    /// An interval in microseconds, which cannot hold months or years.
     Duration,
+    /// Debezium's approximation of any interval in microseconds.
+    AverageDuration,
     /// An interval as text.
     Interval,
 }
@@ -70,7 +72,7 @@ impl Temporal {
             Self::Timestamp(Unit::Iso) => (Type::String, "IsoTimestamp"),
             Self::ZonedTime => (Type::String, "ZonedTime"),
             Self::ZonedTimestamp { .. } => (Type::String, "ZonedTimestamp"),
-            Self::Duration => (Type::Int64, "MicroDuration"),
+            Self::Duration | Self::AverageDuration => (Type::Int64, "MicroDuration"),
             Self::Interval => (Type::String, "Interval"),
         };
         named(kind, &format!("time.{name}"))
@@ -80,7 +82,7 @@ impl Temporal {
         match self {
             Self::Date(_) | Self::Timestamp(_) | Self::ZonedTimestamp { .. } => "1970-01-01",
             Self::Time(_) | Self::ZonedTime => "00:00:00",
-            Self::Duration | Self::Interval => "PT0S",
+            Self::Duration | Self::AverageDuration | Self::Interval => "PT0S",
         }
     }
 
@@ -104,8 +106,14 @@ impl Temporal {
             Self::Timestamp(Unit::Iso) => moment_text(moment_us(text)?, 0),
 
             Self::ZonedTimestamp { digits } => moment_text(moment_us(text)?, digits),
-            // Debezium calculates with floating point, and with an average month.
             Self::Duration => {
+                let [years, months, days, hours, minutes, seconds] = interval(text)?;
+                let minutes = (days as i128 * 24 + hours as i128) * 60 + minutes as i128;
+                let micros = minutes * 60 * i128::from(SECOND_US) + (seconds * 1e6).round() as i128;
+                (years == 0.0 && months == 0.0).then_some(Value::Int64(micros.try_into().ok()?))?
+            }
+            // Debezium calculates with floating point, and with an average month.
+            Self::AverageDuration => {
                 let [years, months, days, hours, minutes, seconds] = interval(text)?;
                 let days = (years * 12.0 + months) * (365.25 / 12.0) + days;
                 let micros = (((days * 24.0 + hours) * 60.0 + minutes) * 60.0 + seconds) * 1e6;
@@ -128,7 +136,9 @@ impl Temporal {
             Self::Date(unit) => date(days, unit),
             Self::Timestamp(Unit::Millis) => ms.into(),
             Self::Timestamp(Unit::Connect) => Value::Timestamp(ms),
-            Self::Timestamp(Unit::Micros | Unit::Nanos) | Self::Duration => limit.into(),
+            Self::Timestamp(Unit::Micros | Unit::Nanos) | Self::Duration | Self::AverageDuration => {
+                limit.into()
+            }
             Self::Timestamp(Unit::Iso) => iso.into(),
             Self::ZonedTimestamp { .. } | Self::Interval => text.into(),
             Self::Time(_) | Self::ZonedTime => return None,

@@ -6,7 +6,7 @@
 //! | `server`, `binlog`, `history` | queries; the stream of events; the topic with the DDL so far | yes |
 //! | `catalog` | the definitions of tables, and how DDL changes them. By default, the binlog has no names of columns | |
 //! | `values`, `events` | cells of the binlog and of queries, their one conversion, and records | |
-//! | `position`, `gtids` | places in the binlog, and offsets | |
+//! | `position`, `gtids`, `prepared` | places in the binlog, the XA transactions that are open there, and offsets | |
 
 mod binlog;
 mod catalog;
@@ -14,6 +14,7 @@ mod events;
 mod gtids;
 mod history;
 mod position;
+mod prepared;
 mod server;
 mod settings;
 mod task;

@@ -7,6 +7,7 @@ use connect_model::{Map, Text, Value};
 use connector::Fault;
 
 use crate::gtids::Gtids;
+use crate::prepared::Prepared;
 
 /// A place between two events of a binlog.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -32,6 +33,7 @@ pub(crate) struct Position {
     pub(crate) time_s: i64,
     /// An unfinished snapshot.
     pub(crate) snapshot: Option<Progress>,
+    pub(crate) prepared: Prepared,
 }
 
 /// The last reported row of a transaction.
@@ -121,6 +123,7 @@ impl Position {
             partial: (event > 0 || row > 0).then_some(partial),
             time_s: number("ts_sec")?.unwrap_or(0),
             snapshot: is_in_snapshot.then_some(progress),
+            prepared: Prepared::of_offset(offset)?,
         })
     }
 
@@ -133,6 +136,7 @@ impl Position {
         members.push(("gtids", self.place.gtids.as_ref().map(Gtids::to_string).into()));
         members.push(("milena_server", self.server.clone().into()));
         members.push(("milena_file_time", self.file_time_s.into()));
+        members.extend(self.prepared.members());
         if let Some(Partial { gtid, event, row, total }) = self.partial.clone() {
             members.extend([
                 ("event", event.into()),
@@ -166,6 +170,7 @@ mod tests {
             file_time_s: Some(8),
             partial: Some(Partial { gtid: Some("0-1-6".into()), event: 2, row: 3, total: Some(7) }),
             time_s: 9,
+            prepared: Prepared::complete(),
             snapshot: Some(Progress {
                 done: ["a,b.c".into()].into(),
                 order: "o".into(),

@@ -20,7 +20,7 @@ const SESSION: &str = "SET NAMES utf8mb4, time_zone = '+00:00', sql_mode = '', a
     net_write_timeout = 2000000, wait_timeout = 2000000, lock_wait_timeout = 30, lc_messages = 'en_US', sql_select_limit = 18446744073709551615";
 const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'log_bin', 'binlog_format', 'binlog_row_image', \
     'binlog_row_value_options', 'gtid_mode', 'server_uuid', 'server_id', 'lower_case_table_names', 'character_set_server', 'read_only', \
-    'show_gipk_in_create_table_and_information_schema')";
+    'show_gipk_in_create_table_and_information_schema', 'innodb_native_foreign_keys')";
 
 /// A connection for queries, each within `database.query.timeout.ms`.
 pub(crate) struct Session {
@@ -40,6 +40,8 @@ pub(crate) struct Facts {
     pub(crate) ignores_case: bool,
     /// Whether definitions lack the first column that the server gives a table without a key.
     pub(crate) hides_keys: bool,
+    /// Whether the binlog has the rows that foreign keys change, as from MySQL 9.6 on.
+    pub(crate) logs_cascades: bool,
     /// Why changes cannot be streamed.
     pub(crate) obstacle: Option<Fault>,
 }
@@ -100,6 +102,7 @@ impl Session {
             charset: value("character_set_server").into(),
             ignores_case: value("lower_case_table_names") != "0",
             hides_keys: value("show_gipk_in_create_table_and_information_schema") == "OFF",
+            logs_cascades: value("innodb_native_foreign_keys") == "OFF",
             obstacle: obstacle.map(|(name, wanted)| {
                 Fault::lasting(
                     format!("{name} is {}", value(name)),

@@ -119,5 +119,5 @@ impl Source for Changes {
 
 fn server(options: &Options, directories: &Directories) -> Result<Server, Problems> {
     let tls = options.tls.load(directories).map_err(|problems| problems.prefixed("database."))?;
-    Ok(Server { login: options.login.clone(), tls })
+    Ok(Server { login: options.login.clone(), tls, may_read_password: options.tls.has_mode() })
 }

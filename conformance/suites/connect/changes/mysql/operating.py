@@ -27,6 +27,7 @@ RARE = {
     "varchar(9) charset euckr": ["'한글'"],
     "text charset utf32": ["'é😀'"],
 }
+ZERO_DATES = {"event.converting.failure.handling.mode": "warn"}
 OF_MARIADB = {"uuid": ["'123e4567-e89b-12d3-a456-426655440000'"], "inet6": ["'2001:db8::'"], "inet4": ["'10.1.0.0'"]}
 OF_MYSQL = {
     "vector(2)": ["string_to_vector('[1.5, -2]')"],
@@ -57,7 +58,7 @@ def plain_row(row: dict[str, Any]) -> dict[str, Any]:
 def random_changes(stage: Stage, steps: int) -> None:
     load = workload.Workload("shuffled", seed=2, kinds=workload.ALL | RARE)
     stage.sql(load.create())
-    with stage.following("shuffled"):
+    with stage.following("shuffled", ZERO_DATES):
         stage.story("shuffled", 1)
         for turn in range(5):
             stage.sql(load.steps(steps // 10))
@@ -71,7 +72,7 @@ def random_changes(stage: Stage, steps: int) -> None:
         table.pop((event["before"] or {}).get("id"), None)
         table |= {event["after"]["id"]: plain_row(event["after"])} if event["after"] else {}
     stage.sql("rename table shuffled to result")
-    with stage.following("result"):
+    with stage.following("result", ZERO_DATES):
         equal(table, {row["id"]: plain_row(row) for row in stage.rows("result", len(table))}, "the rows")
 
 
@@ -80,7 +81,7 @@ def both_ways(stage: Stage) -> None:
     row = lambda id: f"({id}, {', '.join(values[id % 3 % len(values)] for values in kinds.values())})"
     stage.sql(f"create table twice (id int primary key, {', '.join(f'c{at} {kind}' for at, kind in enumerate(kinds))})")
     stage.sql(f"insert into twice values {row(0)}, {row(1)}, {row(2)}")
-    with stage.following("twice"):
+    with stage.following("twice", ZERO_DATES):
         stage.story("twice", 3)
         stage.sql(f"insert into twice values {row(3)}, {row(4)}, {row(5)}")
         rows = [dict(zip(["id", *kinds], plain_row(each).values())) for each in stage.rows("twice", 6)]
@@ -153,10 +154,11 @@ def purged(stage: Stage) -> None:
 
 
 def sessions(stage: Stage) -> None:
-    """a session that logs statements is counted, and one that logs parts of rows fails the task"""
+    """a session that logs statements, or parts of rows, fails the task"""
     with stage.following("sparse"):
         stage.story("sparse", 1)
         stage.sql("set binlog_format = 'STATEMENT'; insert into sparse values (2, 'a')")
+        stage.accept("sparse", "another binlog_format")
         stage.await_notice("sparse", "another binlog_format")
         stage.sql("set binlog_row_image = 'MINIMAL'; update sparse set item = 'b'")
         true("binlog_row_image=FULL" in stage.rest.await_trace("sparse", "FAILED"), "the remedy")

@@ -68,7 +68,7 @@ def connector(stage: Stage, name: str, variant: str) -> dict[str, Any]:
         **{"transforms.route.type": "org.apache.kafka.connect.transforms.RegexRouter", "transforms.route.regex": ".*"},
         **{"transforms.name.topic.field": "topic", "transforms.route.replacement": name},
         **{"transforms.name.replace.null.with.default": "false", "value.converter.replace.null.with.default": "false"},
-        **{"include.schema.changes": str(variant == "defaults").lower(), **VARIANTS[variant]},
+        **{"include.schema.changes": str(variant == "defaults").lower(), "skipped.operations": "t", **VARIANTS[variant]},
     }
     return connector
 

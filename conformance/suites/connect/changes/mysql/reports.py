@@ -14,6 +14,9 @@ def play(stage: Stage) -> None:
         select_limit,
         idle_patterns,
         prepared,
+        rolled_back,
+        cascades,
+        read_only,
         hidden_columns,
         reset,
         unlogged,
@@ -23,12 +26,13 @@ def play(stage: Stage) -> None:
 
 
 def partitions(stage: Stage) -> None:
-    """rows that leave with their partition are counted"""
+    """rows that leave with their partition fail the task, or are counted"""
     ranges = "partition by range (id) (partition a values less than (10), partition b values less than maxvalue)"
     stage.sql(f"create table parted (id int primary key) {ranges}; insert into parted values (1)")
     with stage.following("parted"):
         stage.story("parted", 1)
         stage.sql("alter table parted drop partition a; insert into parted values (2)")
+        stage.accept("parted", "the rows of a partition")
         equal(stage.story("parted", 2), "r1 c2", "the events")
         stage.await_notice("parted", "the rows of a partition")
 
@@ -87,14 +91,54 @@ def idle_patterns(stage: Stage) -> None:
 
 
 def prepared(stage: Stage) -> None:
-    """an XA transaction that a snapshot falls into is counted, and a later one is reported"""
+    """an XA transaction that a snapshot falls into fails the task, also after a restart, and a later one is reported"""
     prepare = "xa start 'a'; insert into pending values ({}); xa end 'a'; xa prepare 'a';"
     stage.sql("create table pending (id int primary key); insert into pending values (1);" + prepare.format(2))
     with stage.following("pending"):
         stage.story("pending", 1)
-        stage.sql("xa commit 'a';" + prepare.format(3) + "xa commit 'a'; insert into pending values (4)")
+        with stage.stopped("pending"):
+            stage.sql("xa commit 'a';" + prepare.format(3) + "xa commit 'a'; insert into pending values (4)")
+        stage.accept("pending", "prepared before the snapshot")
         equal(stage.story("pending", 3), "r1 c3 c4", "the events")
         stage.await_notice("pending", "dropped 1: an XA transaction")
+
+
+def rolled_back(stage: Stage) -> None:
+    """the rollback of a prepared transaction fails the task only if it has captured rows"""
+    undo = "xa start 'a'; insert into {} (id) values (2); xa end 'a'; xa prepare 'a'; xa rollback 'a';"
+    with stage.following("undone"):
+        stage.story("undone", 1)
+        stage.sql("create table aside (id int);" + undo.format("aside") + "insert into undone (id) values (3)")
+        equal(stage.story("undone", 2), "r1 c3", "the events")
+        stage.sql(undo.format("undone"))
+        stage.accept("undone", "rolled back after its rows were reported")
+
+
+def cascades(stage: Stage) -> None:
+    """a change that can cascade into a captured table fails the task, unless the server logs its rows"""
+    stage.sql("create table owners (kind enum('a', 'b'), tags set('x'), seen datetime(3), name text, id int primary key)")
+    key = "foreign key (owner) references owners (id) on delete cascade on update cascade"
+    for name, change in {"pets": "delete from owners", "cars": "update owners set id = 2"}.items():
+        stage.sql("delete from owners; insert into owners values ('a', 'x', now(), 'é', 1)")
+        stage.sql(f"create table {name} (id int primary key, owner int, {key}); insert into {name} values (1, 1)")
+        with stage.following(name):
+            stage.story(name, 1)
+            stage.sql(f"update owners set kind = 'b'; insert into {name} values (2, null)")
+            equal(stage.story(name, 2), "r1 c2", "the events")
+            stage.sql(change)
+            if stage.is_mysql:
+                equal(stage.story(name, 3), f"r1 c2 {change[0]}1", "the events")
+            else:
+                stage.accept(name, "a foreign key can cascade.*shop.owners")
+
+
+def read_only(stage: Stage) -> None:
+    """a snapshot writes nothing into the binlog"""
+    stage.sql("create table untouched (id int primary key); insert into untouched values (1)")
+    before = stage.sql("show binary logs")
+    with stage.following("untouched"):
+        stage.await_text(stage.rest, "untouched", "untouched.shop.untouched", '"snapshot":"last"')
+        equal(stage.sql("show binary logs"), before, "the sizes of the files")
 
 
 def hidden_columns(stage: Stage) -> None:

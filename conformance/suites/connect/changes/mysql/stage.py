@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from harness import processes
+from harness.checks import search
 from harness.connect import plug_ins
 from harness.nodes.brokers import Node
 from harness.services.mariadb import DATABASE, USER, MariaDb
@@ -39,6 +40,8 @@ class Stage(AnyStage):
             **{"database.hostname": "127.0.0.1", "database.port": str(self.database.port), "database.server.id": str(next(ids))},
             **{"database.user": USER, "database.password": self.database.password, "errors.retry.delay.max.ms": "500"},
             **{"topic.prefix": name, "database.include.list": DATABASE, "table.include.list": f"{DATABASE}.{name}"},
+            # MySQL requests the password of a new user, and has a certificate of its own.
+            **({"database.ssl.mode": "required"} if self.is_mysql else {}),
             "schema.history.internal.kafka.topic": f"{name}-history",
             "schema.history.internal.kafka.bootstrap.servers": self.node.bootstrap,
         }
@@ -61,6 +64,12 @@ class Stage(AnyStage):
         self.rest.stop_failed(name)
         yield
         self.rest.call("PUT", f"/connectors/{name}/resume")
+
+    def accept(self, name: str, cause: str) -> None:
+        """Waits until the task fails at changes that the binlog lacks, and lets it continue."""
+        search(cause, self.rest.await_trace(name, "FAILED"))
+        with self.stopped(name):
+            self.rest.call("PATCH", f"/connectors/{name}/config", {"event.processing.failure.handling.mode": "warn"})
 
     def rows(self, name: str, count: int) -> list[Any]:
         """The new rows, as soon as there are `count` events."""

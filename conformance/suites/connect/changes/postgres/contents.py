@@ -9,6 +9,7 @@ from typing import Any
 from harness.checks import case, equal
 from harness.nodes import brokers
 from suites.connect.changes.postgres.columns import quoted
+from suites.connect.changes.postgres.corners import correct
 from suites.connect.changes.postgres.stage import Stage, filtered
 
 # Brackets are savepoints.
@@ -81,13 +82,23 @@ def shifted(stage: Stage) -> None:
 
 
 def omissions(stage: Stage) -> None:
-    stage.sql("create table typos (id int primary key, item text, flags varbit); insert into typos values (1)")
+    stage.sql("create table typos (id int primary key, item text, flags varbit); insert into typos values (1, '', '0010')")
     lists = {"table.include.list": "public.typos,typos", "column.exclude.list": "public.typos.item,typos.flags"}
-    with case("idle patterns and lost facts have notices"), stage.following("typos", filtered("typos") | lists):
+    with case("idle patterns have notices, and bits keep their zeros"), stage.following("typos", filtered("typos") | lists):
         stage.story("typos", 1)
-        stage.sql("truncate typos")
-        for text in ("match nothing: typos, typos.flags;", "leading zeros", "TRUNCATE (last: public.typos)"):
-            stage.await_notice("typos", text)
+        equal(stage.events("typos")[0]["after"], {"id": 1, "flags": "0010"}, "the row")
+        stage.await_notice("typos", "match nothing: typos, typos.flags;")
+
+    stage.sql("create table gauges (id int primary key, n numeric(5, 2)); insert into gauges values (1, 1)")
+    with case("NaN and TRUNCATE fail the task until their keys are set"), stage.following("gauges", filtered("gauges")):
+        stage.story("gauges", 1)
+        stage.sql("insert into gauges values (2, 'NaN')")
+        correct(stage, "gauges", "event.converting.failure.handling.mode=warn", {"decimal.handling.mode": "string"})
+        stage.story("gauges", 2)
+        stage.sql("truncate gauges; insert into gauges values (3)")
+        correct(stage, "gauges", "public.gauges was truncated", {"skipped.operations": "t"})
+        equal(stage.story("gauges", 3), "r1 c2 c3", "the events")
+        stage.await_notice("gauges", "TRUNCATE (last: public.gauges)")
 
 
 def unsorted(stage: Stage) -> None:

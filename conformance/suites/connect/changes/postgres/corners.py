@@ -54,7 +54,8 @@ def partitions(stage: Stage) -> None:
 def large_values(stage: Stage) -> None:
     stage.sql("""create table flags (id int primary key, n int, bits bool[]); alter table flags alter bits set storage external;
         insert into flags values (1, 0, array_fill(true, '{9000}'))""")
-    with case("an unchanged value without a placeholder becomes null only on request"), stage.following("flags"):
+    settings = {"unavailable.value.placeholder": "gone"}
+    with case("an unchanged value without a placeholder becomes null only on request"), stage.following("flags", settings):
         stage.story("flags", 1)
         stage.sql("update flags set n = 1; alter table flags replica identity full; update flags set n = 2")
         correct(stage, "flags", "unchanged value of public.flags.bits", {"milena.unavailable.as.null": "true"})

@@ -38,6 +38,7 @@ def play(stage: Stage) -> None:
     ours, other = {"sslrootcert": "ours/authority.pem"}, {"sslrootcert": "other/authority.pem"}
     attempt("verify-full with SCRAM", sslmode="verify-full", **ours)
     attempt("prefer uses TLS, with MD5", user="hashed")
+    attempt("without a mode, an unverified server gets no plain password", "database.sslmode", user="clear")
     attempt("require takes any certificate, with a plain password", user="clear", sslmode="require")
     attempt("prefer does without TLS where the server demands that", user="nearby")
     attempt("require never does without TLS", "pg_hba.conf", user="nearby", sslmode="require")

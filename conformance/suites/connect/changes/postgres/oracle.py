@@ -13,6 +13,11 @@ from suites.connect.changes.postgres.workload import LAST, Workload
 from suites.connect.changes.stage import SCHEMAS
 
 TYPES = {"table.include.list": "public.(scalars|arrays|extremes|required|defaults|toasted),public.plain"}
+# Debezium's defaults, where ours differ.
+ORIGINAL = {
+    **{"skipped.operations": "t", "event.converting.failure.handling.mode": "warn", "interval.handling.mode": "numeric"},
+    **{"include.unknown.datatypes": "false", "unavailable.value.placeholder": "__debezium_unavailable_value"},
+}
 VARIANTS = {
     "defaults": {},
     "strings": {
@@ -43,6 +48,8 @@ LOST = re.compile(r".* [cud]/.*/c_name(_\d+)?|.*toasted [cu]/.*/c_(float8s|bytea
 OPTIONAL = re.compile(r"(strings.*/c_(pair|count|label)s/items|connect.public.composite [cd]/key/schema/fields/a)/optional")
 # Debezium has a generated column in the snapshot, although the stream lacks it.
 STALE = re.compile(r".*generated r/.*/twice")
+# Debezium has bytes, without the leading zeros.
+VARBIT = re.compile(r".*/c_varbit\w*(/.*)?")
 
 
 def play(stage: Stage, java: Rest, transactions: int) -> None:
@@ -65,6 +72,7 @@ def record(stage: Stage, sides: Mapping[str, Rest], transactions: int) -> None:
             **{"transforms.route.type": "org.apache.kafka.connect.transforms.RegexRouter", "transforms.route.regex": ".*"},
             **{"transforms.name.topic.field": "topic", "transforms.route.replacement": name},
             **{"transforms.name.replace.null.with.default": "false", "value.converter.replace.null.with.default": "false"},
+            **ORIGINAL,
             **VARIANTS[variant],
         }
         api.create(connector)
@@ -90,7 +98,7 @@ def compare(our_lines: list[bytes], java_lines: list[bytes]) -> None:
         path: f"{own!r:.200}, but Debezium has {theirs!r:.200}"
         for a, b in zip(ours, java)
         for path, own, theirs in differences(a, b, a["title"])
-        if not (OPTIONAL.fullmatch(path) or STALE.fullmatch(path) or (theirs is None and LOST.fullmatch(path)))
+        if not (any(each.fullmatch(path) for each in (OPTIONAL, STALE, VARBIT)) or (theirs is None and LOST.fullmatch(path)))
     }
     true(not found, "\n".join(f"{path}: {text}" for path, text in found.items()))
     print(f"       {len(ours)} records compared", flush=True)

@@ -21,6 +21,7 @@ use mysql_connection::{Fields, MESSAGE_BYTES_MAX};
 use crate::gtids::Gtid;
 
 pub(super) const HEADER_BYTES: usize = 19;
+const NO_FOREIGN_KEY_CHECKS: u64 = 1 << 1;
 const NO_BACKSLASH_ESCAPES: u64 = 1 << 20;
 
 /// All supported servers have the same lengths of headers.
@@ -50,7 +51,9 @@ pub(crate) enum Content<'a> {
     TableMap(u64),
     Rows(Rows<'a>),
     /// A commit, or the `XA PREPARE` of a transaction.
-    End,
+    End {
+        is_prepared: bool,
+    },
     Compressed(TransactionPayloadEvent<'a>),
     /// The server could not log some changes.
     Incident,
@@ -75,6 +78,8 @@ pub(crate) struct Rows<'a> {
     pub(crate) has_new: bool,
     /// Whether the rows have all columns, and whole values of JSON.
     pub(crate) is_whole: bool,
+    /// Whether the session had `foreign_key_checks`, without which nothing cascades.
+    pub(crate) checks_keys: bool,
     pub(crate) data: Cow<'a, [u8]>,
 }
 
@@ -116,7 +121,14 @@ impl Event {
         let mut fields = Fields(&self.body);
         Some(match self.kind {
             2 | 165 => Content::Query(self.query()?),
-            16 | 38 => Content::End,
+            16 => Content::End { is_prepared: false },
+            // `LOAD DATA` as a statement has 13 further bytes about its file.
+            18 => {
+                let body = [self.body.get(..13)?, self.body.get(26..)?].concat().into();
+                Content::Query(Self { kind: 2, body, ..*self }.query()?)
+            }
+            // The byte tells a commit in one phase.
+            38 => Content::End { is_prepared: fields.u8()? == 0 },
             19 => Content::TableMap(fields.integer(6)?),
             23..=25 | 30..=32 | 39 | 166..=171 => Content::Rows(self.rows()?),
             26 => Content::Incident,
@@ -197,7 +209,7 @@ impl Event {
             other => other,
         };
         let mut fields = Fields(&self.body);
-        let (table_id, _flags) = (fields.integer(6)?, fields.bytes(2)?);
+        let (table_id, flags) = (fields.integer(6)?, fields.integer(2)?);
         if plain >= 30 {
             let extra = fields.integer(2)?.checked_sub(2)?;
             fields.bytes(extra as usize)?;
@@ -214,6 +226,7 @@ impl Event {
             has_old,
             has_new,
             is_whole,
+            checks_keys: flags & NO_FOREIGN_KEY_CHECKS == 0,
             data: if plain == self.kind { fields.0.into() } else { inflated(fields.0)?.into() },
         })
     }

@@ -120,10 +120,32 @@ fn only_ddl_that_can_change_records_touches_a_table() {
     );
 }
 
+fn unlogged(sql: &str) -> Vec<TableName> {
+    after("create table u like t").unlogged(&Statement::read(sql, "d", true)).0.into_iter().cloned().collect()
+}
+
+#[test]
+fn a_logged_statement_can_change_any_table_of_the_database_that_it_names() {
+    for sql in [
+        "insert into view values (1)",
+        "SELECT `d`.`f`()",
+        "delete from data",
+        "load data local infile 'a' into table t",
+    ] {
+        assert_eq!(unlogged(sql), [name("t"), name("u")], "{sql}");
+    }
+    for sql in [
+        "replace into e.t (a) select a from t",
+        "load data infile 'a' into table e.t fields escaped by ''",
+        "savepoint a",
+    ] {
+        assert_eq!(unlogged(sql), [], "{sql}");
+    }
+}
+
 #[test]
 fn a_partition_that_comes_or_goes_changes_rows_without_events() {
-    let moved =
-        |clause: &str| Statement::read(&format!("alter table t {clause}"), "d", true).unlogged().0.to_vec();
+    let moved = |clause: &str| unlogged(&format!("alter table t {clause}"));
     assert_eq!(moved("exchange partition p with table u"), [name("t"), name("u")]);
     assert_eq!(moved("convert table u to partition p values in (1)"), [name("t"), name("u")]);
     assert_eq!(moved("drop partition p, q"), [name("t")]);

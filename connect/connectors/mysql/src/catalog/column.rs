@@ -43,6 +43,8 @@ pub(crate) struct Column {
     pub(crate) scale: Option<u32>,
     /// Of an `ENUM` or a `SET`.
     pub(crate) labels: Vec<String>,
+    /// Whether a `?` in the labels may stand for an emoji, which the server does not show in a definition.
+    pub(crate) has_doubtful_labels: bool,
     pub(crate) is_unsigned: bool,
     /// Empty for a type without letters, and until the table has given its default.
     pub(crate) charset: String,

@@ -7,6 +7,7 @@
 mod catalog_test;
 mod column;
 mod definition;
+mod foreign_keys;
 mod statement;
 mod tokens;
 
@@ -15,6 +16,7 @@ use std::collections::BTreeMap;
 use change_events::TableName;
 pub(crate) use column::{Column, Literal};
 pub(crate) use definition::Definition;
+pub(crate) use foreign_keys::ForeignKey;
 pub(crate) use statement::Statement;
 use statement::{Content, Kind};
 
@@ -44,6 +46,28 @@ impl Catalog {
             return None;
         };
         changes.apply(Definition::default())
+    }
+
+    /// The tables whose rows a statement may have changed without events for these rows, and how.
+    pub(crate) fn unlogged(&self, statement: &Statement) -> (Vec<&TableName>, &'static str) {
+        match &statement.0 {
+            // Views, triggers and functions lead to other tables, and the user need not be allowed to see them.
+            Kind::Rows(names) => {
+                let databases = Vec::from_iter(names.iter().map(|name| self.folded(&name.schema)));
+                (
+                    self.tables
+                        .keys()
+                        .filter(|table| databases.iter().any(|name| table.schema == *name))
+                        .collect(),
+                    "a session with another binlog_format than ROW has changed the database of a captured table",
+                )
+            }
+            Kind::Alter { moved, .. } => (
+                moved.iter().filter_map(|name| Some(self.tables.get_key_value(&self.key(name))?.0)).collect(),
+                "a table has gained or lost the rows of a partition or a file, which the binlog lacks",
+            ),
+            _ => (Vec::new(), ""),
+        }
     }
 
     pub(crate) fn apply(&mut self, statement: &Statement) {

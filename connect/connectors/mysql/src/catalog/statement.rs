@@ -16,6 +16,9 @@ const MOVES: [&str; 7] = [
     "import partition",
 ];
 
+/// The words that can precede the table whose rows change.
+const MODIFIERS: [&str; 7] = ["into", "from", "ignore", "low_priority", "high_priority", "delayed", "quick"];
+
 #[derive(Debug)]
 pub(crate) struct Statement(pub(super) Kind);
 
@@ -46,7 +49,7 @@ pub(super) enum Kind {
     DropDatabase(String),
     /// The first statement of a snapshot in the history, with the default character set.
     Reset(Option<String>),
-    /// Rows have changed, but the binlog has only the statement. With the tables that it may name.
+    /// Rows have changed, but the binlog has only the statement. With the tables, views and functions that it may name.
     Rows(Vec<TableName>),
     /// It may have changed any table.
     Unreadable,
@@ -124,20 +127,6 @@ impl Statement {
         if let Kind::Truncate(table) = &self.0 { Some(table) } else { None }
     }
 
-    /// The tables whose rows may have changed without events for these rows, and how.
-    pub(crate) fn unlogged(&self) -> (&[TableName], &'static str) {
-        match &self.0 {
-            Kind::Rows(tables) => {
-                (tables, "a session with another binlog_format than ROW has changed a table")
-            }
-            Kind::Alter { moved, .. } => (
-                moved,
-                "a table has gained or lost the rows of a partition or a file, which the binlog lacks",
-            ),
-            _ => (&[], ""),
-        }
-    }
-
     pub(crate) fn is_reset(&self) -> bool {
         matches!(self.0, Kind::Reset(_))
     }
@@ -204,14 +193,8 @@ impl Reader<'_> {
             Kind::DropDatabase(tokens.name()?.into())
         } else if tokens.eat("set character_set_server") {
             Kind::Reset(tokens.symbol('=').then(|| tokens.name())?.map(Into::into))
-        } else if tokens.is_at(&["insert", "update", "delete", "replace", "load"]) {
-            let mut tables = Vec::new();
-            while self.tokens.next().is_some()
-                && !self.tokens.is_at(&["set", "values", "value", "select", "where"])
-            {
-                tables.extend(Reader { ..*self }.table());
-            }
-            Kind::Rows(tables)
+        } else if tokens.eat_any(&["insert", "update", "delete", "replace", "load", "select"]) {
+            Kind::Rows(self.targets())
         } else {
             Kind::Other
         })
@@ -223,6 +206,28 @@ impl Reader<'_> {
             if self.tokens.symbol('.') { (first, self.tokens.name()?) } else { (self.database, first) };
         _ = self.tokens.eat("nowait") || self.tokens.eat("wait") && self.tokens.next().is_some();
         Some(TableName { schema: schema.into(), table: table.into() })
+    }
+
+    /// The names at the start of a statement that changes rows. The server logs the call of a function as a `SELECT` of its name.
+    fn targets(&mut self) -> Vec<TableName> {
+        if self.tokens.is_at(&["data", "xml"]) {
+            let mut rest = self.tokens;
+            while !rest.eat("into table") && rest.next().is_some() {}
+            if let Some(table) = (Reader { tokens: rest, database: self.database }).table() {
+                return vec![table];
+            }
+        }
+        let mut tables = Vec::new();
+        while !self.tokens.0.is_empty() && !self.tokens.is_at(&["set", "values", "value", "select", "where"])
+        {
+            if !self.tokens.eat_any(&MODIFIERS) {
+                match self.table() {
+                    Some(table) => tables.push(table),
+                    None => _ = self.tokens.next(),
+                }
+            }
+        }
+        tables
     }
 
     fn create(&mut self) -> Option<Kind> {

@@ -3,6 +3,8 @@
 mod schema_changes;
 mod source;
 mod table;
+#[cfg(test)]
+mod table_test;
 
 use change_events::Event;
 use connect_model::Header;

@@ -26,6 +26,7 @@ struct Member {
     path: String,
     schema: Schema,
     kind: Kind,
+    has_doubtful_labels: bool,
     edit: Option<Edit>,
 }
 
@@ -166,6 +167,7 @@ impl Member {
             path,
             schema: schema.optional_if(!column.is_required).with_default(default),
             kind,
+            has_doubtful_labels: column.has_doubtful_labels,
             edit: None,
         })
     }
@@ -173,6 +175,12 @@ impl Member {
     fn value(&self, cell: &Cell<'_>, options: &Options, notices: &Notices) -> Result<Value, Fault> {
         let value = match (self.kind, cell) {
             (_, Cell::Null) => Some(Value::Null),
+            (_, Cell::Text(text))
+                if self.has_doubtful_labels && options.rejects_bad_values && text.contains('?') =>
+            {
+                None
+            }
+            (Kind::Temporal(..), _) if cell.is_zero_date() && options.rejects_bad_values => None,
             (Kind::Temporal(..), _) if cell.is_zero_date() => {
                 let stand_in = self.kind.epoch().filter(|_| !self.schema.is_optional());
                 notices.warn(
@@ -186,10 +194,7 @@ impl Member {
             }
             (kind, _) => kind.value(cell),
         };
-        if let (Some(Value::Int64(..0)), Kind::Int64) = (&value, self.kind)
-            && !matches!(cell, Cell::Integer(..0))
-            && !matches!(cell, Cell::Text(text) if text.starts_with('-'))
-        {
+        if let (Some(Value::Int64(..0)), Kind::Wrapping) = (&value, self.kind) {
             notices.warn(
                 &self.path,
                 "a large number became negative; set bigint.unsigned.handling.mode=precise",
@@ -197,12 +202,30 @@ impl Member {
         }
         match if let Some(edit) = self.edit { edit.apply(value) } else { value } {
             Some(value) => Ok(value),
-            None => options.bad_value(
-                &self.path,
-                &self.schema,
-                "a time beyond a day or the 31st of February",
-                notices,
-            ),
+            None => self.bad_value(cell, options, notices),
         }
+    }
+
+    #[cold]
+    fn bad_value(&self, cell: &Cell<'_>, options: &Options, notices: &Notices) -> Result<Value, Fault> {
+        let (what, remedy) = match self.kind {
+            Kind::Int64 => (
+                "a number that an int64 cannot hold",
+                "set bigint.unsigned.handling.mode=precise for decimals; with bigint.unsigned.handling.mode=long, it becomes negative",
+            ),
+            Kind::Temporal(..) if cell.is_zero_date() => (
+                "a zero date",
+                "exclude the column, or set event.converting.failure.handling.mode=warn for null, or 1970 in a NOT NULL column",
+            ),
+            Kind::Text if self.has_doubtful_labels && options.rejects_bad_values => (
+                "a label whose ? may stand for an emoji",
+                "grant CREATE TEMPORARY TABLES, and restart the task; or keep the ? with event.converting.failure.handling.mode=warn",
+            ),
+            _ => {
+                let example = "a time beyond a day or the 31st of February";
+                return options.bad_value(&self.path, &self.schema, example, notices);
+            }
+        };
+        Err(Fault::lasting(format!("{} has {what}", self.path), remedy))
     }
 }

@@ -23,7 +23,9 @@ const OWN: &[Key] = &[
     Key::int("database.port", "The port of the server.").default("3306").range(1, 65_535),
     Key::string("database.user", "A user with `SELECT`, `RELOAD`, `REPLICATION SLAVE` and `REPLICATION CLIENT`.").required(),
     Key::long("database.server.id", "The id as a replica, which no other replica or connector may have. Without a value, it is random.").range(1, u32::MAX as i64),
-    Key::string("database.ssl.mode", "`preferred` uses TLS if the server has it. The last four are MariaDB's names.").default("preferred").one_of(TLS_MODES),
+    Key::string("database.ssl.mode", "`preferred` uses TLS if the server has it. The last four are MariaDB's names. Without a value, it works like `preferred`, but never sends the password itself.").one_of(TLS_MODES),
+    Key::boolean("database.allowPublicKeyRetrieval", "Whether `caching_sha2_password` may encrypt the password with the key of an unverified server.").default("false"),
+    Key::boolean("driver.allowPublicKeyRetrieval", "Another name of that key.").default("false"),
     Key::string("database.ssl.truststore", "A file with the trusted authorities, in PEM, PKCS12 or JKS. Without it, those of the system count."),
     Key::password("database.ssl.truststore.password", "The password of that file."),
     Key::string("database.ssl.keystore", "A file with the key and the certificate of the client."),
@@ -47,10 +49,13 @@ const OWN: &[Key] = &[
     Key::string("inconsistent.schema.handling.mode", "Whether the changes of a table whose definition cannot be found fail the task, or are dropped and counted.")
         .default("fail")
         .one_of(&["fail", "warn", "skip"]),
+    Key::string("event.processing.failure.handling.mode", "Whether [changes that the binlog lacks or has undone](connect-mysql.md#changes-that-the-binlog-lacks) fail the task, or are counted.")
+        .default("fail")
+        .one_of(&["fail", "warn", "skip"]),
     Key::string("time.precision.mode", "The form of `DATE`, `TIME` and `DATETIME`.")
         .default("adaptive_time_microseconds")
         .one_of(&["adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds"]),
-    Key::boolean("enable.time.adjuster", "Whether the years 0 to 100 count as 2000 to 2069, and 1970 to 2000.").default("true"),
-    Key::string("bigint.unsigned.handling.mode", "With `long`, values from 2⁶³ on become negative, with a warning.").default("long").one_of(&["long", "precise"]),
+    Key::boolean("enable.time.adjuster", "Whether the years 0 to 100 count as 2000 to 2069, and 1970 to 2000.").default("false"),
+    Key::string("bigint.unsigned.handling.mode", "With `long`, values from 2⁶³ on become negative; `precise` gives decimals. Without a value, the field is an int64, and such a value fails the task.").one_of(&["long", "precise"]),
     Key::original(include_str!("mysql.keys")),
 ];

@@ -2,6 +2,7 @@
 
 mod keys;
 
+use std::fmt::Display;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,10 +10,11 @@ use std::time::Duration;
 use change_events::settings::{EventOptions, Filter, address, duration};
 use change_events::{TableName, choices};
 use connect_model::settings::{Problems, Secret, Settings};
-use connector::{Directories, Fault};
+use connector::{Directories, Fault, Notices};
 pub(crate) use keys::KEYS;
 use mysql_connection::{Login, TlsMode, read_store};
 
+use crate::binlog::lost;
 use crate::history::HistorySettings;
 use crate::values::Modes;
 
@@ -31,7 +33,8 @@ pub(crate) struct Options {
     address: String,
     user: String,
     password: Secret,
-    tls: TlsMode,
+    tls: Option<TlsMode>,
+    trusts_any_key: bool,
     /// The path and the password for each of [`STORES`].
     stores: [(Option<String>, Option<Secret>); 2],
     pub(crate) server_id: Option<u32>,
@@ -46,6 +49,7 @@ pub(crate) struct Options {
     pub(crate) has_schema_changes: bool,
     pub(crate) has_queries: bool,
     pub(crate) drops_unknown_tables: bool,
+    accepts_gaps: bool,
     pub(crate) modes: Modes,
     pub(crate) events: Arc<EventOptions>,
 }
@@ -69,7 +73,9 @@ impl Options {
             address: address(settings)?,
             user: settings.filled("database.user")?,
             password: settings.get("database.password")?,
-            tls: settings.text("database.ssl.mode").and_then(TlsMode::named).unwrap_or(TlsMode::Preferred),
+            tls: settings.text("database.ssl.mode").and_then(TlsMode::named),
+            trusts_any_key: settings.get("database.allowPublicKeyRetrieval")?
+                || settings.get("driver.allowPublicKeyRetrieval")?,
             stores: [store(STORES[0])?, store(STORES[1])?],
             server_id: settings.optional("database.server.id")?,
             query_time: duration(settings, "database.query.timeout.ms")?,
@@ -83,6 +89,7 @@ impl Options {
             has_schema_changes: settings.get("include.schema.changes")?,
             has_queries: settings.get("include.query")?,
             drops_unknown_tables: settings.text("inconsistent.schema.handling.mode") != Some("fail"),
+            accepts_gaps: settings.text("event.processing.failure.handling.mode") != Some("fail"),
             modes: Modes::read(settings)?,
             events: Arc::new(events),
         })
@@ -97,17 +104,38 @@ impl Options {
                 .map(|path| read_store(path, password.as_ref().map(Secret::reveal), directories));
             read.transpose().map_err(|reason| Problems::of(STORES[at], reason))
         };
-        let client = || {
-            self.tls.client(store(0)?, store(1)?).map_err(|reason| Problems::of("database.ssl.mode", reason))
-        };
+        let tls = self.tls.unwrap_or(TlsMode::Preferred);
+        let client =
+            || tls.client(store(0)?, store(1)?).map_err(|reason| Problems::of("database.ssl.mode", reason));
         Ok(Login {
             address: self.address.clone(),
             database: None,
             user: self.user.clone(),
             password: self.password.clone(),
-            tls: (self.tls != TlsMode::Disabled).then(client).transpose()?,
-            needs_tls: self.tls.is_needed(),
+            tls: (tls != TlsMode::Disabled).then(client).transpose()?,
+            needs_tls: tls.is_needed(),
+            has_tls_mode: self.tls.is_some(),
+            trusts_any_key: self.trusts_any_key,
         })
+    }
+
+    /// Handles a place in the binlog after which the records no longer add up to the tables: it is counted on request.
+    ///
+    /// # Errors
+    /// Otherwise the fault for lost changes, at which `snapshot.mode=when_needed` takes a new snapshot.
+    pub(crate) fn gap(
+        &self,
+        reason: &'static str,
+        place: impl Display,
+        notices: &Notices,
+    ) -> Result<(), Fault> {
+        if !self.accepts_gaps {
+            let remedy = "reset the offsets for a new snapshot, and empty the copies of the table; \
+                or accept the difference with event.processing.failure.handling.mode=warn";
+            return Err(Fault { remedy: Some(remedy.into()), ..lost(format!("{reason}: {place}")) });
+        }
+        notices.dropped(reason, 1, place);
+        Ok(())
     }
 
     pub(crate) fn captures_database(&self, name: &str) -> Result<bool, Fault> {
@@ -132,5 +160,13 @@ pub(crate) mod tests {
         let required = KEYS.iter().filter(|key| key.is_required).map(|key| (key.name, "shop"));
         let config = required.chain(more.iter().copied()).map(|(key, value)| (key.into(), value.into()));
         Options::read(&Settings::read(KEYS, &config.collect()).unwrap(), "mysql").unwrap()
+    }
+
+    #[test]
+    fn a_gap_fails_the_task_unless_it_is_accepted() {
+        let (notices, key) = (Notices::default(), "event.processing.failure.handling.mode");
+        assert!(options(&[]).gap("why", "here", &notices).unwrap_err().remedy.unwrap().contains(key));
+        options(&[(key, "warn")]).gap("why", "here", &notices).unwrap();
+        assert_eq!(notices.dropped_count(), 1);
     }
 }

@@ -7,6 +7,7 @@ use connect_model::Text;
 use connector::Fault;
 use mysql_connection::{Fields, malformed};
 
+use super::cascades::Cascades;
 use super::unread::Unread;
 use super::{Capture, Site, definitions};
 use crate::binlog::{Content, Event, Query, Rows, TableMap};
@@ -19,11 +20,11 @@ use crate::values::Wire;
 
 /// The server gives a table a new id whenever it opens it again.
 const TABLES_MAX: usize = 10_000;
-const PREPARED_MAX: usize = 10_000;
 
 pub(super) struct Decoder {
     /// By id, each with the event that has described it.
     tables: BTreeMap<u64, (Vec<u8>, Mapped)>,
+    cascades: Cascades,
     group: Option<Group>,
     /// The part of a transaction that an earlier task has reported, until the stream is behind that transaction.
     reported: Option<Partial>,
@@ -53,6 +54,24 @@ struct Group {
     /// The number of the event, in which the begin is 0; and the captured rows so far.
     event: i64,
     rows: i64,
+    /// By name in lower case, the number of captured rows before each savepoint.
+    savepoints: BTreeMap<Vec<u8>, i64>,
+    /// The id of an XA transaction.
+    xa: Option<String>,
+}
+
+impl Group {
+    /// Follows a statement, and returns whether it rolls back captured rows.
+    fn follow(&mut self, text: &[u8]) -> bool {
+        if let Some(id) = text.strip_prefix(b"XA END ") {
+            self.xa = Some(String::from_utf8_lossy(id).into());
+        } else if let Some(name) = text.strip_prefix(b"SAVEPOINT ") {
+            self.savepoints.insert(name.to_ascii_lowercase(), self.rows);
+        } else if let Some(name) = text.strip_prefix(b"ROLLBACK TO ") {
+            return self.rows > self.savepoints.get(&name.to_ascii_lowercase()).copied().unwrap_or(0);
+        }
+        text == b"ROLLBACK" && self.rows > 0
+    }
 }
 
 impl Decoder {
@@ -61,6 +80,7 @@ impl Decoder {
         let is_same_server = position.server.as_ref().is_none_or(|server| server == own);
         Self {
             tables: BTreeMap::new(),
+            cascades: Cascades::default(),
             group: None,
             reported: position.partial.clone(),
             is_same_server,
@@ -120,11 +140,21 @@ impl Decoder {
                 if self.tables.len() > TABLES_MAX && self.group.as_ref().is_none_or(|group| group.event <= 2)
                 {
                     self.tables.clear();
+                    self.cascades.forget_tables();
                 }
+                Box::pin(self.cascades.map(capture, id, event)).await?;
                 self.tables.insert(id, (event.body.to_vec(), mapped));
             }
-            Content::Rows(rows) => self.rows(capture, &rows).await?,
-            Content::End => self.end(capture, event),
+            Content::Rows(rows) => {
+                self.cascades.check(capture, &rows)?;
+                self.rows(capture, &rows).await?;
+            }
+            Content::End { is_prepared } => {
+                if let Some(Group { xa: Some(id), rows, .. }) = self.group.as_ref().filter(|_| is_prepared) {
+                    capture.position.prepared.add(id.clone(), *rows > 0);
+                }
+                self.end(capture, event);
+            }
             Content::Incident => {
                 return Err(crate::binlog::lost(format!(
                     "the server could not log some changes before {file}:{}",
@@ -177,16 +207,12 @@ impl Decoder {
             self.begin(capture);
             return Ok(());
         }
-        if starts("ROLLBACK") && self.group.as_ref().is_some_and(|group| group.rows > 0)
-            || starts("XA ROLLBACK")
-        {
-            let text = format!(
-                "the changes before {}:{} were reported, and some were then rolled back",
-                capture.events.source.file, event.end
-            );
-            capture.site.notices.warn("a rollback in the binlog", text);
+        let is_undone = self.group.as_mut().is_some_and(|group| group.follow(&query.text));
+        let undone = is_undone.then_some("the binlog has rows that were then rolled back");
+        if let Some(reason) = undone.or_else(|| capture.position.prepared.end(&query.text)) {
+            let place = format_args!("at {}:{}", capture.events.source.file, event.end);
+            capture.site.options.gap(reason, place, capture.site.notices)?;
         }
-        follow_xa(capture, &query.text);
         let is_end = query.text == b"COMMIT" || query.text == b"ROLLBACK";
         if !is_end {
             Box::pin(self.statement(capture, event, query)).await?;
@@ -211,12 +237,11 @@ impl Decoder {
         let place = Place { pos: event.end, ..position.place.clone() };
         // Debezium names the thread only for rows.
         events.source.thread.take_if(|_| statement.is_ddl() || statement.truncated().is_some());
-        let (unlogged, reason) = statement.unlogged();
+        let (unlogged, reason) = definitions.at(&position.place).unlogged(&statement);
         for name in unlogged {
-            if definitions.known(name, &position.place).is_some()
-                && options.captures(&definitions.catalog.key(name))?
-            {
-                notices.dropped(reason, 1, format_args!("{name} at {place}"));
+            if options.captures(name)? {
+                options.gap(reason, format_args!("{name} at {place}"), notices)?;
+                break;
             }
         }
         if let Some(name) = statement.truncated().map(|name| definitions.catalog.key(name))
@@ -227,16 +252,20 @@ impl Decoder {
                 None => definitions.look_up(site, side, &name, &place).await?,
                 known => known,
             };
-            match known.filter(|_| !options.skips("t")) {
-                Some(known) => events.emit(
+            match (options.reports_truncation(&name, notices)?, known) {
+                (true, Some(known)) => events.emit(
                     &Table::new(&name, known, options, notices)?.shape,
                     Change { operation: "t", ..Change::default() },
                 ),
-                None => notices.dropped("skipped.operations leaves out a TRUNCATE", 1, &name),
+                (true, None) => {
+                    options.gap("a table whose definition is unknown was truncated", &name, notices)?
+                }
+                (false, _) => {}
             }
         }
         if statement.is_ddl() {
             self.tables.clear();
+            self.cascades = Cascades::default();
             events.snapshots.discard();
             *has_new_ddl = true;
             if let Some((table, template)) = statement.copied()
@@ -330,20 +359,6 @@ impl Decoder {
     }
 }
 
-/// A snapshot lacks a prepared transaction, and the stream has only its commit.
-fn follow_xa(capture: &mut Capture<'_>, text: &[u8]) {
-    let Some(prepared) = &mut capture.prepared else { return };
-    prepared.extend(text.strip_prefix(b"XA END ").map(Vec::from));
-    text.strip_prefix(b"XA ROLLBACK ").inspect(|id| _ = prepared.remove(*id));
-    if let Some(id) = text.strip_prefix(b"XA COMMIT ").filter(|id| !prepared.remove(*id)) {
-        let reason =
-            "an XA transaction was prepared before the snapshot; milena connector snapshot reads its rows";
-        capture.site.notices.dropped(reason, 1, String::from_utf8_lossy(id));
-    }
-    // A commit in one phase has no statement.
-    capture.prepared.take_if(|prepared| prepared.len() > PREPARED_MAX);
-}
-
 /// How the rows of the table in an event `TABLE_MAP` are read.
 async fn mapped(capture: &mut Capture<'_>, file: &Text, event: &Event) -> Result<Mapped, Fault> {
     let (site, map) = (capture.site, event.table_map().ok_or_else(malformed)?);
@@ -422,4 +437,17 @@ async fn fitted(
         Table::new(&map.name, definition, capture.site.options, capture.site.notices)?,
         wires,
     )))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rollback_undoes_only_the_rows_after_its_savepoint() {
+        let mut group = Group { rows: 1, ..Group::default() };
+        assert!(!group.follow(b"SAVEPOINT `A`") && !group.follow(b"ROLLBACK TO `a`"));
+        group.rows += 1;
+        assert!(group.follow(b"ROLLBACK TO `a`") && group.follow(b"ROLLBACK") && !group.follow(b"COMMIT"));
+    }
 }

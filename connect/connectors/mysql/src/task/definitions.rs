@@ -97,10 +97,15 @@ impl Definitions {
         self.history.add(entry, &mut self.catalog).await
     }
 
+    /// The tables of the history at `place`.
+    pub(super) fn at(&mut self, place: &Place) -> &Catalog {
+        self.history.advance(place, &mut self.catalog);
+        &self.catalog
+    }
+
     /// The definition in the history.
     pub(super) fn known(&mut self, name: &TableName, place: &Place) -> Option<Definition> {
-        self.history.advance(place, &mut self.catalog);
-        self.catalog.get(name).cloned()
+        self.at(place).get(name).cloned()
     }
 
     /// The definition in the server, which goes into the history; `None` if the table has changed since `place`, which is one of this server.
@@ -193,6 +198,7 @@ pub(super) async fn restore_labels(
             }
             Err(fault) => fault.to_string(),
         };
+        column.has_doubtful_labels = true;
         let text = format!("a ? in its labels may be an emoji that the server does not show: {reason}");
         site.notices.warn(&format!("{name}.{}", column.name), text);
     }

@@ -113,7 +113,7 @@ impl Incremental {
                 .await
                 .map(|()| false)?
         };
-        if is_behind {
+        if is_behind || capture.position.prepared.has_rows() {
             return Ok(None);
         }
         let mut table = present_table(site, session, &self.name).await?;

@@ -3,6 +3,7 @@
 //! *Invariant:* the records up to an offset give the rows that the snapshot has read, as they were at the offset's place. An
 //! interrupted snapshot gets a newer view. It first streams the changes of those rows up to that view, and then reads the other rows.
 
+mod cascades;
 mod decoding;
 mod definitions;
 mod incremental;
@@ -13,7 +14,6 @@ mod survey;
 mod unread;
 mod view;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use change_events::settings::Pace;
@@ -29,6 +29,7 @@ use crate::binlog::{Binlog, is_lost, lost};
 use crate::events::{Events, SchemaChanges, Source};
 use crate::history::History;
 use crate::position::{Place, Position, Progress};
+use crate::prepared::Prepared;
 use crate::server::{Facts, Session};
 use crate::settings::{Options, SnapshotMode};
 
@@ -68,8 +69,6 @@ struct Capture<'a> {
     server_id: u32,
     /// Whether DDL has come since the last [`survey`].
     has_new_ddl: bool,
-    /// The XA transactions that are prepared; `None` unless this task has seen all since the first snapshot.
-    prepared: Option<BTreeSet<Vec<u8>>>,
 }
 
 pub(crate) fn partition(options: &Options) -> Map {
@@ -95,7 +94,6 @@ pub(crate) async fn run(start: Start, outlet: &mut Outlet) -> Result<(), Fault> 
         signals,
         position: Position::default(),
         has_new_ddl: false,
-        prepared: None,
         // People choose small ids.
         server_id: options
             .server_id
@@ -207,7 +205,7 @@ impl Capture<'_> {
         let (server, snapshot) = (Some(facts.identity.clone()), has_rows.then(Progress::default));
         self.position =
             Position { place, server, time_s: now_us() / 1_000_000, snapshot, ..Position::default() };
-        self.prepared = Some(BTreeSet::new());
+        self.position.prepared = Prepared::complete();
         self.name_position();
         for entry in &entries {
             self.schema_changes.add(

@@ -35,6 +35,10 @@ pub(super) async fn run(capture: &mut Capture<'_>, view: Option<View>) -> Result
             .filter(|table| !options.snapshot_queries.contains_key(table));
         Box::pin(stream::run(capture, Some(Unread { view: place.clone(), tables: whole.collect() }))).await?;
     }
+    if capture.position.prepared.has_rows() {
+        // The stream has left some of these rows to the snapshot, whose view lacks them.
+        return Err(Fault::temporary("the snapshot continues when the prepared XA transactions have ended"));
+    }
     tracing::info!(tables = tables.len(), %place, "reading a snapshot");
     let position = &mut capture.position;
     (position.place, position.partial, position.time_s) = (place, None, now_us() / 1_000_000);
@@ -54,7 +58,8 @@ pub(super) async fn run(capture: &mut Capture<'_>, view: Option<View>) -> Result
         });
         read.map_err(|fault| fault.about(format!("the snapshot of {name}")))?;
     }
-    snapshot.session.execute("COMMIT").await?;
+    // After a savepoint, MariaDB takes `COMMIT` for a write: it gets a GTID, which stops a replica, and `read_only` rejects it.
+    snapshot.session.execute("ROLLBACK").await?;
     progress::snapshot("", 0, 0, notices);
     capture.events.relabel("last");
     capture.position.snapshot = None;

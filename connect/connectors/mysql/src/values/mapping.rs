@@ -23,6 +23,7 @@ pub(crate) struct Modes {
     times: Times,
     adjusts_years: bool,
     has_precise_bigints: bool,
+    wraps_bigints: bool,
 }
 
 impl Modes {
@@ -33,6 +34,7 @@ impl Modes {
             times: settings.get("time.precision.mode")?,
             adjusts_years: settings.get("enable.time.adjuster")?,
             has_precise_bigints: settings.text("bigint.unsigned.handling.mode") == Some("precise"),
+            wraps_bigints: settings.text("bigint.unsigned.handling.mode") == Some("long"),
         })
     }
 
@@ -50,6 +52,7 @@ impl Modes {
                 let (number, schema) = Decimals::Precise.mapping(Some(0));
                 (Kind::Number(number), schema.with_parameters([("connect.decimal.precision", "20")]))
             }
+            ("bigint", true) if self.wraps_bigints => (Kind::Wrapping, Type::Int64.into()),
             ("int" | "bigint", _) => (Kind::Int64, Type::Int64.into()),
             ("float", _) if column.scale.is_none() => (Kind::Float32, Type::Float32.into()),
             ("float" | "double", _) => (Kind::Float64, Type::Float64.into()),
@@ -73,7 +76,7 @@ impl Modes {
                     named(Type::Bytes, "data.Bits").with_parameters([("length", length.to_string())]),
                 ),
             },
-            ("year", _) => (Kind::Year(self.adjusts_years), named(Type::Int32, "time.Year")),
+            ("year", _) => (Kind::Year, named(Type::Int32, "time.Year")),
             ("date", _) => temporal(Temporal::Date(self.times.unit(0, false))),
             ("datetime", _) => temporal(Temporal::Timestamp(self.times.unit(digits, true))),
             ("timestamp", _) => temporal(Temporal::ZonedTimestamp { digits }),

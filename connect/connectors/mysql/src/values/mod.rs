@@ -35,16 +35,18 @@ pub(crate) enum Kind {
     Int8,
     Int16,
     Int32,
-    /// It keeps the bits of an unsigned number.
     Int64,
+    /// An int64 with the bits of an unsigned number.
+    Wrapping,
     Float32,
     Float64,
     Number(Number),
     Text,
     Bytes(Binary),
     Bits,
+    /// A default, and MariaDB's `YEAR(2)`, can have two digits.
+    Year,
     /// With whether years up to 100 are adjusted.
-    Year(bool),
     Temporal(Temporal, bool),
     /// It can be negative, and longer than a day.
     Time(Unit),
@@ -79,11 +81,11 @@ impl Kind {
             (Self::Int8, _) => Value::Int8(cell.integer()?.try_into().ok()?),
             (Self::Int16, _) => Value::Int16(cell.integer()?.try_into().ok()?),
             (Self::Int32, _) => Value::Int32(cell.integer()?.try_into().ok()?),
-            (Self::Int64, _) => Value::Int64(cell.integer()? as i64),
-            (Self::Year(adjusts), _) => Value::Int32(adjusted(
-                cell.integer()?.try_into().ok()?,
-                adjusts && cell.integer() != Some(0),
-            ) as i32),
+            (Self::Int64, _) => Value::Int64(cell.integer()?.try_into().ok()?),
+            (Self::Wrapping, _) => Value::Int64(cell.integer()? as i64),
+            (Self::Year, _) => {
+                Value::Int32(adjusted(cell.integer()?.try_into().ok()?, cell.integer() != Some(0)) as i32)
+            }
             (Self::Float32, Cell::Real(number)) => Value::Float32(*number as f32),
             (Self::Float64, Cell::Real(number)) => Value::Float64(*number),
             (Self::Float32 | Self::Float64, Cell::Text(text)) => {

@@ -49,6 +49,6 @@ fn a_value_arrives_unchanged_or_not_at_all() {
     assert_eq!(value("microseconds", "time", "-838:59:59.5"), Some(Value::Int64(-3_020_399_500_000)));
     assert_eq!(value("connect", "time", "25:00:00"), None);
     assert_eq!(value("connect", "date", "2023-02-29"), None);
-    assert_eq!(value("connect", "date", "0070-01-02"), Some(Value::Date(1)));
+    assert_eq!(value("connect", "date", "0001-01-01"), Some(Value::Date(-719_162)));
     assert_eq!(value("connect", "decimal(5,2) zerofill", "000.50"), Some("0.50".into()));
 }

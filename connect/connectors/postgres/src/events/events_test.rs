@@ -12,6 +12,8 @@ use crate::relation::Cell::{Null, Text, Unchanged};
 use crate::relation::{Column, DataType, Relation, TableName};
 use crate::settings::tests::options;
 
+const LENIENT: &[(&str, &str)] = &[("event.converting.failure.handling.mode", "warn")];
+
 fn orders(settings: &[(&str, &str)]) -> (Events, Table) {
     altered(settings, &Notices::default(), |_| {})
 }
@@ -50,12 +52,30 @@ fn a_new_key_gives_a_delete_a_tombstone_and_an_insert() {
 
 #[test]
 fn a_bad_value_becomes_null_only_where_that_is_allowed() {
-    for (mode, row, is_ok) in
-        [("warn", ["1", "NaN"], true), ("warn", ["NaN", "1"], false), ("fail", ["1", "NaN"], false)]
+    for (settings, row, is_ok) in
+        [(LENIENT, ["1", "NaN"], true), (LENIENT, ["NaN", "1"], false), (&[], ["1", "NaN"], false)]
     {
-        let (mut events, mut table) = orders(&[("event.converting.failure.handling.mode", mode)]);
-        assert_eq!(events.read(&mut table, &row.map(Text), "true").is_ok(), is_ok, "{mode} {row:?}");
+        let (mut events, mut table) = orders(settings);
+        assert_eq!(events.read(&mut table, &row.map(Text), "true").is_ok(), is_ok, "{settings:?} {row:?}");
     }
+}
+
+#[test]
+fn an_unchanged_value_is_selected_again_or_fails_unless_a_placeholder_is_set() {
+    let strings = ("decimal.handling.mode", "string");
+    let (events, table) = orders(&[strings]);
+    let fault = table.value(Some(&[Text("1"), Unchanged]), &events.options).unwrap_err();
+    assert!(
+        events.options.reselected.is_some()
+            && fault.remedy.unwrap().contains("unavailable.value.placeholder")
+    );
+
+    let (events, table) = orders(&[strings, ("unavailable.value.placeholder", "gone")]);
+    let row = table.value(Some(&[Text("1"), Unchanged]), &events.options);
+    assert_eq!(
+        (events.options.reselected.is_some(), row),
+        (false, Ok(Value::Struct(vec!["1".into(), "gone".into()])))
+    );
 }
 
 #[test]
@@ -103,7 +123,7 @@ fn null_stays_null_in_a_column_with_a_default() {
         ("timestamp", "now()", Text("294276-12-31"), 1),
     ] {
         let notices = Notices::default();
-        let (mut events, mut table) = altered(&[], &notices, |relation| {
+        let (mut events, mut table) = altered(LENIENT, &notices, |relation| {
             relation.columns[1].data_type.name = name.into();
             relation.columns[1].default = default.into();
         });
@@ -134,10 +154,10 @@ fn a_field_keeps_its_default_on_request() {
 }
 
 #[test]
-fn a_currency_with_more_digits_gives_a_warning() {
+fn a_currency_with_more_digits_than_requested_gives_a_warning() {
     for (modifier, warnings) in [(2, 0), (3, 1)] {
         let notices = Notices::default();
-        altered(&[], &notices, |relation| {
+        altered(&[("money.fraction.digits", "2")], &notices, |relation| {
             relation.columns[1].data_type =
                 DataType { name: "money".into(), modifier, ..DataType::default() };
         });

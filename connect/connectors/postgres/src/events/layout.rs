@@ -17,9 +17,6 @@ pub(super) fn value(relation: &Relation, options: &Options, notices: &Notices) -
         if !options.columns.allows(&path)? {
             continue;
         }
-        if column.data_type.name == "varbit" && column.data_type.modifier != 1 {
-            notices.warn(&path, "Debezium's format for bit varying loses leading zeros");
-        }
         match Member::new(at, column, &path, options, notices) {
             Some(member) => {
                 if column.data_type.name == "money"

@@ -1,5 +1,6 @@
 //! A column as a field of a key or a value.
 
+use change_events::values::Temporal;
 use connect_model::{Schema, Value};
 use connector::{Fault, Notices};
 
@@ -35,7 +36,7 @@ impl Member {
         let absent =
             if column.is_required { default.clone().or_else(|| kind.zero()).into() } else { Value::Null };
         let schema = if column.is_required { schema } else { schema.optional() }.with_default(default);
-        let unchanged = kind.placeholder(&schema, &options.modes.placeholder);
+        let unchanged = options.placeholder.as_ref().and_then(|bytes| kind.placeholder(&schema, bytes));
         Some(Self {
             at,
             schema,
@@ -67,13 +68,31 @@ impl Member {
         match if let Some(edit) = edit { edit.apply(value) } else { value } {
             Some(value) => Ok(value),
             None if cell == Cell::Unchanged => self.without_placeholder(options),
-            None => options.bad_value(&self.path, &self.schema, "NaN or a nested array", &self.notices),
+            None => {
+                let example = match self.kind {
+                    Kind::Temporal(Temporal::Duration) => {
+                        "an interval with months, which needs interval.handling.mode"
+                    }
+                    _ => "NaN or a nested array",
+                };
+                options.bad_value(&self.path, &self.schema, example, &self.notices)
+            }
         }
     }
 
     /// Consumers would take null for the new value, and erase their copy.
     #[cold]
     fn without_placeholder(&self, options: &Options) -> Result<Value, Fault> {
+        if options.placeholder.is_none() {
+            return Err(Fault::lasting(
+                format!(
+                    "an update lacks the unchanged value of {}, and its row is no longer in the table",
+                    self.path
+                ),
+                "set REPLICA IDENTITY FULL for later changes; to pass the earlier ones with a placeholder, \
+                 set unavailable.value.placeholder=__debezium_unavailable_value",
+            ));
+        }
         let remedy = match self.schema.is_optional() {
             true if options.nulls_unavailable => {
                 self.notices.dropped("an unchanged large value became null", 1, &self.path);

@@ -11,8 +11,7 @@ const OWN: &[Key] = &[
     Key::int("database.port", "The port of the server.").default("5432").range(1, 65_535),
     Key::string("database.dbname", "The database.").required(),
     Key::string("database.user", "A user with the attribute `REPLICATION`.").required(),
-    Key::string("database.sslmode", "`allow` and `prefer` use TLS if the server accepts the login with it. Only `verify-full` checks the host name.")
-        .default("prefer")
+    Key::string("database.sslmode", "`allow` and `prefer` use TLS if the server accepts the login with it. Only `verify-full` checks the host name. Without a value, it works like `prefer`, but never sends a clear-text password.")
         .one_of(&["disable", "allow", "prefer", "require", "verify-ca", "verify-full"]),
     Key::string("database.sslrootcert", "A file with the trusted authorities, also for `require`. Without it, `verify-full` trusts those of the system."),
     Key::string("database.sslcert", "A file with the certificate of the client."),
@@ -48,18 +47,18 @@ const OWN: &[Key] = &[
         .default("initial")
         .one_of(&["initial", "when_needed", "always", "initial_only", "no_data", "never"]),
     Key::string("snapshot.locking.mode", "A snapshot takes only the locks of `SELECT`.").default("none").one_of(&["none"]),
-    Key::int("money.fraction.digits", "The scale of precise `money`.").default("2").range(0, 18),
+    Key::int("money.fraction.digits", "The scale of precise `money`. Without a value, the scale of the server's currency, and at least 2.").range(0, 18),
     Key::string("time.precision.mode", "The form of `date`, `time` and `timestamp`.")
         .default("adaptive")
         .one_of(&["adaptive", "adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds"]),
-    Key::string("interval.handling.mode", "Microseconds, or ISO 8601.").default("numeric").one_of(&["numeric", "string"]),
+    Key::string("interval.handling.mode", "Microseconds with an average month, or ISO 8601. Without a value, exact microseconds, which cannot hold months or years.").one_of(&["numeric", "string"]),
     Key::string("hstore.handling.mode", "The form of `hstore`.").default("json").one_of(&["json", "map"]),
-    Key::boolean("include.unknown.datatypes", "Whether columns of other types appear as the bytes of their text, or are left out with a warning.").default("false"),
-    Key::string("unavailable.value.placeholder", "The value of a large column that an update has not changed; `hex:` begins bytes.")
-        .default("__debezium_unavailable_value"),
-    Key::boolean("milena.unavailable.as.null", "Whether such a column becomes null if its type cannot hold the placeholder, as in Debezium. Otherwise the task fails.")
+    Key::boolean("include.unknown.datatypes", "Whether columns of other types appear as the bytes of their text, or are left out with a warning.").default("true"),
+    Key::string("unavailable.value.placeholder", "What replaces a large value that an update has not changed; `hex:` begins bytes. Without a value, the connector selects the value from the table."),
+    Key::boolean("milena.unavailable.as.null", "Whether such a value becomes null if it cannot be selected and its type cannot hold the placeholder, as in Debezium. Otherwise the task fails.")
         .default("false"),
-    Key::list(super::reselection::PROCESSORS, "An alias for Debezium's `ReselectColumnsPostProcessor`, with which such a column is selected again.").default(""),
+    Key::list(super::reselection::PROCESSORS, "An alias for Debezium's `ReselectColumnsPostProcessor`, which selects such a value for the listed columns, and otherwise leaves the placeholder.").default(""),
     Key::string("post.processors.", "`ALIAS.type`, and `ALIAS.reselect.columns.include.list` or `….exclude.list` with patterns of `schema.table:column`."),
+    Key::string("event.processing.failure.handling.mode", "An unreadable change fails the task.").default("fail").one_of(&["fail"]),
     Key::original(include_str!("postgres.keys")),
 ];

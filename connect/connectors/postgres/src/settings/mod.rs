@@ -46,6 +46,8 @@ pub(crate) struct Options {
     pub(crate) messages: Filter,
     pub(crate) snapshot_mode: SnapshotMode,
     pub(crate) modes: Modes,
+    /// Replaces an unchanged value that the stream lacks. Without it, such a value fails the task.
+    pub(crate) placeholder: Option<Vec<u8>>,
     pub(crate) nulls_unavailable: bool,
     /// The columns whose unchanged values are selected again.
     pub(crate) reselected: Option<Filter>,
@@ -79,6 +81,7 @@ impl Options {
             messages: Filter::read(settings, "message.prefix")?,
             snapshot_mode: settings.get("snapshot.mode")?,
             modes: Modes::read(settings)?,
+            placeholder: reselection::placeholder(settings)?,
             nulls_unavailable: settings.get("milena.unavailable.as.null")?,
             reselected: reselection::read(settings)?,
             events: Arc::new(EventOptions::read(settings)?),

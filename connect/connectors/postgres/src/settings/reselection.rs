@@ -1,15 +1,29 @@
-//! The settings of Debezium's `ReselectColumnsPostProcessor`.
+//! The settings for large values that an update has not changed: the placeholder, and Debezium's `ReselectColumnsPostProcessor`.
 
 use change_events::settings::{Filter, Patterns};
+use change_events::values::of_hex;
 use connect_model::settings::{FromSetting, Problems, Settings};
 
 pub(super) const PROCESSORS: &str = "post.processors";
+const PLACEHOLDER: &str = "unavailable.value.placeholder";
 const CLASS: &str = "io.debezium.processors.reselect.ReselectColumnsPostProcessor";
+
+/// `None` unless a setting accepts records that lack a value.
+pub(super) fn placeholder(settings: &Settings) -> Result<Option<Vec<u8>>, Problems> {
+    let is_implied =
+        !settings.get::<Vec<String>>(PROCESSORS)?.is_empty() || settings.get("milena.unavailable.as.null")?;
+    let bytes = |text: &str| {
+        text.strip_prefix("hex:")
+            .map_or(Some(text.into()), of_hex)
+            .ok_or_else(|| Problems::of(PLACEHOLDER, "needs pairs of hexadecimal digits after hex:"))
+    };
+    settings.text(PLACEHOLDER).or(is_implied.then_some("__debezium_unavailable_value")).map(bytes).transpose()
+}
 
 /// The columns as `schema.table:column`; `None` if nothing is selected again.
 pub(super) fn read(settings: &Settings) -> Result<Option<Filter>, Problems> {
     let alias = match &settings.get::<Vec<String>>(PROCESSORS)?[..] {
-        [] => return Ok(None),
+        [] => return Ok(settings.text(PLACEHOLDER).is_none().then(Filter::default)),
         [alias] => alias.clone(),
         _ => return Err(Problems::of(PROCESSORS, format!("can have one alias, for {CLASS}"))),
     };

@@ -19,6 +19,8 @@ pub(super) struct Decoder {
     /// The other partitions of captured tables. The server also describes those whose changes have the name of their parent.
     left_out: BTreeMap<Oid, TableName>,
     xid: Option<u32>,
+    /// The last transaction that queries are known to see.
+    visible: Option<u32>,
     mark: Mark,
     unread: Option<Unread>,
     pub(super) has_reached_view: bool,
@@ -30,6 +32,7 @@ impl Decoder {
             tables: BTreeMap::new(),
             left_out: BTreeMap::new(),
             xid: None,
+            visible: None,
             mark: Mark::default(),
             unread,
             has_reached_view: false,
@@ -96,14 +99,11 @@ impl Decoder {
                 for oid in oids {
                     let Some(table) = self.tables.get(&oid) else { continue };
                     let count = capture.events.count();
-                    if capture.options.skips("t") {
-                        capture.notices.dropped(
-                            "skipped.operations leaves out a TRUNCATE",
-                            1,
-                            &table.relation.name,
-                        );
+                    if capture.options.reports_truncation(&table.relation.name, capture.notices)? {
+                        capture.events.truncate(table);
+                    } else {
+                        capture.events.snapshots.discard();
                     }
-                    capture.events.truncate(table);
                     self.pass(capture, self.mark.followed_by(lsn), "TRUNCATE", count)?;
                 }
             }
@@ -117,13 +117,21 @@ impl Decoder {
                         .filter(|row| options.reselected.is_some() && row.contains(&Cell::Unchanged))
                     {
                         Some(row) => {
+                            if self.visible != self.xid {
+                                Box::pin(reselection::await_commit(side, self.xid.ok_or_else(malformed)?))
+                                    .await?;
+                                self.visible = self.xid;
+                            }
                             Box::pin(reselection::values(side, options, &table.relation, row)).await?
                         }
                         None => Vec::new(),
                     };
                     let mut new = new;
-                    new.iter_mut()
-                        .for_each(|row| selected.iter().for_each(|(at, text)| row[*at] = Cell::Text(text)));
+                    if let Some(row) = &mut new {
+                        for (at, text) in &selected {
+                            row[*at] = text.as_deref().map_or(Cell::Null, Cell::Text);
+                        }
+                    }
                     let (old, new) = (old.as_deref(), new.as_deref());
                     let checked = old.filter(|_| options.adapts_to_nulls);
                     if !table.relation.admits(checked, new) {

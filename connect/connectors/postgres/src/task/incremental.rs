@@ -138,7 +138,7 @@ impl Incremental {
 }
 
 /// Whether a view, which is `xmin:xmax:running,…`, lacks one of the transactions. The stream has only the lower halves of their ids.
-fn lacks_any(view: &str, xids: &VecDeque<u32>) -> Option<bool> {
+pub(super) fn lacks_any(view: &str, xids: &VecDeque<u32>) -> Option<bool> {
     let numbers = view
         .split([':', ','])
         .filter(|word| !word.is_empty())

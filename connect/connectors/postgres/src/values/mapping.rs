@@ -1,8 +1,6 @@
 //! The schema and the conversion of each type, under the handling modes.
 
-use change_events::values::{
-    Binary, Decimals, Number, Temporal, Times, enumeration, named, of_hex, structure,
-};
+use change_events::values::{Binary, Decimals, Number, Temporal, Times, enumeration, named, structure};
 use connect_model::settings::{Problems, Settings};
 use connect_model::{Schema, Type};
 
@@ -16,29 +14,26 @@ type Mapping = (Kind, Schema);
 
 pub(crate) struct Modes {
     pub(crate) binary: Binary,
-    /// Replaces an unchanged value that the stream lacks.
-    pub(crate) placeholder: Vec<u8>,
     decimals: Decimals,
-    money_scale: i32,
+    money_scale: Option<i32>,
     times: Times,
-    has_iso_intervals: bool,
+    intervals: Temporal,
     has_maps: bool,
     has_unknown_types: bool,
 }
 
 impl Modes {
     pub(crate) fn read(settings: &Settings) -> Result<Self, Problems> {
-        const PLACEHOLDER: &str = "unavailable.value.placeholder";
-        let text = settings.text(PLACEHOLDER).unwrap_or_default();
-        let placeholder = text.strip_prefix("hex:").map_or(Some(text.into()), of_hex);
         Ok(Self {
             binary: settings.get("binary.handling.mode")?,
-            placeholder: placeholder
-                .ok_or_else(|| Problems::of(PLACEHOLDER, "needs pairs of hexadecimal digits after hex:"))?,
             decimals: settings.get("decimal.handling.mode")?,
-            money_scale: settings.get("money.fraction.digits")?,
+            money_scale: settings.optional("money.fraction.digits")?,
             times: settings.get("time.precision.mode")?,
-            has_iso_intervals: settings.text("interval.handling.mode") == Some("string"),
+            intervals: match settings.text("interval.handling.mode") {
+                Some("string") => Temporal::Interval,
+                Some(_) => Temporal::AverageDuration,
+                None => Temporal::Duration,
+            },
             has_maps: settings.text("hstore.handling.mode") == Some("map"),
             has_unknown_types: settings.get("include.unknown.datatypes")?,
         })
@@ -78,7 +73,7 @@ impl Modes {
             "float8" => (Kind::Float64, Type::Float64.into()),
             "numeric" => self.numeric(modifier),
             "money" => {
-                let (number, schema) = self.decimals.mapping(Some(self.money_scale));
+                let (number, schema) = self.decimals.mapping(self.money_scale.or(Some(modifier.max(2))));
                 (Kind::Money(number, modifier), schema)
             }
             "text" | "varchar" | "bpchar" | "char" | "name" | "citext" | "isbn" | "inet" | "cidr"
@@ -90,8 +85,10 @@ impl Modes {
             "ltree" => text("data.Ltree"),
             "tsvector" => text("data.Tsvector"),
             "bytea" => (Kind::Bytes(self.binary), self.binary.stored_as().into()),
-            "bit" | "varbit" if modifier == 1 => (Kind::Boolean, Type::Boolean.into()),
-            "bit" | "varbit" => {
+            // Debezium's bytes would not tell 01 from 1.
+            "varbit" => (Kind::Text, Type::String.into()),
+            "bit" if modifier == 1 => (Kind::Boolean, Type::Boolean.into()),
+            "bit" => {
                 let length = if modifier < 0 { i32::MAX } else { modifier };
                 (
                     Kind::Bits,
@@ -137,8 +134,7 @@ impl Modes {
             "timestamp" => Temporal::Timestamp(unit),
             "timetz" => Temporal::ZonedTime,
             "timestamptz" => Temporal::ZonedTimestamp { digits },
-            "interval" if self.has_iso_intervals => Temporal::Interval,
-            "interval" => Temporal::Duration,
+            "interval" => self.intervals,
             _ => return None,
         })
     }

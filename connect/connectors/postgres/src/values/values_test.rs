@@ -12,7 +12,10 @@ const CASES: &[(&str, i32, &str, &str)] = &[
     ("numeric", (5 << 16) + 2046 + 4, "1200", "1.2E+3"),
     ("money", 2, "-1.234,50 €", "-1234.50"),
     ("money", 0, "(￥1,234)", "-1234.00"),
-    ("money", 3, "KD 0.125", "0.13"),
+    ("money", 3, "KD 0.125", "0.125"),
+    ("varbit", 9, "0010", r#""0010""#),
+    ("varbit", 1, "", r#""""#),
+    ("tsquery", -1, "a", r#""YQ==""#),
     ("timestamp", 3, "1969-12-31 23:59:59.999", "-1"),
     ("timestamp", -1, "294276-12-31 00:00:00", ""),
     ("timestamptz", 2, "0044-03-15 12:00:00.5+00 BC", r#""-0043-03-15T12:00:00.50Z""#),
@@ -20,6 +23,8 @@ const CASES: &[(&str, i32, &str, &str)] = &[
     ("date", -1, "0001-01-01", "-719162"),
     ("interval", -1, "P-1DT1M", "-86340000000"),
     ("interval", -1, "P300000Y", ""),
+    ("interval", -1, "P1M", ""),
+    ("interval", -1, "P200000DT0.000001S", "17280000000000001"),
     ("_text", -1, r#"[0:2]={"a\",",NULL,"NULL"}"#, r#"["a\",",null,"NULL"]"#),
     ("_text", -1, "{{a},{b}}", ""),
     ("_bit", 2, "{10,NULL}", r#"["Ag==",null]"#),
@@ -85,4 +90,13 @@ fn hard_values_are_unchanged_or_refused() {
             fits.then(|| instant.into())
         );
     }
+}
+
+#[test]
+fn only_debeziums_keys_round_money_and_average_months() {
+    let modes =
+        options(&[("money.fraction.digits", "2"), ("interval.handling.mode", "numeric")]).unwrap().modes;
+    let value = |name: &str, text: &str| modes.mapping(&data_type(name, 3)).unwrap().0.value(text);
+    assert_eq!(value("money", "KD 0.125"), Some(Decimal::new(13, 2).into()));
+    assert_eq!(value("interval", "P1M"), Some(Value::Int64(2_629_800_000_000)));
 }

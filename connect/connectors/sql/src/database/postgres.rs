@@ -31,15 +31,16 @@ impl Options {
     pub(super) fn read(mut url: Url, directories: &Directories) -> Result<Self, Problems> {
         let mut tls = Config::new();
         let mode = match (url.take("ssl")?, url.take::<String>("sslfactory")?.as_deref()) {
-            (_, Some("org.postgresql.ssl.NonValidatingFactory")) => "require",
+            (_, Some("org.postgresql.ssl.NonValidatingFactory")) => Some("require"),
             (_, Some(_)) => return Err(problem("the parameter sslfactory is not supported; use sslmode")),
-            (Some(true), None) => "verify-full",
-            (_, None) => "prefer",
+            (Some(true), None) => Some("verify-full"),
+            (_, None) => None,
         };
+        tls.extend(mode.map(|mode| ("sslmode".to_owned(), mode.to_owned())));
         for name in ["sslmode", "sslrootcert", "sslcert", "sslkey", "sslpassword"] {
             tls.extend(url.take::<String>(name)?.map(|value| (name.to_owned(), value)));
         }
-        if !MODES.contains(&tls.entry("sslmode".into()).or_insert(mode.into()).as_str()) {
+        if tls.get("sslmode").is_some_and(|mode| !MODES.contains(&mode.as_str())) {
             return Err(problem(format!("the parameter sslmode must be one of: {}", MODES.join(", "))));
         }
         let search_path = (url.take::<String>("currentSchema")?)
@@ -56,8 +57,13 @@ impl Options {
             query_time: Duration::MAX,
         };
         url.finish(HARMLESS)?;
+        let tls = TlsOptions(tls);
         Ok(Self {
-            server: Server { login, tls: TlsOptions(tls).load(directories).map_err(problem)? },
+            server: Server {
+                login,
+                tls: tls.load(directories).map_err(problem)?,
+                may_read_password: tls.has_mode(),
+            },
             search_path,
             application,
         })

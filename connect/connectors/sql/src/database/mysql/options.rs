@@ -9,7 +9,7 @@ use crate::database::answers::Access;
 use crate::times::Zone;
 use crate::url::{Url, problem};
 
-const HARMLESS: &str = "allowPublicKeyRetrieval=true useUnicode=true useUnicode=yes characterEncoding=utf8 characterEncoding=UTF-8 \
+const HARMLESS: &str = "useUnicode=true useUnicode=yes characterEncoding=utf8 characterEncoding=UTF-8 \
     characterEncoding=utf8mb4 nullCatalogMeansCurrent=true nullDatabaseMeansCurrent=true tinyInt1isBit=false allowLoadLocalInfile=false \
     useLegacyDatetimeCode=false allowLocalInfile=false allowUrlInLocalInfile=false trustCertificateKeyStoreType=JKS \
     trustCertificateKeyStoreType=PKCS12 clientCertificateKeyStoreType=JKS clientCertificateKeyStoreType=PKCS12";
@@ -46,19 +46,19 @@ impl Options {
         }
         let has_null_for_zero_dates = match url.take::<String>("zeroDateTimeBehavior")?.as_deref() {
             Some("convertToNull" | "CONVERT_TO_NULL") => true,
-            Some("exception" | "EXCEPTION") => false,
+            None | Some("exception" | "EXCEPTION") => false,
             Some(_) => {
                 return Err(problem(
                     "the parameter zeroDateTimeBehavior must be CONVERT_TO_NULL or EXCEPTION",
                 ));
             }
-            None => url.is_mariadb,
         };
         let mut setup =
             Vec::from_iter(url.take::<String>("sessionVariables")?.map(|list| format!("SET {list}")));
         setup.extend([SESSION, if access == Access::Read { READER } else { WRITER }].map(String::from));
         setup.extend((access == Access::Upsert).then(|| UPSERTER.to_owned()));
-        let tls = mode(&mut url)?;
+        let chosen = mode(&mut url)?;
+        let tls = chosen.unwrap_or(Tls::Preferred);
         let login = Login {
             address: format!("{}:{}", url.host, url.port),
             database: Some(url.database.clone()).filter(|name| !name.is_empty()),
@@ -66,26 +66,30 @@ impl Options {
             password: url.take("password")?.unwrap_or_else(|| "".into()),
             tls: (tls != Tls::Disabled).then(|| certificates(&mut url, tls, directories)).transpose()?,
             needs_tls: tls.is_needed(),
+            has_tls_mode: chosen.is_some(),
+            trusts_any_key: url.take("allowPublicKeyRetrieval")?.unwrap_or(false),
         };
         url.finish(HARMLESS).map(|()| Self { login, setup, has_null_for_zero_dates })
     }
 }
 
-fn mode(url: &mut Url) -> Result<Tls, Problems> {
+/// `None` if no parameter chooses one.
+fn mode(url: &mut Url) -> Result<Option<Tls>, Problems> {
     let trusts_all = url.take::<bool>("trustServerCertificate")?;
     let verifies = url.take("verifyServerCertificate")?.or(trusts_all.map(|trusts| !trusts));
     let of_old_parameters = match (url.take("useSSL")?, url.take("requireSSL")?, verifies) {
-        (Some(false), ..) => Tls::Disabled,
-        (.., Some(true)) => Tls::Verified,
-        (Some(true), _, None) if url.is_mariadb => Tls::Verified,
-        (Some(true), ..) | (_, Some(true), _) => Tls::Required,
-        _ => Tls::Preferred,
+        (Some(false), ..) => Some(Tls::Disabled),
+        (.., Some(true)) => Some(Tls::Verified),
+        (Some(true), _, None) if url.is_mariadb => Some(Tls::Verified),
+        (Some(true), ..) | (_, Some(true), _) => Some(Tls::Required),
+        (.., Some(false)) => Some(Tls::Preferred),
+        _ => None,
     };
     let unknown = || {
         problem("the parameter sslMode must be DISABLED, PREFERRED, REQUIRED, VERIFY_CA or VERIFY_IDENTITY")
     };
     url.take::<String>("sslMode ssl-mode")?
-        .map_or(Ok(of_old_parameters), |mode| Tls::named(&mode).ok_or_else(unknown))
+        .map_or(Ok(of_old_parameters), |mode| Tls::named(&mode).map(Some).ok_or_else(unknown))
 }
 
 fn certificates(url: &mut Url, tls: Tls, directories: &Directories) -> Result<ClientTls, Problems> {
@@ -114,7 +118,7 @@ mod tests {
     #[test]
     fn no_spelling_gives_less_protection_than_in_its_driver() {
         for (text, expected) in [
-            ("mysql://db", Tls::Preferred),
+            ("mysql://db?sslMode=PREFERRED", Tls::Preferred),
             ("mysql://db?useSSL=false", Tls::Disabled),
             ("mysql://db?verifyServerCertificate=false&useSSL=true&requireSSL=true", Tls::Required),
             ("mysql://db?useSSL=false&sslMode=VERIFY_CA", Tls::Authority),
@@ -122,7 +126,20 @@ mod tests {
             ("mariadb://db?useSsl=true&trustServerCertificate=true", Tls::Required),
         ] {
             let mut url = Url::parse(&format!("jdbc:{text}"), Default::default(), Zone::UTC).unwrap();
-            assert_eq!(mode(&mut url), Ok(expected), "{text}");
+            assert_eq!(mode(&mut url), Ok(Some(expected)), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_plain_url_trusts_no_server_and_changes_no_date() {
+        for text in ["jdbc:mysql://db", "jdbc:mariadb://db"] {
+            let url = Url::parse(text, Default::default(), Zone::UTC).unwrap();
+            let options = Options::read(url, Access::Read, &Directories::default()).unwrap();
+            assert!(
+                !options.login.has_tls_mode
+                    && !options.login.trusts_any_key
+                    && !options.has_null_for_zero_dates
+            );
         }
     }
 }
