@@ -78,7 +78,7 @@ class AivenSqlSink(SqlSink):
 class DebeziumSqlSink(SqlSink):
     connector = "io.debezium.connector.jdbc.JdbcSinkConnector"
     own = {"schema.evolution": "basic"}
-    lax = {}
+    lax = {"delete.enabled": "false"}
     feed_unwanted = Sink.feed_unwanted
 
 

@@ -12,8 +12,8 @@ from suites.connect.sql.site import Site
 
 # Debezium's records lack these types.
 UNKNOWN = {"int4multirange", "tsquery", "pg_lsn", "pair", "interval[]", "money[]", "point[]", "pair[]", "count[]", "label[]"}
-# The records lose months, zeros at the ends and zones, and JSON has only finite numbers.
-INEXACT = {"interval": ["0", "-100:00:00.000001"], "varbit(20)": ["1", "100"], "timetz": ["12:34:56.78+00"]}
+# The records cannot hold months, lose zeros at the ends and zones, and JSON has only finite numbers.
+INEXACT = {"interval": ["0", "-100:00:00.000001"], "timetz": ["12:34:56.78+00"]}
 INEXACT |= {"float4": ["1.1", "-3.4028235e38"], "float8": ["0.1", "-1.7976931348623157e308"], "time(0)": ["01:02:03"]}
 INEXACT |= {"numeric": ["1.5", "-1200", "123456789012345678901234567890.0000000001"]}
 CONVERTERS = SCHEMAS | {"value.converter.replace.null.with.default": "false"}
@@ -72,6 +72,9 @@ def captured(site: Site, name: str, tables: list[str]) -> Iterator[None]:
     server.sql(f"create table {name} (id int primary key); insert into {name} values (1)")
     server.sql(f"create publication {name} for table {name}, {', '.join(tables)}")
     config = {"connector.class": "PostgresConnector", "skipped.operations": "none", "database.hostname": "127.0.0.1"}
+    # The sink has to keep the stored value for a placeholder.
+    config |= {"unavailable.value.placeholder": "__debezium_unavailable_value", "interval.handling.mode": "numeric"}
+    config |= {"event.converting.failure.handling.mode": "warn"}
     config |= {"database.port": str(server.port), "database.password": server.password}
     config |= dict.fromkeys(["database.user", "database.dbname"], "postgres")
     config |= dict.fromkeys(["topic.prefix", "slot.name", "publication.name"], name)

@@ -158,7 +158,8 @@ def corners(site: Site, database: Database) -> None:
         pipe.deliver(row(0), (0, struct({"id": {"type": "double"}}, {"id": 0.0})))
         equal(database.sql("select count(*), count(case when id = 0 then 1 end) from zero"), ["1|1"], "the rows")
 
-    with case("defaults stay text"), site.sink(database, "presets", CREATE) as pipe:
+    replacing = {"replace.null.with.default": "true"}
+    with case("defaults stay text"), site.sink(database, "presets", CREATE | replacing) as pipe:
         texts = {"a": "it's ä", "b": "'), x int default ('", "c": "\\'), x int default ('"}
         pipe.deliver((1, struct({name: {"type": "string", "default": text} for name, text in texts.items()}, {})))
         database.sql(f"insert into presets {database.pick('default values', 'values ()', 'default values')}")

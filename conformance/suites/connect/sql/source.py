@@ -125,9 +125,10 @@ def late(site: Site, database: Database) -> None:
 
 
 def floats(site: Site, database: Database) -> None:
-    config = {"mode": "bulk", "query": "select cast(1.2345678 as float) f"}
-    with case("a float that the server rounds gives a warning"), site.source(database, "floats", config) as source:
-        site.tells(source.name, "f: the server rounds")
+    database.sql("create table floating (id int, f float); insert into floating values (1, 1.2345678), (2, 16777216)")
+    config = {"mode": "bulk", "query": "select f, id from floating order by id desc"}
+    with case("a bulk query keeps its order and the digits of floats"), site.source(database, "floats", config) as source:
+        equal([each["payload"]["f"] for each in source.records(2)[:2]], [16777216.0, 1.2345678], "the values")
 
 
 def others(site: Site, database: Database) -> None:
@@ -167,12 +168,14 @@ def replaced(site: Site, database: Database) -> None:
                 search("created again, emptied", site.rest.await_trace(source.name, "FAILED"))
                 site.rest.stop_failed(source.name)
 
-        with case("without its offset the new table is read, and a table with a fault holds up only itself"):
+        with case("without its offset the new table is read, and one table that cannot be read fails the task"):
             site.rest.call("DELETE", path_of(source.name, "offsets"))
-            Pipe(site.bench, source.name).restart({"table.whitelist": "again,loose,absent"})
-            site.tells(source.name, "loose: is not read", "not found: absent")
+            Pipe(site.bench, source.name).restart({"table.whitelist": "again,absent"})
+            site.tells(source.name, "not found: absent")
             database.sql("insert into again (a) values ('new')")
             equal(source.ids(6), [1, 2, 1, 2, 3, 4], "the rows")
+            site.rest.call("PATCH", path_of(source.name, "config"), {"table.whitelist": "again,loose"})
+            search("loose: no column is known", site.rest.await_trace(source.name, "FAILED"))
 
 
 def locked(site: Site, database: Database) -> None:

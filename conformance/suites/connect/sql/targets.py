@@ -44,7 +44,7 @@ def keys(site: Site, database: Database) -> None:
 def skips(site: Site, database: Database) -> None:
     database.sql("create table skips (id int primary key, a text); insert into skips values (1, 'x')")
     config = {"connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector", "schema.evolution": "basic"}
-    config |= {"insert.mode": "update", "primary.key.mode": "record_value", "primary.key.fields": "id"}
+    config |= {"insert.mode": "update", "primary.key.mode": "record_value", "primary.key.fields": "id", "delete.enabled": "false"}
     with site.sink(database, "skips", config) as pipe:
         with case("skipped tombstones and updates of missing rows are counted"):
             pipe.deliver(row(1, a="x"), row(2, a="x"), (1, None))

@@ -49,8 +49,8 @@ impl<'a> Change<'a> {
                 Some("c" | "r" | "u") => {
                     (rules.verb, Some(envelope.part("after").ok_or("the change has no struct in after")?))
                 }
-                Some("d") if rules.deletes => (Verb::Delete, envelope.part("before")),
-                Some("t") if rules.truncates => {
+                Some("d") if is_enabled(rules.deletes, "delete")? => (Verb::Delete, envelope.part("before")),
+                Some("t") if is_enabled(rules.truncates, "truncate")? => {
                     return Ok(Effect::Change(Self {
                         table: table()?,
                         verb: Verb::Delete,
@@ -70,7 +70,7 @@ impl<'a> Change<'a> {
             _ if !data.value.is_null() => {
                 return Err(format!("the value must be a struct with a schema; {NO_SCHEMA}"));
             }
-            _ if rules.is_debezium && !rules.deletes => {
+            _ if rules.is_debezium && !is_enabled(rules.deletes, "delete")? => {
                 return Ok(Effect::Dropped("a tombstone without delete.enabled"));
             }
             // The delete before a tombstone has what the tombstone lacks.
@@ -79,7 +79,7 @@ impl<'a> Change<'a> {
             {
                 return Ok(Effect::Nothing);
             }
-            _ if rules.deletes => (Verb::Delete, None),
+            _ if rules.deletes == Some(true) => (Verb::Delete, None),
             _ => return Err("a tombstone needs delete.enabled=true".into()),
         };
         let mut members = key(sunk, row, rules)?;
@@ -96,6 +96,13 @@ impl<'a> Change<'a> {
         }
         Ok(Effect::Change(Self { table: table()?, verb, members, key_count }))
     }
+}
+
+/// `setting` is that of `OPERATION.enabled`. Skipping leaves rows that the source no longer has, so the user has to ask for it.
+fn is_enabled(setting: Option<bool>, operation: &str) -> Result<bool, String> {
+    setting.ok_or_else(|| {
+        format!("the record is a {operation}; set {operation}.enabled=true to apply it, or {operation}.enabled=false to skip it")
+    })
 }
 
 /// It is empty only without a mode, because a delete without a key would remove all rows.

@@ -17,7 +17,7 @@ const OFFSETS: Key = Key::string(
 const ROUNDING: Key = Key::string(
     "milena.rounding",
     "The values that a column may round, with a warning: `approximate` are floats and times. Others are bad records.",
-).one_of(&["none", "approximate", "all"]).default("approximate");
+).one_of(&["none", "approximate", "all"]).default("none");
 const RETRIES: &str = "For how many of these pauses a row waits if a foreign key refuses it. A task waits for its database without end.";
 const BATCH: Key = Key::int("batch.size", "The most records in a transaction.").range(0, 1_000_000);
 const KEY_MODE: &str = "Where the primary key comes from.";
@@ -51,7 +51,7 @@ macro_rules! sink_keys {
 pub(super) const CONFLUENT: &[Key] = sink_keys![
     Key::string("quote.sql.identifiers", QUOTING).one_of(&["always", "never"]).default("always"),
     Key::boolean("replace.null.with.default", "Whether null becomes the default of its schema.")
-        .default("true"),
+        .default("false"),
     Key::list("table.types", "The target can be any table or view.").refused_unless(&[
         "TABLE",
         "VIEW",
@@ -91,11 +91,12 @@ pub(super) const DEBEZIUM: &[Key] = &[
     Key::list("primary.key.fields", KEY_FIELDS).default(""),
     Key::boolean(
         "delete.enabled",
-        "Whether deletes and tombstones remove their rows. Otherwise they are skipped.",
-    )
-    .default("false"),
-    Key::boolean("truncate.enabled", "Whether a truncation removes all rows. Otherwise it is skipped.")
-        .default("false"),
+        "Whether deletes and tombstones remove their rows, or are skipped. Without a value, they are bad records.",
+    ),
+    Key::boolean(
+        "truncate.enabled",
+        "Whether a truncation removes all rows, or is skipped. Without a value, it is a bad record.",
+    ),
     Key::string("schema.evolution", "With `basic`, missing tables and columns are created.")
         .one_of(&["none", "basic"])
         .default("none"),

@@ -11,6 +11,8 @@ mod keys;
 mod ledger;
 mod literal;
 mod rules;
+#[cfg(test)]
+mod safety_test;
 mod script;
 mod table;
 mod task;

@@ -12,7 +12,7 @@ const KAFKA_COLUMNS: [&str; 3] = ["__connect_topic", "__connect_partition", "__c
 
 pub(super) struct Rules {
     pub(super) url: Url,
-    /// Envelopes are opened, Debezium's logical types decide the types of new columns, and unwanted deletes are skipped.
+    /// Envelopes are opened, and Debezium's logical types decide the types of new columns.
     pub(super) is_debezium: bool,
     pub(super) table_format: String,
     pub(super) tables_by_topic: BTreeMap<String, String>,
@@ -22,8 +22,9 @@ pub(super) struct Rules {
     pub(super) verb: Verb,
     pub(super) key_mode: KeyMode,
     pub(super) key_fields: Vec<String>,
-    pub(super) deletes: bool,
-    pub(super) truncates: bool,
+    /// Whether deletes are applied or skipped. `None` makes them bad records, here and for truncations.
+    pub(super) deletes: Option<bool>,
+    pub(super) truncates: Option<bool>,
     pub(super) creates_tables: bool,
     pub(super) adds_columns: bool,
     pub(super) nulls: Nulls,
@@ -83,7 +84,6 @@ impl Rules {
             tables_by_topic: pairs.ok_or_else(|| Problems::of(PAIRS, "must have pairs TOPIC:TABLE"))?,
             normalizes_names: settings.get("table.name.normalize")?,
             keeps_case: settings.get("sql.quote.identifiers")?,
-            nulls: Nulls::Replace,
             ..Self::plain(settings)?
         })
     }
@@ -99,7 +99,7 @@ impl Rules {
         Ok(Self {
             is_debezium: true,
             keeps_case: settings.get("quote.identifiers")?,
-            truncates: settings.get("truncate.enabled")?,
+            truncates: settings.optional("truncate.enabled")?,
             creates_tables: evolves,
             adds_columns: evolves,
             included: settings.get("field.include.list")?,
@@ -114,7 +114,7 @@ impl Rules {
     fn plain(settings: &Settings) -> Result<Self, Problems> {
         let common =
             Self::common(settings, Url::read(settings)?, ["table.name.format", "pk.mode", "pk.fields"])?;
-        if common.deletes && common.key_mode == KeyMode::Value {
+        if common.deletes == Some(true) && common.key_mode == KeyMode::Value {
             return Err(Problems::of("delete.enabled", "needs pk.mode=record_key"));
         }
         Ok(Self {
@@ -142,13 +142,13 @@ impl Rules {
             Some("record_header") => KeyMode::Headers,
             _ => KeyMode::None,
         };
-        let (mut key_fields, deletes): (Vec<String>, bool) =
-            (settings.get(fields)?, settings.get("delete.enabled")?);
+        let (mut key_fields, deletes): (Vec<String>, Option<bool>) =
+            (settings.get(fields)?, settings.optional("delete.enabled")?);
         match key_mode {
             KeyMode::None if verb != Verb::Insert => {
                 return Err(Problems::of("insert.mode", format!("needs a key from {mode}")));
             }
-            KeyMode::None | KeyMode::Kafka if deletes => {
+            KeyMode::None | KeyMode::Kafka if deletes == Some(true) => {
                 return Err(Problems::of("delete.enabled", format!("needs {mode}=record_key")));
             }
             KeyMode::None if !key_fields.is_empty() && key_fields != ["none"] => {
@@ -178,7 +178,7 @@ impl Rules {
             key_mode,
             key_fields,
             deletes,
-            truncates: false,
+            truncates: None,
             creates_tables: false,
             adds_columns: false,
             nulls: Nulls::Keep,
@@ -189,9 +189,9 @@ impl Rules {
             retry_delay_ms: None,
             patience: Duration::ZERO,
             rounding: match settings.text("milena.rounding") {
-                Some("none") => Rounding::None,
+                Some("approximate") => Rounding::Approximate,
                 Some("all") => Rounding::All,
-                _ => Rounding::Approximate,
+                _ => Rounding::None,
             },
             included: Vec::new(),
             excluded: Vec::new(),

@@ -22,6 +22,8 @@ pub(super) struct Script {
     open: Option<Insert>,
     /// The statements that follow the open insert.
     checks: String,
+    /// Whether a row that the database has now can be gone at the end of the script.
+    pub(super) has_deletes: bool,
 }
 
 /// An insert that can take further rows.
@@ -45,8 +47,8 @@ impl Script {
 
     pub(super) fn add(&mut self, change: &Change<'_>, cells: &[Cell<'_>], dialect: Dialect) {
         let (table, (key, others)) = (dialect.path(&change.table), cells.split_at(change.key_count));
-        let equation = |cell: &Cell<'_>| format!("{} = {}", cell.column, cell.literal);
-        let condition = || join(key.iter().map(equation), " AND ");
+        let condition = || condition(key);
+        self.has_deletes |= change.verb == Verb::Delete;
         let overriding =
             if cells.iter().any(|cell| cell.is_identity) { " OVERRIDING SYSTEM VALUE" } else { "" };
         let head = || format!("INSERT INTO {table} ({}){overriding}", columns(cells));
@@ -62,12 +64,8 @@ impl Script {
             Verb::Delete if key.is_empty() => self.push(&format!("DELETE FROM {table};")),
             Verb::Delete => self.push(&format!("DELETE FROM {table} WHERE {};", condition())),
             Verb::Update => self.push(&update()),
-            // An upsert would check the placeholder against the constraints even if the row exists.
-            Verb::Upsert if others.iter().any(|cell| cell.is_unavailable) => {
-                let (row, from) = (literals(cells), dialect.pick(["", " FROM DUAL", ""]));
-                let absent = format!("NOT EXISTS (SELECT 1 FROM {table} WHERE {})", condition());
-                self.push(&format!("{}{} SELECT {row}{from} WHERE {absent};", update(), head()))
-            }
+            // The caller has made sure that the row exists.
+            Verb::Upsert if others.iter().any(|cell| cell.is_unavailable) => self.push(&update()),
             Verb::Upsert => self.insert(head(), key, cells, || on_conflict(key, others, dialect)),
             Verb::Insert => return self.insert(head(), &[], cells, String::new),
         }
@@ -101,6 +99,15 @@ impl Script {
         self.text.extend(self.open.take().map(|open| open.tail + ";"));
         self.text += &std::mem::take(&mut self.checks);
     }
+}
+
+/// The condition for the row with this key.
+pub(super) fn condition(key: &[Cell<'_>]) -> String {
+    join(key.iter().map(equation), " AND ")
+}
+
+fn equation(cell: &Cell<'_>) -> String {
+    format!("{} = {}", cell.column, cell.literal)
 }
 
 fn on_conflict(key: &[Cell<'_>], others: &[Cell<'_>], dialect: Dialect) -> String {

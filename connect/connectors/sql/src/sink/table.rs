@@ -113,9 +113,10 @@ impl Table {
                 continue;
             }
             let is_unavailable = !is_key && is_unavailable(&member.value);
-            let literal = match slot {
-                Slot::Other(_) | Slot::Array(_) if is_unavailable => Some("NULL".into()),
-                _ => literal(&member.schema, &member.value, slot, &rules.url),
+            let literal = if is_unavailable {
+                Some("NULL".into())
+            } else {
+                literal(&member.schema, &member.value, slot, &rules.url)
             };
             let literal = literal
                 .ok_or_else(|| Misfit::Bad(format!("a value is not valid for the column {quoted}")))?;
@@ -132,9 +133,10 @@ impl Table {
                         notices.warn(&subject(), "has too few digits, and rounds values");
                     }
                 }
-                _ => {
+                rounding => {
+                    let setting = if rounding == Rounding::All { "all" } else { "approximate" };
                     return Err(Misfit::Bad(format!(
-                        "{} would round a value; widen it, or set milena.rounding=all",
+                        "{} would round a value; widen it, or set milena.rounding={setting}",
                         subject()
                     )));
                 }

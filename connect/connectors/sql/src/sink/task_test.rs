@@ -17,7 +17,7 @@ use super::task::Writer;
 use crate::database::{Access, Session};
 
 /// A partition whose nine records retention has deleted.
-struct Emptied;
+pub(super) struct Emptied;
 
 impl Lookup for Emptied {
     fn read<'a>(&'a self, _: &'a TopicPartition, _: BTreeSet<Offset>, _: Visit<'a>) -> Step<'a, Offset> {

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use super::change::{Change, Effect};
 use super::ledger::{Ends, Ledger};
 use super::rules::{Rules, Verb};
-use super::script::Script;
+use super::script::{Cell, Script, condition};
 use super::table::{Misfit, Table};
 use super::unseen::UnseenFields;
 use crate::database::{Error, Session};
@@ -113,13 +113,8 @@ impl Transactions {
         for (reason, origin) in self.dropped.drain(..) {
             self.notices.dropped(reason, 1, format_args!("{} at offset {}", origin.partition, origin.offset));
         }
-        let reason = if self.rules.verb == Verb::Update {
-            "an update of a missing row"
-        } else {
-            "a large value that the record of a new row lacks"
-        };
         self.notices.dropped(
-            reason,
+            "an update of a missing row",
             idle_updates,
             format_args!("{} from offset {}", first.partition, first.offset),
         );
@@ -158,6 +153,16 @@ impl Transactions {
         while table.exists() {
             let (column, type_name) = match table.cells(&change, &self.rules, &self.notices) {
                 Ok(cells) => {
+                    if let Some(cell) = cells.iter().find(|cell| cell.is_unavailable)
+                        && !Box::pin(keeps_row(&mut self.session, &change, &cells, script)).await?
+                    {
+                        return Err(format!(
+                            "a new row has Debezium's placeholder instead of a value for the column {}; \
+                             let the source select such values again, or set REPLICA IDENTITY FULL there",
+                            cell.column
+                        )
+                        .into());
+                    }
                     script.add(&change, &cells, self.rules.url.dialect);
                     break;
                 }
@@ -182,4 +187,23 @@ impl Transactions {
             None => self.session.transact(statements).await.map(Some),
         }
     }
+}
+
+/// Whether a change is certain to create no row. A record for which earlier statements of `script` matter gets `false`, and is judged
+/// again as the first one of the next transaction.
+async fn keeps_row(
+    session: &mut Session,
+    change: &Change<'_>,
+    cells: &[Cell<'_>],
+    script: &Script,
+) -> Result<bool, Error> {
+    if change.verb != Verb::Upsert || script.has_deletes {
+        return Ok(change.verb == Verb::Update);
+    }
+    let query = format!(
+        "SELECT 1 FROM {} WHERE {}",
+        session.dialect.path(&change.table),
+        condition(&cells[..change.key_count])
+    );
+    Ok(!session.query::<1>(&query).await?.is_empty())
 }

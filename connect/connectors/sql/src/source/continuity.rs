@@ -6,9 +6,9 @@
 //! | the last rows are gone, so their numbers can be used again | a lower last row | the position goes back to that row |
 //! | the table was created again or emptied, or another server has it | another identity, and another last row | the task fails |
 //!
-//! The last two concern only the mode `incrementing`, because times go on rising in a new table.
+//! The position goes back only in the mode `incrementing`, because times go on rising.
 
-use connector::{Fault, Notices};
+use connector::Fault;
 
 use super::cursor::Cursor;
 use super::place::{Place, Position, Witness};
@@ -20,7 +20,6 @@ pub(super) struct Survey<'a> {
     pub(super) shape: &'a Shape,
     /// Empty for a query.
     pub(super) table: &'a [String],
-    pub(super) notices: &'a Notices,
 }
 
 impl Survey<'_> {
@@ -36,8 +35,10 @@ impl Survey<'_> {
             0
         };
         if place.position.time.is_some() && place.table != identity && place.ties > Some(found) {
-            let text = "may have been replaced, and only rows with later times are read; delete its offset to read all";
-            self.notices.warn(&self.table.join("."), text);
+            return Err(Fault::lasting(
+                "it may have been replaced, and its rows up to the last timestamp would not be read",
+                "stop the connector; delete the table's offset to read all rows, or set one without the members milena_* to continue there",
+            ));
         }
         place.table = identity;
         let has_more = place.ties.is_some_and(|sent| found > sent);

@@ -3,6 +3,7 @@
 use connect_model::{Decimal, Type};
 use connector::Fault;
 
+use super::limits::has_limit;
 use super::place::Position;
 use super::rules::Rules;
 use crate::database::{CellType, Declared, Row, Session, Shape};
@@ -43,7 +44,7 @@ impl Cursor {
         let dialect = rules.url.dialect;
         let is_verbatim = rules.query.is_some() && rules.clock.is_none() && rules.counter.is_none();
         let is_float = |at: &usize| shape[*at].1 == CellType::Plain(Type::Float32);
-        let floats = (0..shape.len()).filter(is_float).filter(|_| dialect == Dialect::MySql && !is_verbatim);
+        let floats = (0..shape.len()).filter(is_float).filter(|_| dialect == Dialect::MySql);
         let mut cursor = Self {
             dialect,
             relation,
@@ -214,10 +215,23 @@ impl Cursor {
         })
     }
 
+    /// The user's whole query for [`Self::is_verbatim`], with the exact floats behind its columns.
+    pub(super) fn verbatim(&self, query: String) -> String {
+        if self.floats.is_empty() {
+            return query;
+        }
+        // The server keeps the order of an inner query that has a limit.
+        let limit = if has_limit(&query) { "" } else { "LIMIT 18446744073709551615" };
+        format!("SELECT q.*{} FROM ({query}\n{limit}) q", self.exact_floats())
+    }
+
+    fn exact_floats(&self) -> String {
+        self.floats.iter().map(|at| format!(", q.{} * 1e0", self.dialect.name(&self.shape[*at].0))).collect()
+    }
+
     /// The floats and the position of a row follow its columns. A list of the columns would leave out one that was just added.
     fn select(&self, condition: &str) -> String {
-        let float = |at: &usize| format!(", q.{} * 1e0", self.dialect.name(&self.shape[*at].0));
-        let (floats, relation) = (String::from_iter(self.floats.iter().map(float)), &self.relation);
+        let (floats, relation) = (self.exact_floats(), &self.relation);
         match self.order().as_str() {
             "" => format!("SELECT q.*{floats} FROM {relation} q"),
             order => {

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use connect_model::Type;
 use connector::{Batch, Commit, Fault, Notices, Offsets, Outlet};
 use tokio::time::Instant;
 
@@ -13,10 +12,11 @@ use super::lookback::Lookback;
 use super::place::{Place, Position, TRAIL};
 use super::progress::{Progress, Rows};
 use super::records::Records;
+use super::recount::Span;
 use super::rules::Rules;
 use super::trail::Trail;
 use super::{limits, tables};
-use crate::database::{CellType, Session};
+use crate::database::Session;
 use crate::dialect::Dialect;
 use crate::times::{Micros, read_moment};
 
@@ -103,25 +103,16 @@ impl Feed {
         if rules.checks_continuity {
             self.check(session, &cursor, outlet).await?;
             self.count_unread(session, &cursor).await?;
-            self.count_missed(session, &cursor).await?;
+            self.read_missed(session, &cursor, outlet).await?;
         }
+        let with_suffix = |query: &str| format!("{query}\n{}", rules.query_suffix);
         let query = match &rules.query {
-            Some(query) if cursor.is_verbatim => {
-                let float =
-                    self.progress.records.shape.iter().find(|it| it.1 == CellType::Plain(Type::Float32));
-                if let Some((name, _)) = float.filter(|_| dialect == Dialect::MySql) {
-                    self.notices.warn(
-                        name,
-                        "the server rounds a FLOAT to six digits; multiply it by 1e0 in the query",
-                    );
-                }
-                query.clone()
-            }
-            _ => cursor.query(self.progress.place.position, now - Micros::from(rules.delay_ms) * 1000),
+            Some(query) if cursor.is_verbatim => cursor.verbatim(with_suffix(query)),
+            _ => with_suffix(
+                &cursor.query(self.progress.place.position, now - Micros::from(rules.delay_ms) * 1000),
+            ),
         };
-        self.progress
-            .send(Rows::New, &format!("{query}\n{}", rules.query_suffix), session, &cursor, outlet)
-            .await
+        self.progress.send(Rows::New, &query, session, &cursor, outlet).await
     }
 
     /// Sets the place of the first poll.
@@ -156,11 +147,10 @@ impl Feed {
         cursor: &Cursor,
         outlet: &mut Outlet,
     ) -> Result<(), Fault> {
-        let Self { table, notices, progress, .. } = self;
+        let Self { table, progress, .. } = self;
         let mut place = progress.place.clone();
-        let more_ties = Survey { session, cursor, shape: &progress.records.shape, table, notices }
-            .check(&mut place)
-            .await?;
+        let more_ties =
+            Survey { session, cursor, shape: &progress.records.shape, table }.check(&mut place).await?;
         let end = place.position;
         // Ties with counts have their own positions, so the trail can tell which of them are sent.
         let knows_ties =
@@ -189,7 +179,7 @@ impl Feed {
         Ok(())
     }
 
-    /// Tells of the rows that no query finds.
+    /// Fails if there are rows that no query finds, unless the user has accepted that.
     async fn count_unread(&mut self, session: &mut Session, cursor: &Cursor) -> Result<(), Fault> {
         let Self { rules, table, notices, .. } = &*self;
         let has_zero_dates = session.dialect == Dialect::MySql && rules.clock.is_some();
@@ -197,6 +187,14 @@ impl Feed {
             let subject = format!("rows of {}", self.subject());
             match session.count(&cursor.count_of_unordered()).await? {
                 0 => notices.clear(&subject),
+                count if rules.forbids_null => {
+                    return Err(Fault::lasting(
+                        format!(
+                            "{count} rows have no timestamp or incrementing value, and would never be read"
+                        ),
+                        "give them a value or filter them out with a query, and restart the task; or set validate.non.null=false",
+                    ));
+                }
                 count => notices.warn(
                     &subject,
                     format_args!("{count} have no timestamp or incrementing value, and are not read"),
@@ -207,20 +205,30 @@ impl Feed {
         Ok(())
     }
 
-    /// Counts the rows that were committed too late for the trail.
-    async fn count_missed(&mut self, session: &mut Session, cursor: &Cursor) -> Result<(), Fault> {
-        let (subject, now) = (self.subject(), Instant::now());
-        let Lookback { recount, trail, .. } = &mut self.progress.lookback;
-        for span in recount.take_due(trail.start(), now) {
-            let count = match cursor.count_between(span.from, span.to) {
+    /// Reads the rows that were committed too late for the trail. Nothing tells them from the others of their span, which are repeated.
+    async fn read_missed(
+        &mut self,
+        session: &mut Session,
+        cursor: &Cursor,
+        outlet: &mut Outlet,
+    ) -> Result<(), Fault> {
+        let (start, now) = (self.progress.lookback.trail.start(), Instant::now());
+        for at in self.progress.lookback.recount.take_due(start, now) {
+            let Span { from, to, rows, .. } = self.progress.lookback.recount.spans[at];
+            let count = match cursor.count_between(from, to) {
                 Some(query) => session.count(&query).await?.unsigned_abs(),
                 None => 0,
             };
-            self.notices.dropped(
-                "a row was committed too long after a later row was read",
-                span.counted(count, now),
-                format_args!("{subject}, after {} and up to {}", span.from, span.to),
-            );
+            if let Some(query) = cursor.rows_between(from, to).filter(|_| count > rows) {
+                self.progress.send(Rows::Missed, &query, session, cursor, outlet).await?;
+                self.notices.warn(
+                    &format!("late rows of {}", self.subject()),
+                    format_args!(
+                        "the rows after {from} and up to {to} were read again; raise milena.late.commit.ms"
+                    ),
+                );
+            }
+            self.progress.lookback.recount.spans[at].counted(count, now);
         }
         Ok(())
     }

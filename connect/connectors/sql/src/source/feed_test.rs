@@ -135,11 +135,32 @@ async fn without_the_checks_an_offset_has_only_the_members_of_java() {
 }
 
 #[tokio::test]
-async fn rows_that_no_poll_finds_give_a_warning() {
-    let mut site = Site::new("mode=timestamp validate.non.null=false", "").await;
-    site.play(&[("", "23"), ("DROP TABLE t; CREATE TABLE t AS SELECT 1 id, NULL at", "")]).await;
-    let lines = site.notices.lines().concat();
-    assert!(lines.contains("1 have no timestamp") && lines.contains("may have been replaced"), "{lines}");
+async fn rows_that_no_poll_finds_fail_a_query_unless_they_are_accepted() {
+    for more in ["", "validate.non.null=false"] {
+        let mut site =
+            Site::new(&format!("mode=timestamp topic.prefix=t query=SELECT*FROM/**/loose {more}"), "").await;
+        let create = "CREATE TABLE loose (id integer, at timestamp); INSERT INTO loose VALUES (1, NULL), (2, '2020-01-01');";
+        let mut feed =
+            Feed::new(site.rules.clone(), Vec::new(), 1, &site.offsets, site.notices.clone()).unwrap();
+        match site.poll(&mut feed, create).await {
+            Err(fault) => {
+                assert!(more.is_empty() && fault.remedy.unwrap().contains("validate.non.null=false"))
+            }
+            Ok(ids) => assert!(
+                !more.is_empty()
+                    && ids == "2"
+                    && site.notices.lines().concat().contains("1 have no timestamp")
+            ),
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_replaced_table_with_earlier_times_fails() {
+    let mut site = Site::new("mode=timestamp", "").await;
+    site.play(&[("", "23")]).await;
+    let again = "DROP TABLE t; CREATE TABLE t (id integer, at timestamp NOT NULL); INSERT INTO t VALUES (1, '2019-01-01')";
+    assert!(site.after(again).await.unwrap_err().cause.contains("may have been replaced"));
 }
 
 #[tokio::test]
@@ -196,19 +217,20 @@ async fn another_mode_takes_no_sent_row_for_a_late_one() {
 }
 
 #[tokio::test]
-async fn a_row_that_comes_too_late_is_counted_once() {
+async fn a_row_that_comes_too_late_for_the_trail_is_read_with_its_span() {
     for mode in MODES {
         let mut site = Site::new(&format!("{mode} milena.late.commit.ms=0"), "").await;
         let mut feed = site.feed();
         let late = "INSERT INTO t (id, at) VALUES (1, '2019-01-01'), (4, '2021-01-01')";
-        let idle = [("", ""); 6];
-        for (statements, ids) in [&[("", "23")][..], &idle, &[(late, "4")], &idle].concat() {
-            assert_eq!(site.poll(&mut feed, statements).await.unwrap(), ids);
+        let mut ids = Vec::new();
+        for statements in [&[""; 7][..], &[late], &[""; 6]].concat() {
+            ids.extend(site.poll(&mut feed, statements).await.unwrap().chars());
             tokio::time::pause();
             tokio::time::advance(std::time::Duration::from_secs(3600)).await;
             tokio::time::resume();
         }
-        assert_eq!(site.notices.dropped_count(), 1, "{mode}");
+        ids.sort_unstable();
+        assert_eq!(String::from_iter(ids), "122334", "{mode}");
     }
 }
 

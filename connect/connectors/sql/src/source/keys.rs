@@ -17,7 +17,7 @@ macro_rules! source_keys {
             Key::string("incrementing.column.name", "A column of rising integers; by default the one that the database counts up.").default(""),
             Key::list("timestamp.column.name", "Columns with the time of the last change. The first one that is not null counts.").default(""),
             Key::long("timestamp.delay.interval.ms", "How old a timestamp must be. Rows keep their order if it exceeds the longest transaction.").default("0"),
-            Key::boolean("validate.non.null", "Whether these columns of a table must be `NOT NULL`.").default("true"),
+            Key::boolean("validate.non.null", "Whether these columns of a table must be `NOT NULL`, and a query must have values in them. Otherwise rows without a value are not read.").default("true"),
             Key::string("topic.prefix", "It precedes the name of a table, and is the whole topic of a query.").default(""),
             Key::string("query", "A `SELECT` that is read instead of tables."),
             Key::list("table.whitelist", "The tables, with or without their schemas; by default all.").default(""),

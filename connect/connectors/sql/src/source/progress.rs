@@ -32,6 +32,8 @@ pub(super) enum Rows<'a> {
     Ties,
     /// Those that the trail has are left out, except at these positions.
     Late(&'a BTreeSet<Position>),
+    /// They lie before the trail, which stays as it is.
+    Missed,
 }
 
 /// The last one of some rows, with the numbers of its ties and of the rows at its position.
@@ -75,7 +77,7 @@ impl Progress {
                 complete = Some(former).filter(|_| rows == Rows::New);
             }
             if records.len() >= self.rules.batch_rows || size_bytes >= BATCH_BYTES {
-                self.advance(complete.take(), &passed);
+                self.advance(rows, complete.take(), &passed);
                 outlet.send(self.batch(std::mem::take(&mut records), cursor)).await;
                 passed.clear();
                 size_bytes = 0;
@@ -89,9 +91,9 @@ impl Progress {
             let end = match rows {
                 Rows::New => Some(last),
                 Rows::Ties => Some(End { position: self.place.position, ..last }),
-                Rows::Late(_) => None,
+                Rows::Late(_) | Rows::Missed => None,
             };
-            self.advance(end, &passed);
+            self.advance(rows, end, &passed);
             outlet.send(self.batch(records, cursor)).await;
         }
         Ok(())
@@ -112,8 +114,8 @@ impl Progress {
         Batch { records, offsets, commit: Commit::Later }
     }
 
-    fn advance(&mut self, end: Option<End>, passed: &[(Position, u32)]) {
-        if self.rules.checks_continuity {
+    fn advance(&mut self, rows: Rows<'_>, end: Option<End>, passed: &[(Position, u32)]) {
+        if self.rules.checks_continuity && rows != Rows::Missed {
             self.lookback.note(passed);
         }
         let Some(end) = end else { return };

@@ -1,4 +1,4 @@
-//! No poll finds a row that is committed before the start of the trail. To tell of such rows, each span that has left the trail is
+//! No poll finds a row that is committed before the start of the trail. To find such rows, each span that has left the trail is
 //! counted again in the table, less and less often. Deletes and updates in the span can hide them.
 
 use std::time::Duration;
@@ -17,7 +17,7 @@ pub(super) struct Span {
     pub(super) from: Position,
     pub(super) to: Position,
     /// Those that were sent or, after a count, found.
-    rows: u64,
+    pub(super) rows: u64,
     ended: Instant,
     /// `None` after the last count.
     due: Option<Instant>,
@@ -29,7 +29,7 @@ pub(super) struct Recount {
     pub(super) sent_rows: u64,
     /// The end of the present span.
     due: Instant,
-    spans: Vec<Span>,
+    pub(super) spans: Vec<Span>,
 }
 
 impl Recount {
@@ -44,8 +44,8 @@ impl Recount {
         self.sent_rows = 0;
     }
 
-    /// Ends the present span at `to` if its time is over, and then returns the spans that have to be counted.
-    pub(super) fn take_due(&mut self, to: Position, now: Instant) -> Vec<&mut Span> {
+    /// Ends the present span at `to` if its time is over, and then returns the places of the spans that have to be counted.
+    pub(super) fn take_due(&mut self, to: Position, now: Instant) -> Vec<usize> {
         if now < self.due {
             return Vec::new();
         }
@@ -53,15 +53,15 @@ impl Recount {
         self.spans.retain(|span| span.due.is_some());
         let (from, rows) = (std::mem::replace(&mut self.from, to), std::mem::take(&mut self.sent_rows));
         self.spans.extend((from != to).then_some(Span { from, to, rows, ended: now, due: Some(self.due) }));
-        self.spans.iter_mut().filter(|span| span.due <= Some(now)).collect()
+        (0..self.spans.len()).filter(|at| self.spans[*at].due <= Some(now)).collect()
     }
 }
 
 impl Span {
-    /// Takes the number of rows that the table has in it, and returns how many are new.
-    pub(super) fn counted(&mut self, rows: u64, now: Instant) -> u64 {
+    /// Takes the number of rows that the table has in it.
+    pub(super) fn counted(&mut self, rows: u64, now: Instant) {
         self.due = AGES.iter().map(|age| self.ended + SPAN_TIME * *age).find(|due| *due > now);
-        rows.saturating_sub(std::mem::replace(&mut self.rows, rows))
+        self.rows = rows;
     }
 }
 
@@ -76,8 +76,11 @@ mod tests {
         recount.sent_rows = 5;
         let mut counts = Vec::new();
         for minute in 0..2000 {
-            let (now, rows) = (begun + SPAN_TIME * minute, if minute < 100 { 3 } else { 4 });
-            counts.extend(recount.take_due(end, now).into_iter().map(|it| (minute, it.counted(rows, now))));
+            let (now, rows) = (begun + SPAN_TIME * minute, if minute < 100 { 3_u64 } else { 4 });
+            for at in recount.take_due(end, now) {
+                counts.push((minute, rows.saturating_sub(recount.spans[at].rows)));
+                recount.spans[at].counted(rows, now);
+            }
         }
         assert_eq!(counts, [(1, 0), (4, 0), (15, 0), (60, 0), (180, 1), (480, 0), (1440, 0)]);
         assert!(recount.spans.is_empty());

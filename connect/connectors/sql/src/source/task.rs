@@ -1,4 +1,4 @@
-//! A task of the source polls its tables in turn. A table with a fault holds up only itself, as long as another one works.
+//! A task of the source polls its tables in turn. A table with a temporary fault holds up only itself, as long as another one works.
 
 use std::time::Duration;
 
@@ -19,32 +19,25 @@ pub(super) struct Reader {
 
 impl Reader {
     async fn poll_all(&mut self, outlet: &mut Outlet) -> Result<(), Fault> {
-        let mut due = vec![Some(Instant::now()); self.feeds.len()];
-        let mut faults = vec![None; self.feeds.len()];
-        while let Some((time, at)) =
-            due.iter().zip(0_usize..).filter_map(|(time, at)| Some(((*time)?, at))).min()
-        {
+        let mut due = vec![Instant::now(); self.feeds.len()];
+        let mut is_faulty = vec![false; self.feeds.len()];
+        while let Some((time, at)) = due.iter().copied().zip(0_usize..).min() {
             sleep_until(time).await;
             outlet.ready().await;
             let subject = self.feeds[at].subject();
             let Err(fault) = self.feeds[at].poll(&mut self.session, outlet).await else {
-                due[at] = Some(Instant::now() + self.pause);
-                faults[at] = None;
+                due[at] = Instant::now() + self.pause;
+                is_faulty[at] = false;
                 self.notices.clear(&subject);
                 continue;
             };
             self.session.disconnect();
-            // After a lasting fault, each further poll could repeat the rows before the bad one.
-            due[at] = fault.is_temporary().then(|| Instant::now() + RETRY_DELAY);
-            let warning = match &fault.remedy {
-                Some(remedy) => format!("is not read until the task restarts: {}; {remedy}", fault.cause),
-                None => fault.cause.clone(),
-            };
-            faults[at] = Some(fault.about(&subject));
-            if !faults.contains(&None) {
-                return faults.into_iter().flatten().max_by_key(Fault::is_temporary).map_or(Ok(()), Err);
+            due[at] = Instant::now() + RETRY_DELAY;
+            is_faulty[at] = true;
+            if !fault.is_temporary() || !is_faulty.contains(&false) {
+                return Err(fault.about(&subject));
             }
-            self.notices.warn(&subject, warning);
+            self.notices.warn(&subject, fault.cause);
         }
         Ok(())
     }
