@@ -21,7 +21,10 @@ const FIRST: [(&str, &str); 20] = [
     ("advertised.listeners", "clients reach this machine by another name or port"),
     ("log.dirs", "the data belongs on a disk of its own, or on several"),
     ("controller.quorum.voters", "a new cluster has several controllers. All nodes have the same value"),
-    ("default.replication.factor", "topics need a fixed number of replicas: without this key, they get one on each broker, up to three"),
+    (
+        "default.replication.factor",
+        "topics need a fixed number of replicas: without this key, they get one on each broker, up to three",
+    ),
     ("min.insync.replicas", "there are three replicas: with `2`, two brokers have each acknowledged record"),
     ("unclean.leader.election.enable", "losing records is better than waiting for brokers that have them"),
     ("broker.rack", "the brokers are in several racks or zones, as the replicas of a partition should be"),
