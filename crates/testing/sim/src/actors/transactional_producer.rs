@@ -21,7 +21,6 @@ use types::{ErrorCode, ProducerEpoch, ProducerId, Sequence};
 use super::Actor;
 use super::batch::only_partition;
 use super::coordinator::find;
-use crate::invariants::Violation;
 use crate::simulation::Simulation;
 use crate::transactions::TOPICS;
 use crate::wire::{Connection, Lost};
