@@ -2,8 +2,8 @@
 
 use schemas::json::Json;
 
-use super::saved::{address, is_webhook};
-use super::secrets::{self, shown_address};
+use super::saved::{address, is_webhook, shown_address};
+use super::secrets;
 use crate::bus::json::member;
 use crate::workers::{items, object, text};
 

@@ -17,7 +17,7 @@ mod options;
 mod preview;
 mod save;
 pub(crate) mod saved;
-pub(crate) mod secrets;
+mod secrets;
 mod state;
 mod test;
 mod webhook;

@@ -1,11 +1,11 @@
 //! Which bus has a rule, and what the worker says about it.
 
 use clap::Args;
+use connection::secrets::Secrets;
 use schemas::json::Json;
 use terminal::failure::Failure;
 use terminal::output::{Report, words};
 
-use super::secrets::shown_address;
 use crate::bus::client::{Bus, missing, parse_name};
 use crate::bus::json::{count, line, member};
 use crate::caller::Caller;
@@ -60,6 +60,11 @@ impl Session<'_> {
 /// The URL or the topic in the definition of a target.
 pub(crate) fn address(target: &Json) -> &str {
     member(target, "topic").as_str().unwrap_or(text(member(target, "webhook"), "url"))
+}
+
+/// The URL or the topic of a target, as it is printed.
+pub(crate) fn shown_address(target: &Json) -> String {
+    Secrets::default().in_setting("url", address(target))
 }
 
 pub(super) fn is_webhook(target: &Json) -> bool {

@@ -3,7 +3,7 @@
 use connection::secrets::{HIDDEN, Secrets, has_placeholder};
 use schemas::json::Json;
 
-use super::saved::{address, target_in};
+use super::saved::target_in;
 use crate::bus::json::member;
 use crate::workers::text;
 
@@ -11,11 +11,6 @@ use crate::workers::text;
 const PARTS: [&str; 2] = ["webhook", "notes"];
 /// The members of a login for which the worker itself keeps a hidden value.
 const OF_LOGIN: [&str; 3] = ["password", "value", "client_secret"];
-
-/// The URL or the topic of a target, as it is printed.
-pub(crate) fn shown_address(target: &Json) -> String {
-    shown("url", address(target))
-}
 
 /// A worker's report of a rule, as it is printed.
 pub(super) fn shown_report(report: &Json) -> Json {

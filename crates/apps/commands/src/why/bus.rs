@@ -12,8 +12,7 @@ use crate::bus::json::{count, counted, line, member};
 use crate::bus::{BusArguments, router_state};
 use crate::connector::session::Session;
 use crate::rule::RuleArguments;
-use crate::rule::saved::{target_in, waiting};
-use crate::rule::secrets::shown_address;
+use crate::rule::saved::{shown_address, target_in, waiting};
 use crate::workers::status::{FAILED, PAUSED, RUNNING, STOPPED};
 use crate::workers::{items, shortened, text};
 
