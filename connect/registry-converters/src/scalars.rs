@@ -31,6 +31,12 @@ pub(crate) fn to_json(language: Language, schema: &Schema, value: &Value) -> Opt
             ]),
         });
     }
+    let is_exact_type = value.as_i64().is_some() || matches!(value, Value::Decimal(_));
+    if is_exact_type && language != Language::Json && matches!(schema.kind(), Type::Float32 | Type::Float64) {
+        // The codecs reject an integer that they would round, but `is_changed` has already allowed this one.
+        let double = printed().parse::<f64>().ok().filter(|it| it.is_finite())?;
+        return Some(Json::Number(float_text(double).into()));
+    }
     Some(match (value, language) {
         (Value::Boolean(truth), _) => Json::Bool(*truth),
         (Value::String(text), _) => text.as_str().into(),

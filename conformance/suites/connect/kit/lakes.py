@@ -51,6 +51,8 @@ class Avro(Parquet):
 
 
 class InBucket(Sink):
+    # The classes of Aiven write tombstones by default.
+    strict = {"behavior.on.null.values": "fail"}
     # With `<url>` for the address of the mock.
     own: Config
 

@@ -21,10 +21,14 @@ pub fn check(user: &str, has_member: impl Fn(&str, &str) -> Option<bool>) {
         // Strings.
         (r#"{"\u0061":"\ud83d\uDE42\/\u00f6"}"#, r#""🙂/ö""#, All),
         (r#"{"a":1,"s":"\u0000"}"#, "1", All),
-        (r#"{"a":1,"s":"\ud83d"}"#, "1", AllBut("schemas avro connect")),
-        (r#"{"a":"\ud83d"}"#, "\"\u{fffd}\"", AllBut("schemas avro connect bus")),
-        (r#"{"a":"\ude42\ud83d\ud83d\ude42"}"#, "\"\u{fffd}\u{fffd}🙂\"", AllBut("schemas avro connect bus")),
-        (r#"{"a":"\ud83d\u0041"}"#, "\"\u{fffd}A\"", AllBut("schemas avro connect bus")),
+        (r#"{"a":1,"s":"\ud83d"}"#, "1", AllBut("schemas avro connect plug-ins")),
+        (r#"{"a":"\ud83d"}"#, "\"\u{fffd}\"", AllBut("schemas avro connect bus plug-ins")),
+        (
+            r#"{"a":"\ude42\ud83d\ud83d\ude42"}"#,
+            "\"\u{fffd}\u{fffd}🙂\"",
+            AllBut("schemas avro connect bus plug-ins"),
+        ),
+        (r#"{"a":"\ud83d\u0041"}"#, "\"\u{fffd}A\"", AllBut("schemas avro connect bus plug-ins")),
         (r#"{"a":1,"s":"\u+041"}"#, "1", Nobody),
         (r#"{"a":1,"s":"\é"}"#, "1", Nobody),
         ("{\"a\":1,\"s\":\"\t\"}", "1", Nobody),
