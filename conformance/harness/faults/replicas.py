@@ -91,8 +91,13 @@ class Replica(NamedTuple):
         return before[-1:] + [(epoch, first) for epoch, first in entries if first > start]
 
     def producers(self) -> dict[int, list[tuple[int, ...]]]:
-        """The state of all producers, by the offset of its snapshot."""
-        return {int(file.stem): sorted(PRODUCER.iter_unpack(file.read_bytes()[10:])) for file in self.files("snapshot")}
+        """The state of all producers, by the offset of its snapshot. The earlier batches that follow in Milena's files are left out."""
+
+        def entries(content: bytes) -> list[tuple[int, ...]]:
+            count = int.from_bytes(content[6:10], "big")
+            return sorted(PRODUCER.iter_unpack(content[10 : 10 + count * PRODUCER.size]))
+
+        return {int(file.stem): entries(file.read_bytes()) for file in self.files("snapshot")}
 
     def aborted(self, start: int, end: int) -> list[tuple[int, ...]]:
         """Aborted transactions between two offsets: producer id, first and last offset."""
