@@ -2,19 +2,27 @@
 
 use crate::GroupConfig;
 
+const PREFIX: &str = "dlq.share.";
+
 /// Leaves room for the prefix, a hash, and the suffix of the topic that `send-back` creates.
 const GROUP_LENGTH_MAX: usize = 200;
 
 /// The dead-letter topic of a group that does not set `errors.deadletterqueue.topic.name`. Each group has its own, so that ACLs can
-/// separate them. A group id that is not a valid topic name is sanitized, and gets a hash.
+/// separate them. A group id that is not a valid topic name is sanitized, and gets a hash. So does one with a dot, because topic names
+/// must differ in more than dots and underscores.
 pub fn default_dead_letter_topic(group_id: &str) -> String {
     let legal = |it: char| if it.is_ascii_alphanumeric() || "._-".contains(it) { it } else { '-' };
     let name: String = group_id.chars().take(GROUP_LENGTH_MAX).map(legal).collect();
-    if name == group_id {
-        format!("dlq.share.{name}")
+    if name == group_id && !name.contains('.') {
+        format!("{PREFIX}{name}")
     } else {
-        format!("dlq.share.{name}-{:08x}", types::murmur2(group_id.as_bytes()))
+        format!("{PREFIX}{name}-{:08x}", types::murmur2(group_id.as_bytes()))
     }
+}
+
+/// Whether a topic has the name of a default dead-letter topic, and not that of its `send-back` receipts.
+pub fn is_default_dead_letter_topic(topic: &str) -> bool {
+    topic.starts_with(PREFIX) && !topic.ends_with(".sent-back")
 }
 
 impl GroupConfig {
@@ -35,7 +43,8 @@ mod tests {
 
     #[test]
     fn every_group_id_gives_a_valid_topic_name_of_its_own() {
-        assert_eq!(default_dead_letter_topic("mail_v2.workers"), "dlq.share.mail_v2.workers");
+        assert_eq!(default_dead_letter_topic("mail_v2"), "dlq.share.mail_v2");
+        assert!(default_dead_letter_topic("mail.v2").starts_with("dlq.share.mail.v2-"));
         let [slash, space, long] = ["a/b", "a b", &"ä".repeat(999)].map(default_dead_letter_topic);
         assert!(slash.starts_with("dlq.share.a-b-") && slash != space);
         assert!(long.is_ascii() && long.len() + ".sent-back".len() < 250);

@@ -64,7 +64,7 @@ pub use client_metrics_subscription::ClientMetricsSubscription;
 pub use cluster_id::check_cluster_id;
 pub use config_change::{ConfigChange, ConfigOperation};
 pub use console_config::{ConsoleConfig, ConsoleListener, ConsoleUrl};
-pub use dead_letter_topic::default_dead_letter_topic;
+pub use dead_letter_topic::{default_dead_letter_topic, is_default_dead_letter_topic};
 pub use decided_elsewhere::DecidedElsewhere;
 pub use described_config::DescribedConfig;
 pub use dynamic_key::{DynamicEffect, DynamicKey, dynamic_keys};

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use controller_channel::{ChannelError, ControllerChannel};
-use protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
+use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest};
 use types::ErrorCode;
 
 use crate::coordinators::groups::OffsetsTopicSettings;
@@ -35,10 +35,18 @@ pub struct AutomaticTopicSettings {
 }
 
 impl AutomaticTopicSettings {
-    /// The request for a topic.
+    /// The request for a topic. The default dead-letter topic of a share group has no retention, whoever uses it first.
     pub fn topic(self, name: String) -> CreatableTopic {
+        let kept = [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
+        let has_letters = config::is_default_dead_letter_topic(&name);
+        let configs = kept.into_iter().filter(|_| has_letters).map(|(key, value)| CreatableTopicConfig {
+            name: key.to_owned(),
+            value: Some(value.to_owned()),
+            ..Default::default()
+        });
         CreatableTopic {
             name,
+            configs: configs.collect(),
             num_partitions: self.partitions.unwrap_or(-1),
             replication_factor: self.replication_factor.unwrap_or(-1),
             ..Default::default()

@@ -20,17 +20,25 @@ fn reject(node: &Node, count: i32) {
 }
 
 #[test]
-fn by_default_a_record_at_its_delivery_limit_becomes_a_dead_letter_without_its_content() {
-    let node = queue(1);
-    done(&node, "config unset group workers errors.deadletterqueue.topic.name");
-    done(&node, "config set group workers share.delivery.count.limit=2");
-    let mut worker = Worker::of(&node, "workers");
-    worker.fetch(&[], 1);
-    worker.fetch(&[(0..=0, RELEASE)], 1);
-    worker.fetch(&[(0..=0, RELEASE)], 0);
-    assert_eq!(done(&node, FINISH), "");
-    let letters = done(&node, "group dead-letters workers -o template={from}:{offset}:{has_copy}");
-    assert_eq!(letters, "dlq.share.workers:0:false\n");
+fn by_default_a_record_at_its_delivery_limit_becomes_a_dead_letter_with_a_copy_unless_there_are_acls() {
+    for (before, has_copy) in [
+        ("topic list", true),
+        ("topic create dlq.share.workers -p 1", true),
+        ("acl allow ann read --topic other", false),
+        ("config set group workers errors.deadletterqueue.copy.record.enable=false", false),
+    ] {
+        let node = queue(1);
+        done(&node, "config unset group workers errors.deadletterqueue.topic.name");
+        done(&node, "config set group workers share.delivery.count.limit=2");
+        done(&node, before);
+        let mut worker = Worker::of(&node, "workers");
+        worker.fetch(&[], 1);
+        worker.fetch(&[(0..=0, RELEASE)], 1);
+        worker.fetch(&[(0..=0, RELEASE)], 0);
+        assert_eq!(done(&node, FINISH), "");
+        let letters = done(&node, "group dead-letters workers -o template={from}:{offset}:{has_copy}");
+        assert_eq!(letters, format!("dlq.share.workers:0:{has_copy}\n"), "{before}");
+    }
 }
 
 #[test]

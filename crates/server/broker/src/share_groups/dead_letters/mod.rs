@@ -103,7 +103,7 @@ impl ShareGroups {
         let first = letters.offsets.start;
         let mut end = letters.offsets.end.min(letters.offsets.start.saturating_add(LETTERS_MAX));
         let mut originals = Originals::new();
-        if config.errors_deadletterqueue_copy_record_enable {
+        if self.copies_records(&share_partition.key.group_id, config) {
             match self.originals(&source, first, end, bytes_max).await {
                 Ok(read) => (originals, end) = read,
                 Err(ReadFailure::Delayed(reason)) => return Err(reason.into()),

@@ -1,15 +1,19 @@
 //! Checks whether a share group's dead-letter topic is usable. Creates the default topic, and a named one if automatic creation is enabled.
 
 use config::{GroupConfig, TopicConfig};
-use metadata::{ConfigResource, MetadataImage, refusals};
-use protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
+use metadata::{ConfigResource, ConfigResourceType, MetadataImage, refusals};
+use protocol::messages::create_topics_request::CreatableTopicConfig;
 use types::{ErrorCode, PartitionIndex, TopicIdPartition};
 
+use crate::AutomaticTopicSettings;
 use crate::leaders::WriteFailure;
 use crate::share_groups::ShareGroups;
 
 /// The topic setting that allows share groups to write dead letters to the topic.
 const ENABLE: &str = "errors.deadletterqueue.group.enable";
+
+/// The group setting that adds the key and value of a record to its letter.
+const COPY: &str = "errors.deadletterqueue.copy.record.enable";
 
 /// A lower bound for the size of an uncompressed batch with one dead letter. The batch header and the fixed texts in the letter's headers
 /// already exceed this size.
@@ -29,7 +33,7 @@ impl ShareGroups {
         if self.why_topic_is_unusable(name, config, &metadata.image()).is_none()
             && metadata.image().topics.by_name(name).is_none()
         {
-            self.create(name, config.errors_deadletterqueue_topic_name.is_none()).await?;
+            self.create(name).await?;
         }
         let image = metadata.image();
         if let Some(reason) = self.why_topic_is_unusable(name, config, &image) {
@@ -41,13 +45,23 @@ impl ShareGroups {
         Ok((TopicIdPartition { topic_id: topic.id, partition }, bytes_max.unsigned_abs() as usize))
     }
 
-    /// Whether the settings of `topic` allow share groups to write dead letters to that topic.
+    /// Whether the settings of `topic` allow share groups to write dead letters to that topic. A default topic needs no setting.
     pub(crate) fn takes_letters(image: &MetadataImage, topic: &str) -> bool {
-        image
-            .configs
-            .of(&ConfigResource::topic(topic))
-            .get(ENABLE)
-            .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+        image.configs.of(&ConfigResource::topic(topic)).get(ENABLE).map_or_else(
+            || config::is_default_dead_letter_topic(topic),
+            |value| value.trim().eq_ignore_ascii_case("true"),
+        )
+    }
+
+    /// Whether letters contain the key and value of their record, and so outlive its retention. Unless the group says so, those in the
+    /// default topic do, as long as no ACL could give that topic other readers than the original's.
+    pub(super) fn copies_records(&self, group_id: &str, config: &GroupConfig) -> bool {
+        let image = self.parts.leaders.partitions.metadata().image();
+        let group = ConfigResource { resource_type: ConfigResourceType::Group, name: group_id.to_owned() };
+        config.errors_deadletterqueue_copy_record_enable
+            || config.errors_deadletterqueue_topic_name.is_none()
+                && !image.configs.of(&group).contains_key(COPY)
+                && image.acls.iter().next().is_none()
     }
 
     /// Why the settings prevent the dead letters of a group that should have them.
@@ -84,24 +98,17 @@ impl ShareGroups {
         }
     }
 
-    /// The default topic keeps its letters until somebody deletes them.
-    async fn create(&self, name: &str, is_default: bool) -> Result<(), WriteFailure> {
-        let kept = [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
-        let configs = [(ENABLE, "true"), ("message.timestamp.type", "CreateTime")]
-            .into_iter()
-            .chain(kept.into_iter().filter(|_| is_default))
-            .map(|(name, value)| CreatableTopicConfig {
+    async fn create(&self, name: &str) -> Result<(), WriteFailure> {
+        let partitions = config::is_default_dead_letter_topic(name).then_some(1);
+        let settings = AutomaticTopicSettings { is_enabled: true, partitions, replication_factor: None };
+        let mut topic = settings.topic(name.to_owned());
+        topic.configs.extend([(ENABLE, "true"), ("message.timestamp.type", "CreateTime")].map(
+            |(name, value)| CreatableTopicConfig {
                 name: name.to_owned(),
                 value: Some(value.to_owned()),
                 ..Default::default()
-            });
-        let topic = CreatableTopic {
-            name: name.to_owned(),
-            num_partitions: if is_default { 1 } else { -1 },
-            replication_factor: -1,
-            configs: configs.collect(),
-            ..Default::default()
-        };
+            },
+        ));
         let refused =
             self.parts.creation.create(vec![topic], None).await?.into_iter().find_map(|(_, refused)| refused);
         match (self.parts.leaders.partitions.metadata().image().topics.by_name(name), refused) {
