@@ -180,6 +180,8 @@ fn retention_waits_for_the_operator_and_switches_do_not_go_on() {
 fn a_copy_has_another_id_and_is_known_again() {
     let copy = id_of_copy(id(1), id(2));
     assert!(copy != id(1) && is_same_or_copy(id(1), copy) && !is_same_or_copy(id(2), copy));
+    let of_version_8 = Uuid::from_halves(0x8000, 1);
+    assert_eq!(id_of_copy(of_version_8, Uuid::from_halves(0x4fff, 2)), Uuid::from_halves(0x8fff, 1));
 }
 
 #[test]

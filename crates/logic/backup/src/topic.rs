@@ -18,16 +18,18 @@ pub fn restore_of<'a>(image: &'a MetadataImage, topic: &str) -> Option<&'a str> 
     image.configs.of(&ConfigResource::topic(topic)).get(RestoredSettings::CLOSED_KEY).map(String::as_str)
 }
 
-/// The id for a copy of the topic `source`. It keeps the second half, by which a repeated restore knows the copy.
+/// The id for a copy of the topic `source`. It keeps the second half, by which a repeated restore knows the copy, and
+/// the UUID version, which says whether somebody has chosen the replication factor.
 pub fn id_of_copy(source: Uuid, random: Uuid) -> Uuid {
     let mut bytes = *random.as_bytes();
     bytes[8..].copy_from_slice(&source.as_bytes()[8..]);
+    bytes[6] = (source.as_bytes()[6] & 0xf0) | (bytes[6] & 0x0f);
     Uuid::from_bytes(bytes)
 }
 
 /// Whether the topic `id` is `source`, or was restored from it.
 pub fn is_same_or_copy(source: Uuid, id: Uuid) -> bool {
-    id_of_copy(source, id) == id
+    source.as_bytes()[8..] == id.as_bytes()[8..]
 }
 
 /// The settings that a topic had.
