@@ -41,6 +41,14 @@ pub(super) async fn failing_server() -> String {
 }
 
 impl Server {
+    /// With the topic `t`, on a node that keeps records of any age.
+    pub(super) async fn without_retention() -> (Milena, Self) {
+        let node = node().set("log.retention.ms", -1).start().unwrap();
+        let server = Self::beside(&node, &[]);
+        server.create("t", 2).await;
+        (node, server)
+    }
+
     /// With the topic `t`, which has two partitions.
     pub(super) async fn with_node(file: &[(&str, &str)]) -> (Milena, Self) {
         let node = node().start().unwrap();

@@ -7,7 +7,7 @@ use super::fixture::{BODY_BYTES_MAX, Server, node};
 
 #[tokio::test]
 async fn any_bytes_come_back_with_their_key_headers_and_time() {
-    let (_node, server) = Server::with_node(&[]).await;
+    let (_node, server) = Server::without_retention().await;
     server
         .ask("POST /topics/new/messages?key=%C3%A4&timestamp=2026-01-01\nKafka-Header-Trace: 7", b"\xff\0\n")
         .await;
@@ -202,4 +202,15 @@ async fn a_response_ends_before_an_open_transaction_and_behind_an_aborted_one() 
     "#,
         )
         .await;
+}
+
+#[tokio::test]
+async fn a_record_that_retention_would_delete_is_rejected() {
+    let (_node, server) = Server::with_node(&[]).await;
+    let script = r#"
+        POST /topics/t/messages?timestamp=2017-01-01 < old => 400 {"message":"…retention.ms"}
+        POST $V3/topics/t/records < {"timestamp":"2017-01-01T00:00:00Z"} => 200 {"message":"…retention.ms"}
+        GET /topics/t/messages => 200 {"event":"end"}
+    "#;
+    server.play(script).await;
 }

@@ -124,7 +124,7 @@ async fn every_route_answers() {
 
 #[tokio::test]
 async fn a_stream_reports_each_object_in_order_wherever_its_parts_end() {
-    let (_node, server) = Server::with_node(&[]).await;
+    let (_node, server) = Server::without_retention().await;
     let mut upload = server.open("POST $V3/topics/t/records", None).await;
     let record = r#"{"partition_id": 0, "timestamp": "2026-01-01T01:00:00.5+01:00", "headers": [{"name": "h", "value": "eA=="}],
         "key": {"data": "/w==", "type": "BINARY"}, "value": {"type": "JSON", "data": {"a": "} \"\\", "n": 1.10}}}"#;
