@@ -26,19 +26,20 @@ pub(crate) fn byte_array(value: &Json) -> Option<Vec<u8>> {
     value.as_array()?.iter().map(|item| item.as_i64()?.try_into().ok()).collect()
 }
 
-/// Whether `text` is an integer that has become another number as the float `parsed`. The shortest digits of a float, which
+/// Whether `text`, a number without an exponent, has another integer part as the float `parsed`. The shortest digits of a float, which
 /// JavaScript pads with zeros, still mean that float.
 pub(crate) fn rounds_integer<T: Copy + Display + Into<f64>>(text: &str, parsed: T) -> bool {
     let wide: f64 = parsed.into();
     let exact_bits =
         if size_of::<T>() == size_of::<f32>() { f32::MANTISSA_DIGITS } else { f64::MANTISSA_DIGITS };
-    wide.abs() >= (1_u64 << exact_bits) as f64
-        && text.trim_start_matches('-').bytes().all(|byte| byte.is_ascii_digit())
-        && text != format!("{wide:.0}")
-        && text != parsed.to_string()
+    if wide.abs() < (1_u64 << exact_bits) as f64 || !wide.is_finite() || text.contains(['e', 'E']) {
+        return false;
+    }
+    let whole = text.split_once('.').map_or(text, |(whole, _)| whole);
+    whole != format!("{wide:.0}") && whole != parsed.to_string()
 }
 
-/// The reason for rejecting an integer for which [`rounds_integer`] is true.
+/// The reason for rejecting a number for which [`rounds_integer`] is true.
 pub(crate) fn rounding(text: &str, type_name: &str) -> String {
-    format!("the integer {} would be rounded in a {type_name}", excerpt(text))
+    format!("the number {} would be rounded in a {type_name}", excerpt(text))
 }

@@ -101,7 +101,7 @@ impl Scalar {
         }
     }
 
-    /// Whether `text` is an integer that these `bits` of a float do not preserve.
+    /// Whether `text` has an integer part that these `bits` of a float do not preserve.
     pub fn rounds(self, text: &str, bits: u64) -> bool {
         match self {
             Self::Double => rounds_integer(text, f64::from_bits(bits)),

@@ -59,11 +59,10 @@ pub fn encode(value: &Json, kind: &Kind, logical: Option<Logical>, data: &mut Ve
     Some(())
 }
 
-/// Whether this type would store the integer `digits` as another number.
+/// Whether this type would change the integer part of the number `digits`.
 pub fn rounds(digits: &str, kind: &Kind) -> bool {
     // Every integer of seven digits is exact.
-    digits.len() > 7
-        && !digits.contains('.')
+    digits.find('.').unwrap_or(digits.len()) > 7
         && match kind {
             Kind::Float => digits.parse::<f32>().is_ok_and(|number| rounds_integer(digits, number)),
             Kind::Double => digits.parse::<f64>().is_ok_and(|number| rounds_integer(digits, number)),

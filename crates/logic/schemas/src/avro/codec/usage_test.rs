@@ -36,7 +36,9 @@ fn refusal(schema: &str, data: &[u8]) -> String {
 
 #[test]
 fn an_integer_is_not_rounded_into_a_float() {
-    for (schema, json) in [("'float'", "16777217"), ("'double'", "-9007199254740993")] {
+    for (schema, json) in
+        [("'float'", "16777217"), ("'float'", "169299987.35"), ("'double'", "-9007199254740993")]
+    {
         assert!(printed(schema, json).contains("would be rounded"), "{json}");
     }
     for (schema, json, expected) in [

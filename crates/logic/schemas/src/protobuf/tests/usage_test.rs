@@ -130,7 +130,7 @@ fn json_can_have_other_spellings_but_no_other_meaning() {
         (r#"{"a":1.5}"#, "int32"),
         (r#"{"b":-1}"#, "uint32"),
         (r#"{"j":1e39}"#, "float"),
-        (r#"{"j":16777217}"#, "the integer 16777217 would be rounded in a float"),
+        (r#"{"j":16777217}"#, "the number 16777217 would be rounded in a float"),
         (r#"{"state":"X"}"#, "shop.v1.State"),
         (r#"{"x":1}"#, "has no field 'x'"),
         (r#"{"key":1,"order_id":1}"#, "given twice"),
