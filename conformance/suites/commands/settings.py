@@ -169,9 +169,9 @@ def groups(both):
         both.same("kafka-configs", "--describe", *GROUP)
         # The default of share.isolation.level is a listed difference.
         committed = lambda text: text.replace("read_uncommitted", "read_committed")
-        both.same("kafka-configs", "--describe", "--all", *GROUP, mask=committed)
+        both.same("kafka-configs", "--describe", "--all", *GROUP, but=committed)
         alter(both, GROUP, added="consumer.session.timeout.ms=50000,share.isolation.level=read_committed")
-        both.same("kafka-configs", "--describe", "--all", *GROUP, mask=committed)
+        both.same("kafka-configs", "--describe", "--all", *GROUP, but=committed)
         both.same("kafka-configs", "--describe", "--entity-type", "groups")
         alter(both, GROUP, deleted="consumer.session.timeout.ms")
         alter(both, GROUP, deleted="share.isolation.level")
