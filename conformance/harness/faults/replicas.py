@@ -91,7 +91,7 @@ class Replica(NamedTuple):
         return before[-1:] + [(epoch, first) for epoch, first in entries if first > start]
 
     def producers(self) -> dict[int, list[tuple[int, ...]]]:
-        """The state of all producers, by the offset of its snapshot. The earlier batches that follow in Milena's files are left out."""
+        """The state of all producers, by the offset of its snapshot, without the earlier batches that Milena appends."""
 
         def entries(content: bytes) -> list[tuple[int, ...]]:
             count = int.from_bytes(content[6:10], "big")
