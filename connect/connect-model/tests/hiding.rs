@@ -62,7 +62,7 @@ fn a_field_of_the_envelope_is_not_taken_for_a_column() {
 #[test]
 fn a_name_that_matches_nothing_rejects_the_record() {
     for settings in ["MaskField$Value fields", "ReplaceField$Value exclude"] {
-        for names in ["emial", "Email", "email,phon", "city", "address.town"] {
+        for names in ["emial", "Email", "email,phon", "e_mail", "city", "adress.city"] {
             for input in inputs(&json!({"email": "a", "phone": "1", "address": {"city": "b"}})) {
                 let error = outcome(&mut single(&format!("{settings}={names}")), &input).unwrap_err();
                 assert!(error.contains("should hide"), "{error}");
@@ -72,13 +72,19 @@ fn a_name_that_matches_nothing_rejects_the_record() {
 }
 
 #[test]
-fn a_record_without_a_schema_may_omit_a_field_that_its_topic_has_had() {
-    let mut chain = single("MaskField$Value fields=email");
-    assert_eq!(outcome(&mut chain, r#"{"email":"a"}"#), Ok(json!({"email": ""})));
-    assert_eq!(outcome(&mut chain, r#"{"id":1}"#), Ok(json!({"id": 1})));
-    let mut other = record(r#"{"mail":"a"}"#, &mut Exact::new());
-    other.topic = "other".into();
-    assert!(chain.apply(&mut other).is_err());
+fn only_a_record_without_a_schema_may_omit_a_field() {
+    let mut chain = single("MaskField$Value fields=email,ip");
+    let mut warns = |input: &str| {
+        chain.apply(&mut record(input, &mut Exact::new())).map(|verdict| verdict.warning.is_some()).ok()
+    };
+    let [typed, plain] = inputs(&json!({"id": "1"}));
+    assert_eq!(warns(&typed), None);
+    assert_eq!(warns(&plain), Some(true));
+    assert_eq!(warns(r#"{"email":"a","ip":"b"}"#), Some(false));
+    assert_eq!(warns(&plain), Some(false));
+    assert_eq!(warns(r#"{"Email":"a"}"#), None);
+    let mut chain = single("MaskField$Value fields=phone,phone2");
+    assert_eq!(outcome(&mut chain, r#"{"phone":"1"}"#), Ok(json!({"phone": ""})));
 }
 
 #[test]

@@ -213,7 +213,11 @@ fn no_field_of_a_map_is_overwritten_or_invented() {
     ] {
         assert!(outcome(&mut single(settings), input).unwrap_err().contains(cause), "{settings}");
     }
-    assert_eq!(outcome(&mut single("Flatten$Value"), r#"{"a":{}}"#).unwrap().to_string(), r#"{"a":{}}"#);
+    for settings in
+        ["Flatten$Value", "Cast$Value spec=b:int8", "TimestampConverter$Value field=b target.type=unix"]
+    {
+        assert_eq!(outcome(&mut single(settings), r#"{"a":{}}"#).unwrap().to_string(), r#"{"a":{}}"#);
+    }
 }
 
 #[test]

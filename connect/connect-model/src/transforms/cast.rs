@@ -46,7 +46,9 @@ pub(super) fn create(settings: &Settings, side: Side) -> Created {
     side.unless_null(move |data| match shape(data, nulls)? {
         Shape::Map(map) => edit(map, |map| {
             casts.iter().try_for_each(|(name, kind)| {
-                cast(map.entry(name), *kind).map_err(|error| error.in_field(name))
+                map.get_mut(name)
+                    .map_or(Ok(()), |value| cast(value, *kind))
+                    .map_err(|error| error.in_field(name))
             })
         }),
         Shape::Struct(schema, values) => {

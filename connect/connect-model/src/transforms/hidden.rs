@@ -1,5 +1,5 @@
 //! Finds the fields that `MaskField` and `ReplaceField` hide. A name that matches nothing is an error, because the data that it was
-//! meant for would pass.
+//! meant for would pass. Without a schema a field can be optional, so there it is an error only if the record has a similar name.
 //!
 //! A name is a field, or a path with dots that also leads through arrays. In a change event, `email` and `after.email` both name
 //! the column in `before` and in `after`.
@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 
 use super::shape::without_fields;
+use super::{Verdict, near_miss};
 use crate::error::{Outcome, fail};
 use crate::settings::{Problems, Settings};
 use crate::{Field, Map, Schema, Text, Type, Value};
@@ -24,8 +25,8 @@ struct Name {
     text: Text,
     /// The paths of the column in the two rows of a change event.
     in_rows: [Text; 2],
-    /// The topics in which a record without a schema has had the field. Other records of these topics may omit it.
-    topics: BTreeSet<Text>,
+    /// Whether a record without a schema has had the field. It only ends the warning, so that a restart rejects no other records.
+    has_matched: bool,
 }
 
 impl Hidden {
@@ -33,7 +34,7 @@ impl Hidden {
         let name = |text: Text| {
             let column = text.strip_prefix("after.").unwrap_or(&text);
             let in_rows = ["before.", "after."].map(|row| Text::from_iter([row, column]));
-            Name { text, in_rows, topics: BTreeSet::new() }
+            Name { text, in_rows, has_matched: false }
         };
         Ok(Self { key, names: settings.get::<Vec<Text>>(key)?.into_iter().map(name).collect() })
     }
@@ -61,34 +62,47 @@ impl Hidden {
     /// Calls `hide` with each map that has one of the fields, and with the key in that map.
     pub(super) fn in_map(
         &mut self,
-        topic: &Text,
         map: &mut Map,
         hide: &impl Fn(&mut Map, &str) -> Outcome<()>,
-    ) -> Outcome<()> {
+    ) -> Outcome<Verdict> {
         // All fields are found first, because hiding one can remove what identifies a change event, or the parent of another field.
         let mut paths = Vec::with_capacity(self.names.len());
-        for name in &mut self.names {
-            let earlier = paths.len();
+        for at in 0..self.names.len() {
+            let (name, earlier) = (&self.names[at], paths.len());
             paths.extend(
                 name.paths(|field| map.get(field).is_some()).filter(|path| has_path(map, path)).cloned(),
             );
-            match (paths.len() > earlier, name.topics.contains(topic)) {
-                (_, true) => {}
-                (true, false) => _ = name.topics.insert(topic.clone()),
-                (false, false) => {
-                    return fail(format!(
-                        "no record of this topic has had the field {}, which the setting {} should hide; correct the \
-                         name, or select the records that have the field with the predicate Cel",
-                        name.text, self.key
-                    ));
-                }
+            if paths.len() > earlier {
+                self.names[at].has_matched = true;
+            } else {
+                self.check_absent(name, map)?;
             }
         }
-        paths.iter().try_for_each(|path| at_path(map, path, hide))
+        paths.iter().try_for_each(|path| at_path(map, path, hide))?;
+        let is_unproven = self.names.iter().any(|name| !name.has_matched);
+        let warning = is_unproven.then_some("a field to hide has not been in any record yet; check its name");
+        Ok(Verdict { is_kept: true, warning })
+    }
+
+    fn check_absent(&self, name: &Name, map: &Map) -> Outcome<()> {
+        let is_listed =
+            |key: &str| self.names.iter().any(|other| other.text != name.text && other.field() == key);
+        near_miss::find(map, name.field(), &is_listed).map_or(Ok(()), |near| {
+            fail(format!(
+                "the record has no field {}, which the setting {} should hide, but it has {near:.200}; correct the \
+                 name or its path, or select the records that have the field with the predicate Cel",
+                name.text, self.key
+            ))
+        })
     }
 }
 
 impl Name {
+    /// The last step of the path.
+    fn field(&self) -> &str {
+        self.text.rsplit('.').next().unwrap_or_default()
+    }
+
     /// `has` tells the top-level fields of the record.
     fn paths(&self, has: impl Fn(&str) -> bool) -> impl Iterator<Item = &Text> {
         let is_column = !has(&self.text) && has("op") && (has("before") || has("after"));

@@ -2,7 +2,7 @@
 
 use super::hidden::{Hidden, at_place};
 use super::shape::{Shape, edit, shape};
-use super::{Created, Side};
+use super::{Created, Side, Verdict};
 use crate::error::{DataError, Outcome};
 use crate::settings::{Key, NULLS, Settings};
 use crate::{Decimal, Map, SchemaCache, Text, Type, Value};
@@ -31,17 +31,17 @@ pub(super) fn create(settings: &Settings, side: Side) -> Created {
         Outcome::Ok(())
     };
     let (nulls, mut plans) = (settings.get(NULLS.name)?, SchemaCache::default());
-    side.in_topic(move |topic, data| match shape(data, nulls)? {
+    side.judging(move |data| match shape(data, nulls)? {
         Shape::Map(map) => edit(map, |map| {
-            hidden
-                .in_map(topic, map, &|map, name| mask(map.entry(name)).map_err(|error| error.in_field(name)))
+            hidden.in_map(map, &|map, name| mask(map.entry(name)).map_err(|error| error.in_field(name)))
         }),
         Shape::Struct(schema, values) => {
             let places = plans.get(schema, || hidden.locate(schema))?;
             places.iter().try_for_each(|place| {
                 at_place(values, place, &|values, at| mask(&mut values[at]))
                     .map_err(|error| error.in_field(schema.fields()[place[0]].name()))
-            })
+            })?;
+            Ok(Verdict::KEEP)
         }
     })
 }

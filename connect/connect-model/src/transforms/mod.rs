@@ -14,6 +14,7 @@ mod headers;
 mod hidden;
 mod insert;
 mod mask;
+mod near_miss;
 mod path;
 mod predicates;
 mod replace;
@@ -28,7 +29,7 @@ pub use predicates::PREDICATES;
 
 use crate::error::Outcome;
 use crate::settings::Problems;
-use crate::{Data, DataError, Record, Text};
+use crate::{Data, DataError, Record};
 
 /// Changes a record. After an error, the record is changed in part.
 pub type Transform = Box<dyn FnMut(&mut Record) -> Result<Verdict, DataError> + Send>;
@@ -85,12 +86,12 @@ impl Side {
         keeping(move |record| change(self.of(record)))
     }
 
-    /// As [`Side::unless_null`], for a change that also needs the topic.
-    fn in_topic(self, mut change: impl FnMut(&Text, &mut Data) -> Outcome<()> + Send + 'static) -> Created {
-        keeping(move |Record { topic, key, value, .. }| {
-            let data = if matches!(self, Self::Key) { key } else { value };
-            if data.value.is_null() { Ok(()) } else { change(topic, data) }
-        })
+    /// As [`Side::unless_null`], for a change that can have a warning.
+    fn judging(self, mut change: impl FnMut(&mut Data) -> Outcome<Verdict> + Send + 'static) -> Created {
+        Ok(Box::new(move |record| {
+            let data = self.of(record);
+            if data.value.is_null() { Ok(Verdict::KEEP) } else { change(data) }
+        }))
     }
 
     /// A transform of this side that leaves null as it is.

@@ -5,7 +5,7 @@ use std::mem::take;
 
 use super::hidden::{Hidden, at_place, without};
 use super::shape::{Selection, Shape, shape, with_distinct_names};
-use super::{Created, Side};
+use super::{Created, Side, Verdict};
 use crate::error::{Outcome, fail};
 use crate::settings::{Key, NULLS, Problems, Settings};
 use crate::{Nulls, Schema, SchemaCache, Text, Value};
@@ -44,11 +44,11 @@ pub(super) fn fields(settings: &Settings, side: Side) -> Created {
         renames: renames.collect::<Result<_, _>>()?,
     };
     let (nulls, mut plans) = (settings.get(NULLS.name)?, SchemaCache::default());
-    side.in_topic(move |topic, data| {
-        match shape(data, nulls)? {
+    side.judging(move |data| {
+        Ok(match shape(data, nulls)? {
             Shape::Map(map) => {
                 let capacity = map.len();
-                excluded.in_map(topic, map, &|map, name| {
+                let verdict = excluded.in_map(map, &|map, name| {
                     map.remove(name);
                     Ok(())
                 })?;
@@ -58,6 +58,7 @@ pub(super) fn fields(settings: &Settings, side: Side) -> Created {
                 });
                 *map = with_distinct_names(renamed.collect())?;
                 map.reorder(capacity);
+                verdict
             }
             Shape::Struct(schema, values) => {
                 let (places, selection) = plans.get(schema, || {
@@ -72,9 +73,9 @@ pub(super) fn fields(settings: &Settings, side: Side) -> Created {
                     })?;
                 }
                 selection.apply(schema, values);
+                Verdict::KEEP
             }
-        }
-        Ok(())
+        })
     })
 }
 

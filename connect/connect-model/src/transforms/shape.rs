@@ -43,11 +43,11 @@ pub(super) fn without_fields<T>(value: &Value) -> Outcome<T> {
 }
 
 /// Changes a map. Kafka changes a copy, whose table has another size, and so another order.
-pub(super) fn edit(map: &mut Map, change: impl FnOnce(&mut Map) -> Outcome<()>) -> Outcome<()> {
+pub(super) fn edit<T>(map: &mut Map, change: impl FnOnce(&mut Map) -> Outcome<T>) -> Outcome<T> {
     let capacity = map.capacity_of_copy();
-    change(map)?;
+    let result = change(map)?;
     map.reorder(capacity);
-    Ok(())
+    Ok(result)
 }
 
 /// A map of entries that have new names. Fails if one would replace another.

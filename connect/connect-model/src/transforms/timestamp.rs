@@ -83,7 +83,7 @@ impl Conversion {
         } else if !data.value.is_null()
             && let Shape::Map(map) = shape(data, self.nulls)?
         {
-            edit(map, |map| self.apply(None, map.entry(name)))?;
+            edit(map, |map| map.get_mut(name).map_or(Ok(()), |value| self.apply(None, value)))?;
         }
         Ok(())
     }

@@ -16,6 +16,10 @@ impl Map {
         self.position(name).map(|at| &self.0[at].1)
     }
 
+    pub(crate) fn get_mut(&mut self, name: &str) -> Option<&mut Value> {
+        self.position(name).map(|at| &mut self.0[at].1)
+    }
+
     /// The value of a key, which is appended with null if it is missing.
     pub fn entry(&mut self, name: &str) -> &mut Value {
         let at = self.position(name).unwrap_or_else(|| {
