@@ -21,7 +21,7 @@ use crate::lookup::Reader;
 use crate::settings::{Clients, Secrets, Team, WorkerSettings};
 pub(crate) use sink::{SinkSettings, Subscription};
 pub(crate) use source::{Boundary, SourceSettings};
-pub(crate) use table_topics::Retention;
+pub(crate) use table_topics::{RETENTION_CHOICES, Retention};
 
 pub(crate) const CLASS: &str = "connector.class";
 const CONFIG_BYTES_MAX: usize = 512 << 10;

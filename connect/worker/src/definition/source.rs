@@ -9,7 +9,7 @@ use connect_model::settings::{Config, FromSetting, Problems, Settings};
 use connector::Connector;
 use connector::clients::topic_template;
 
-use super::table_topics::{CHOICES, Retention, TableTopics};
+use super::table_topics::{RETENTION_CHOICES, Retention, TableTopics};
 use crate::settings::WorkerSettings;
 
 const CREATION: &str = "topic.creation.";
@@ -89,8 +89,9 @@ impl SourceSettings {
         let template = self.template(name)?.cloned().or_else(|| retention.map(|_| NewTopic::default()));
         let Some(mut topic) = template else { return Ok(None) };
         let is_set = |key: &str| topic.configs.iter().any(|(own, _)| own == key);
-        let defaults =
-            retention.filter(|_| !CHOICES.into_iter().any(is_set)).map_or(&[][..], Retention::configs);
+        let defaults = retention
+            .filter(|_| !RETENTION_CHOICES.into_iter().any(is_set))
+            .map_or(&[][..], Retention::configs);
         let missing = Vec::from_iter(defaults.iter().filter(|(key, _)| !is_set(key)));
         topic.configs.extend(missing.into_iter().map(|&(key, value)| (key.to_owned(), value.to_owned())));
         Ok(Some(NewTopic { name: name.to_owned(), ..topic }))

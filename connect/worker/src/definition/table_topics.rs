@@ -4,8 +4,8 @@
 use connect_model::settings::Config;
 use connect_model::{Data, Record, Text};
 
-/// With any of these keys in `topic.creation.*`, the user has chosen the retention.
-pub(super) const CHOICES: [&str; 3] = ["cleanup.policy", "retention.ms", "retention.bytes"];
+/// With any of these keys in `topic.creation.*` or on the topic, the user has chosen the retention.
+pub(crate) const RETENTION_CHOICES: [&str; 3] = ["cleanup.policy", "retention.ms", "retention.bytes"];
 
 /// Which change events a topic keeps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -11,6 +11,7 @@ mod running;
 mod sending;
 mod sink;
 mod source;
+mod unused_topic;
 
 use std::future::pending;
 use std::sync::Arc;

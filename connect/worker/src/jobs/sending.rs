@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use super::lessons::Lessons;
 use super::refusals::{NO_KEY, Refusals};
 use super::running::{Attempts, Running, SKIPPED};
+use super::unused_topic;
 use crate::conversion::{BadRecord, Conversion, Outgoing, Unconverted};
 use crate::definition::{Retention, SourceSettings};
 use crate::handle::Counter;
@@ -258,6 +259,16 @@ impl<'a> Sender<'a> {
                 let client = if self.settings.has_rules() { &clients.admin } else { &clients.producer.0 };
                 let admin = Admin::new(NetworkClient::new(client.clone()));
                 create_missing(&admin, &new).await?;
+                if retention.is_some() {
+                    match Box::pin(unused_topic::configure(&admin, &new)).await {
+                        Err(fault) if !fault.is_temporary() => {
+                            let remedy = "set retention.ms or cleanup.policy on the topic, or grant AlterConfigs; then restart";
+                            let cause = format!("the snapshot in {topic} would expire: {}", fault.cause);
+                            return Err(Fault::lasting(cause, remedy));
+                        }
+                        configured => configured?,
+                    }
+                }
             }
         }
         self.task.worker.track(&self.task.handle.job, topic).await
