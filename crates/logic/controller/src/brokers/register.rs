@@ -85,8 +85,12 @@ impl Controller {
             ..self.registration(new)
         };
         records.push(record.into());
-        if existing.is_none() {
-            let growth = self.after(&records).growth_records(new.id);
+        let gains_store = existing.is_some_and(|known| known.lacks_remote_storage())
+            && !new.features.contains_key(metadata::NO_REMOTE_STORAGE);
+        if existing.is_none() || gains_store {
+            let after = self.after(&records);
+            let growth =
+                if gains_store { after.tiered_growth_records(new.id) } else { after.growth_records(new.id) };
             // The registration comes last: if the controller fails after a part of many records, the broker registers again, and
             // the next controller adds the rest.
             let last = records.len() - 1;

@@ -8,7 +8,6 @@ use metadata::{ConfigResource, MetadataRecord, PartitionImage, TopicImage};
 use protocol::records::config_record::ConfigRecord;
 use types::{NodeId, PartitionIndex};
 
-use super::chosen::has_chosen_factor;
 use super::{BROKERS, FACTOR, MINIMUM, cluster_setting, setting};
 use crate::Controller;
 use crate::bootstrap::MIN_INSYNC_REPLICAS;
@@ -24,16 +23,36 @@ impl Controller {
         let mut records = if brokers.len() == BROKERS { self.raised_settings() } else { Vec::new() };
         for topic in self.image().topics.iter() {
             let is_of_brokers = self.is_of_brokers(&topic.name);
-            let grows = brokers.len() <= BROKERS && !is_of_brokers && !has_chosen_factor(topic.id);
+            let is_tiered = self.topic_config(topic).remote_storage_enable;
+            let fit = if is_tiered { self.brokers_with_store() } else { brokers.len() };
+            let grows = fit <= BROKERS && self.grows(topic);
             for (index, partition) in &topic.partitions {
                 let managed = || replicas_with(new, &brokers, is_of_brokers, *index, partition);
-                let added = || self.one_more_replica(new, brokers.len(), topic, partition);
+                let added = || self.one_more_replica(new, fit, topic, partition);
                 let replicas = self.manages_replicas().then(managed).flatten();
                 let replicas = replicas.or_else(|| grows.then(added).flatten());
                 records
                     .extend(replicas.and_then(|it| self.begin_reassignment(topic, *index, partition, &it)));
             }
         }
+        records
+    }
+
+    /// The changes for a known broker that has got remote storage, and has it in this image: tiered topics can grow now.
+    pub(crate) fn tiered_growth_records(&self, new: NodeId) -> Vec<MetadataRecord> {
+        let (fit, mut records) = (self.brokers_with_store(), Vec::new());
+        if !self.may_protect() || fit > BROKERS {
+            return records;
+        }
+        let topics = self.image().topics.iter();
+        for topic in topics.filter(|it| self.grows(it) && self.topic_config(it).remote_storage_enable) {
+            for (index, partition) in &topic.partitions {
+                let replicas = self.one_more_replica(new, fit, topic, partition);
+                records
+                    .extend(replicas.and_then(|it| self.begin_reassignment(topic, *index, partition, &it)));
+            }
+        }
+        records.extend(self.reassigned_pairs(&records));
         records
     }
 
@@ -133,7 +152,8 @@ fn replicas_with(
 mod tests {
     use super::super::tests::{factor, grown, join, minimum};
     use super::*;
-    use crate::fixture::{Cluster, new_broker};
+    use crate::fixture::{Cluster, new_broker, new_topic};
+    use crate::topics::create::NewTopic;
 
     fn nodes(ids: &[i32]) -> Vec<NodeId> {
         ids.iter().copied().map(NodeId).collect()
@@ -189,6 +209,29 @@ mod tests {
         cluster.join_isr("t", 0, NodeId(2));
         cluster.join_isr("t", 0, NodeId(3));
         assert_eq!((cluster.partition("t", 0).isr.len(), minimum(&cluster, "t")), (3, 2));
+    }
+
+    #[test]
+    fn a_tiered_topic_grows_when_a_broker_gets_remote_storage() {
+        let mut cluster = grown(1);
+        cluster.controller.settings.properties.set("remote.log.storage.system.enable", "true");
+        let create = |cluster: &mut Cluster, name: &str| {
+            let configs = vec![("remote.storage.enable".to_owned(), Some("true".to_owned()))];
+            let topic = NewTopic { replication_factor: -1, configs, ..new_topic(name) };
+            cluster.create_topics(vec![topic], false).remove(0).result.expect("one broker has a store");
+        };
+        create(&mut cluster, "before");
+        cluster.register_with(NodeId(2), |new| {
+            let lack = metadata::VersionRange { min: 0, max: 0 };
+            new.features.insert(metadata::NO_REMOTE_STORAGE.to_owned(), lack);
+        });
+        create(&mut cluster, "meanwhile");
+        let factors = |cluster: &Cluster| ["before", "meanwhile"].map(|topic| factor(cluster, topic));
+        assert_eq!(factors(&cluster), [1, 1]);
+        cluster.restart(NodeId(2));
+        assert_eq!(factors(&cluster), [2, 2]);
+        join(&mut cluster, 3);
+        assert_eq!(factors(&cluster), [3, 3]);
     }
 
     #[test]

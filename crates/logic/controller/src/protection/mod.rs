@@ -18,7 +18,7 @@ mod pairs;
 mod shrinking;
 
 use config::SET_BY_CONTROLLER;
-use metadata::{ConfigResource, MetadataRecord};
+use metadata::{ConfigResource, MetadataRecord, TopicImage};
 use protocol::records::config_record::ConfigRecord;
 use types::Uuid;
 
@@ -43,6 +43,21 @@ impl Controller {
         let factor = self.grown_factor().unwrap_or(FACTOR);
         let usable = self.usable_brokers(factor).len();
         factor.min(i16::try_from(usable).unwrap_or(i16::MAX)).max(1)
+    }
+
+    /// The same for a tiered topic, which only brokers with remote storage can have.
+    pub(crate) fn default_tiered_factor(&self) -> i16 {
+        let with_store = i16::try_from(self.brokers_with_store()).unwrap_or(i16::MAX).max(1);
+        if self.may_protect() { self.default_factor().min(with_store) } else { self.default_factor() }
+    }
+
+    fn brokers_with_store(&self) -> usize {
+        self.image().cluster.brokers().filter(|broker| !broker.lacks_remote_storage()).count()
+    }
+
+    /// Whether this is a topic of users whose number of replicas follows that of the brokers.
+    fn grows(&self, topic: &TopicImage) -> bool {
+        !self.is_of_brokers(&topic.name) && !chosen::has_chosen_factor(topic.id)
     }
 
     /// Whether the request or the settings of this controller specify the number of replicas of a new topic.

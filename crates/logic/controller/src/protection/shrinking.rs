@@ -3,6 +3,7 @@
 
 use config::SET_BY_CONTROLLER;
 use metadata::MetadataRecord;
+use types::NodeId;
 
 use super::{BROKERS, MINIMUM, cluster_setting};
 use crate::Controller;
@@ -12,14 +13,42 @@ impl Controller {
     /// The changes for the removal of a broker, which is not in this image any more. If only the first of them are applied, the next
     /// call returns the rest.
     pub(crate) fn shrinking_records(&self) -> Vec<MetadataRecord> {
-        if !self.may_protect() || self.grown_factor().is_none() {
+        if !self.may_protect() {
             return Vec::new();
         }
+        let has_grown = self.grown_factor().is_some();
         let mut records = Vec::new();
-        if self.manages_replicas() {
+        if has_grown && self.manages_replicas() {
             records = self.after(&self.lowered_settings()).replicas_of_lost_brokers();
         }
-        records.extend(self.after(&records).lowered_settings());
+        records.extend(self.after(&records).fewer_replicas());
+        if has_grown {
+            records.extend(self.after(&records).lowered_settings());
+        }
+        records
+    }
+
+    /// With fewer than three brokers, topics that have a replica on each broker give up those on unregistered ones. Partitions without a
+    /// leader keep them: the only records may be there.
+    fn fewer_replicas(&self) -> Vec<MetadataRecord> {
+        let (image, mut records) = (self.image(), Vec::new());
+        if image.cluster.brokers().count() >= BROKERS {
+            return records;
+        }
+        let is_registered = |id: &NodeId| image.cluster.broker(*id).is_some();
+        for topic in image.topics.iter().filter(|it| self.grows(it) || self.is_managed_internal(&it.name)) {
+            let rules = self.topic_rules(topic);
+            for (index, partition) in topic.partitions.iter().filter(|(_, it)| it.leader.is_some()) {
+                let may_lead = |broker| self.can_lead(partition, broker);
+                if !partition.replicas.iter().all(is_registered) {
+                    records.extend(self.changed(topic, *index, partition, rules, &may_lead, |change| {
+                        change.replicas.retain(is_registered);
+                        change.adding.retain(is_registered);
+                        change.removing.retain(is_registered);
+                    }));
+                }
+            }
+        }
         records
     }
 
@@ -41,8 +70,6 @@ impl Controller {
 
 #[cfg(test)]
 mod tests {
-    use types::NodeId;
-
     use super::super::tests::{factor, grown, join, minimum};
     use super::*;
 
@@ -58,6 +85,22 @@ mod tests {
         assert_eq!((minimum(&cluster, "t"), minimum(&cluster, "small")), (1, 1));
         join(&mut cluster, 5);
         assert_eq!((cluster.controller.default_factor(), minimum(&cluster, "t")), (3, 2));
+    }
+
+    #[test]
+    fn a_second_broker_that_is_unregistered_takes_only_unchosen_replicas_with_it() {
+        let mut cluster = grown(1);
+        cluster.create("copying", 1, -1);
+        cluster.create("__consumer_offsets", 1, 1);
+        join(&mut cluster, 2);
+        cluster.create("default", 1, -1);
+        cluster.create("two", 1, 2);
+        cluster.unregister(NodeId(2));
+        let topics = ["copying", "__consumer_offsets", "default", "two"];
+        assert_eq!(topics.map(|topic| factor(&cluster, topic)), [1, 1, 1, 2]);
+        assert!(!cluster.partition("copying", 0).is_reassigning());
+        join(&mut cluster, 3);
+        assert_eq!(cluster.partition("default", 0).replicas, [NodeId(1), NodeId(3)]);
     }
 
     #[test]

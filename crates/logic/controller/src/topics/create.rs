@@ -240,6 +240,7 @@ impl Controller {
         random: Random<'_>,
     ) -> Result<Vec<PartitionImage>, ControllerError> {
         let factor = match topic.replication_factor {
+            -1 if is_tiered => self.default_tiered_factor(),
             -1 => self.default_factor(),
             factor if factor > 0 => factor,
             factor => return Err(ControllerError::InvalidReplicationFactor { factor }),
