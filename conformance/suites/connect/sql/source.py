@@ -5,7 +5,7 @@ from harness.connect.rest import path_of
 from suites.connect.sinks.pipe import Pipe
 from suites.connect.sql.site import Database, Site
 
-BY_TIME = {"mode": "timestamp", "timestamp.column.name": "at", "batch.max.rows": "2"}
+BY_TIME = {"mode": "timestamp", "timestamp.column.name": "at", "batch.max.rows": "2", "timestamp.granularity": "connect_logical"}
 BY_BOTH = BY_TIME | {"mode": "timestamp+incrementing", "incrementing.column.name": "id"}
 
 

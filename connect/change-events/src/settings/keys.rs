@@ -27,7 +27,7 @@ pub const KEYS: &[Key] = &[
     Key::string("table.exclude.list", "Patterns of tables to leave out."),
     Key::string("column.include.list", "Patterns of `schema.table.column`. Keys always have all their columns."),
     Key::string("column.exclude.list", "Patterns of columns to leave out."),
-    Key::string("column.mask.with.", "`N.chars`: patterns of columns whose strings become N asterisks, except in keys."),
+    Key::string("column.mask.with.", "`N.chars`: patterns of columns whose strings become N asterisks. A masked column in a key fails the task."),
     Key::string("column.truncate.to.", "`N.chars`: patterns of columns whose strings and bytes are cut, except in keys."),
     Key::string("message.key.columns", "Other keys than the primary keys: `TABLE:COLUMN,COLUMN;…`, with patterns."),
     Key::list("skipped.operations", "The operations without records. Without a value, none is skipped, and a `TRUNCATE` fails the task.").one_of(&["c", "u", "d", "t", "none"]),

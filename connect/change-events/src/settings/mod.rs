@@ -131,6 +131,38 @@ impl EventOptions {
         lists.chain(self.edits.iter().map(|(list, _)| list)).filter(|list| !list.is_empty()).collect()
     }
 
+    /// Checks the patterns that hide columns against all `paths` of columns. Without any, the tables are yet to be created.
+    ///
+    /// # Errors
+    /// A pattern matches nothing, so a typo or a new name would publish the column that it was meant for.
+    pub async fn check_hidden_columns(&self, paths: &[String]) -> Result<(), Fault> {
+        let masks = self.edits.iter().filter(|(_, edit)| matches!(edit, Edit::Mask(_))).map(|(list, _)| list);
+        let lists = Vec::from_iter(masks.chain([&self.columns.excluded]));
+        for list in lists {
+            if let Some(pattern) = list.unmatched(paths).await?.first().filter(|_| !paths.is_empty()) {
+                return Err(Fault::lasting(
+                    format!("the pattern {pattern} hides no column"),
+                    "correct or remove it in column.exclude.list or column.mask.with.N.chars; it must match all of schema.table.column",
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks a column of a key.
+    ///
+    /// # Errors
+    /// It has a mask. In clear text the key would show it, and masked keys would all be equal.
+    pub fn check_key_column(&self, path: &str) -> Result<(), Fault> {
+        if matches!(first_match(&self.edits, path)?, Some(Edit::Mask(_))) {
+            return Err(Fault::lasting(
+                format!("{path} is masked, but the key of its records would show it"),
+                "choose another key with message.key.columns, or remove the column from column.mask.with.N.chars",
+            ));
+        }
+        Ok(())
+    }
+
     pub fn skips(&self, operation: &str) -> bool {
         self.skipped.iter().flatten().any(|skipped| skipped == operation)
     }
@@ -144,7 +176,8 @@ impl EventOptions {
         if self.skipped.is_none() {
             return Err(Fault::lasting(
                 format!("{table} was truncated, and consumers of its topic still have its rows"),
-                "set skipped.operations=none to report each TRUNCATE as a record without a key, which a compacted topic rejects; \
+                "set skipped.operations=none to report each TRUNCATE as a record without a key, after \
+                 `milena topic alter TOPIC --config cleanup.policy=delete --config retention.ms=-1` if the topic is compacted, as it is by default; \
                  or empty the copies yourself, and set skipped.operations=t",
             ));
         }
@@ -180,9 +213,7 @@ impl EventOptions {
             };
             return Err(Fault::lasting(
                 cause,
-                format!(
-                    "choose another handling mode for its type, such as decimal.handling.mode=string, or exclude the column{null}"
-                ),
+                format!("choose another handling mode for its type, or exclude the column{null}"),
             ));
         }
         notices.dropped("a value that its schema cannot hold became null", 1, path);
@@ -223,6 +254,18 @@ pub(crate) mod tests {
         let required = KEYS.iter().filter(|key| key.is_required).map(|key| (key.name, "shop"));
         let config = required.chain(more.iter().copied()).map(|(key, value)| (key.into(), value.into()));
         EventOptions::read(&Settings::read(KEYS, &config.collect()).unwrap()).unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_pattern_that_would_not_hide_its_column_fails() {
+        let paths = ["s.t.email".to_owned()];
+        for key in ["column.exclude.list", "column.mask.with.3.chars"] {
+            let [right, wrong] = ["s.t.email", "s.t.email,t.ssn"].map(|list| options(&[(key, list)]));
+            assert_eq!(right.check_hidden_columns(&paths).await, Ok(()));
+            assert_eq!(wrong.check_hidden_columns(&[]).await, Ok(()));
+            assert!(wrong.check_hidden_columns(&paths).await.unwrap_err().cause.contains("t.ssn"));
+            assert_eq!(right.check_key_column(&paths[0]).is_err(), key.contains("mask"));
+        }
     }
 
     #[test]

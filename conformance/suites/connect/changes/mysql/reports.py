@@ -85,9 +85,11 @@ def select_limit(stage: Stage) -> None:
 
 
 def idle_patterns(stage: Stage) -> None:
-    """patterns that match nothing are named"""
-    with stage.following("open", {"table.include.list": "shop.open,closed", "column.exclude.list": "open.item"}):
-        stage.await_notice("open", "match nothing: closed, open.item;")
+    """patterns that match nothing are named, and fail the task if they should hide a column"""
+    with stage.following("open", {"table.include.list": "shop.open,closed"}):
+        stage.await_notice("open", "match nothing: closed;")
+    with stage.following("secret", {"column.exclude.list": "secret.item"}):
+        true("secret.item hides no column" in stage.rest.await_trace("secret", "FAILED"), "the cause")
 
 
 def prepared(stage: Stage) -> None:

@@ -85,9 +85,10 @@ def omissions(stage: Stage) -> None:
     stage.sql("create table typos (id int primary key, item text, flags varbit); insert into typos values (1, '', '0010')")
     lists = {"table.include.list": "public.typos,typos", "column.exclude.list": "public.typos.item,typos.flags"}
     with case("idle patterns have notices, and bits keep their zeros"), stage.following("typos", filtered("typos") | lists):
+        correct(stage, "typos", "typos.flags hides no column", {"column.exclude.list": "public.typos.item"})
         stage.story("typos", 1)
         equal(stage.events("typos")[0]["after"], {"id": 1, "flags": "0010"}, "the row")
-        stage.await_notice("typos", "match nothing: typos, typos.flags;")
+        stage.await_notice("typos", "match nothing: typos;")
 
     stage.sql("create table gauges (id int primary key, n numeric(5, 2)); insert into gauges values (1, 1)")
     with case("NaN and TRUNCATE fail the task until their keys are set"), stage.following("gauges", filtered("gauges")):

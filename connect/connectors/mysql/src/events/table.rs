@@ -75,6 +75,7 @@ impl Table {
         let places =
             if chosen.is_empty() { definition.key() } else { chosen.into_iter().map(|(_, at)| at).collect() };
         let key = places.into_iter().map(member).collect::<Result<Vec<_>, _>>()?;
+        key.iter().try_for_each(|member| options.check_key_column(&member.path))?;
         Ok(Self {
             shape: shape(name, &definition, [&key, &value], options)?,
             definition,

@@ -14,7 +14,6 @@ use connector::{Directories, Fault, Notices};
 pub(crate) use keys::KEYS;
 use mysql_connection::{Login, TlsMode, read_store};
 
-use crate::binlog::lost;
 use crate::history::HistorySettings;
 use crate::values::Modes;
 
@@ -122,7 +121,7 @@ impl Options {
     /// Handles a place in the binlog after which the records no longer add up to the tables: it is counted on request.
     ///
     /// # Errors
-    /// Otherwise the fault for lost changes, at which `snapshot.mode=when_needed` takes a new snapshot.
+    /// Otherwise, in every snapshot mode: an automatic snapshot would skip the deletes that the binlog does have.
     pub(crate) fn gap(
         &self,
         reason: &'static str,
@@ -132,7 +131,7 @@ impl Options {
         if !self.accepts_gaps {
             let remedy = "reset the offsets for a new snapshot, and empty the copies of the table; \
                 or accept the difference with event.processing.failure.handling.mode=warn";
-            return Err(Fault { remedy: Some(remedy.into()), ..lost(format!("{reason}: {place}")) });
+            return Err(Fault::lasting(format!("{reason}: {place}"), remedy));
         }
         notices.dropped(reason, 1, place);
         Ok(())
@@ -165,7 +164,8 @@ pub(crate) mod tests {
     #[test]
     fn a_gap_fails_the_task_unless_it_is_accepted() {
         let (notices, key) = (Notices::default(), "event.processing.failure.handling.mode");
-        assert!(options(&[]).gap("why", "here", &notices).unwrap_err().remedy.unwrap().contains(key));
+        let fault = options(&[]).gap("why", "here", &notices).unwrap_err();
+        assert!(!crate::binlog::is_lost(&fault) && fault.remedy.unwrap().contains(key));
         options(&[(key, "warn")]).gap("why", "here", &notices).unwrap();
         assert_eq!(notices.dropped_count(), 1);
     }

@@ -40,6 +40,9 @@ pub(super) async fn run(
         let sql =
             "SELECT CONCAT_WS('.', table_schema, table_name, column_name) FROM information_schema.columns";
         let paths = Vec::from_iter(side.query(sql).await?.into_iter().map(|[path]| path));
+        if !names.is_empty() {
+            options.check_hidden_columns(&paths).await?;
+        }
         for list in lists {
             texts.extend(list.unmatched(&paths).await?);
         }

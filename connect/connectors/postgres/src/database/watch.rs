@@ -87,6 +87,7 @@ async fn unmatched<'a>(
     let lists = options.column_lists();
     if !lists.is_empty() {
         let paths = catalog::column_paths(connection, tables).await?;
+        options.check_hidden_columns(&paths).await?;
         for list in lists {
             texts.extend(list.unmatched(&paths).await?);
         }

@@ -61,6 +61,7 @@ pub(super) fn key(relation: &Relation, options: &Options, notices: &Notices) -> 
             warn("the replica identity lacks a part of it, so old keys are unknown");
         }
         let path = path(relation, column);
+        options.check_key_column(&path)?;
         members.push(Member::new(at, column, &path, options, notices).ok_or_else(|| {
             Fault::lasting(
                 format!("the key {path} has an unknown type"),

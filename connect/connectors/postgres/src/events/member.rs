@@ -71,9 +71,9 @@ impl Member {
             None => {
                 let example = match self.kind {
                     Kind::Temporal(Temporal::Duration) => {
-                        "an interval with months, which needs interval.handling.mode"
+                        "an interval with months, which needs interval.handling.mode=string"
                     }
-                    _ => "NaN or a nested array",
+                    _ => "NaN, which needs decimal.handling.mode=string, or a nested array",
                 };
                 options.bad_value(&self.path, &self.schema, example, &self.notices)
             }
@@ -89,8 +89,9 @@ impl Member {
                     "an update lacks the unchanged value of {}, and its row is no longer in the table",
                     self.path
                 ),
-                "set REPLICA IDENTITY FULL for later changes; to pass the earlier ones with a placeholder, \
-                 set unavailable.value.placeholder=__debezium_unavailable_value",
+                "set REPLICA IDENTITY FULL for later changes; for a placeholder only where the row is gone, set post.processors=again \
+                 and post.processors.again.type=io.debezium.processors.reselect.ReselectColumnsPostProcessor; \
+                 unavailable.value.placeholder gives one in all such updates",
             ));
         }
         let remedy = match self.schema.is_optional() {

@@ -32,6 +32,8 @@ macro_rules! source_keys {
             Key::int("batch.max.rows", "The most rows in a batch.").default("100").range(1, 1_000_000),
             Key::string("numeric.mapping", "Whether a `NUMERIC` of up to 18 digits becomes an integer or, with `best_fit`, a double. The last value makes doubles of longer fractions, too.")
                 .one_of(&["none", "precision_only", "best_fit", "best_fit_eager_double"]),
+            Key::string("timestamp.granularity", "The form of timestamps in records. `connect_logical` cuts them to milliseconds, and any value does so for times of day. Without a value, finer ones fail the task.")
+                .one_of(&["connect_logical", "micros_long", "micros_string", "micros_iso_datetime_string", "nanos_long", "nanos_string", "nanos_iso_datetime_string"]),
             Key::boolean("numeric.precision.mapping", "The former way to choose `precision_only`.").default("false"),
             Key::boolean("milena.check.continuity", "Whether each poll first looks for unread rows up to its position, and for a replaced table.").default("true"),
             Key::long("milena.late.commit.ms", "For how long after a row was read, polls look for earlier rows that are committed late.").default("300000").range(0, TIME_MS_MAX),
@@ -55,17 +57,6 @@ pub(super) const CONFLUENT: &[Key] = source_keys![
     )
     .default(""),
     Key::long("timestamp.initial", INITIAL),
-    Key::string("timestamp.granularity", "The form of timestamps in records. The default has milliseconds.")
-        .one_of(&[
-            "connect_logical",
-            "micros_long",
-            "micros_string",
-            "micros_iso_datetime_string",
-            "nanos_long",
-            "nanos_string",
-            "nanos_iso_datetime_string"
-        ])
-        .default("connect_logical"),
     Key::string("query.suffix", "It follows each query, as in `LIMIT 10000`.").default(""),
     Key::string("quote.sql.identifiers", QUOTING).one_of(&["always", "never"]).default("always"),
     Key::string("transaction.isolation.mode", "Each poll is one statement.").refused_unless(&[

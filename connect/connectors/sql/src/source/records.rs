@@ -67,6 +67,15 @@ impl Records {
         let values = row.iter().zip(&self.shape).map(|(cell, (name, kind))| {
             let Some(cell) = cell else { return Ok(Value::Null) };
             values::value(cell, *kind, self.rules.stamps, &self.rules.url.zone).ok_or_else(|| {
+                if values::value(cell, *kind, values::Stamps::Logical, &self.rules.url.zone).is_some()
+                    && matches!(self.rules.stamps, values::Stamps::Exact)
+                {
+                    return Fault::lasting(
+                        format!("the column {name} has microseconds, and its schema has only milliseconds"),
+                        "set timestamp.granularity=micros_iso_datetime_string or micros_long to keep those of timestamps, \
+                         or timestamp.granularity=connect_logical to cut them",
+                    );
+                }
                 let cause = format!("the column {name} has a value that its schema cannot hold");
                 Fault::lasting(cause, "correct the row, or cast the column in a query or a view")
             })

@@ -61,7 +61,6 @@ impl Rules {
             query_suffix: settings.get("query.suffix")?,
             keeps_case: settings.text("quote.sql.identifiers") == Some("always"),
             initial_time_ms: settings.optional("timestamp.initial")?,
-            stamps: settings.get("timestamp.granularity")?,
             tells_precision: true,
             ..Self::common(settings)?
         };
@@ -121,7 +120,7 @@ impl Rules {
             initial_time_ms: None,
             delay_ms: settings.get("timestamp.delay.interval.ms")?,
             numerics: settings.optional("numeric.mapping")?.unwrap_or(former_numerics),
-            stamps: Stamps::Logical,
+            stamps: settings.optional("timestamp.granularity")?.unwrap_or(Stamps::Exact),
             tells_precision: false,
             batch_rows: settings.get("batch.max.rows")?,
             poll_interval: Duration::from_millis(settings.get("poll.interval.ms")?),

@@ -21,6 +21,8 @@ pub(super) enum Numerics {
 /// `timestamp.granularity`, with the digits after the second.
 #[derive(Clone, Copy)]
 pub(super) enum Stamps {
+    /// As `Logical`, for the times that have whole milliseconds.
+    Exact,
     Logical,
     Number(u32),
     Digits(u32),
@@ -47,6 +49,12 @@ impl FromSetting for Stamps {
             Some("iso") => Self::Iso(digits),
             _ => Self::Logical,
         })
+    }
+}
+
+impl Stamps {
+    fn rejects(self, time: Micros) -> bool {
+        matches!(self, Self::Exact) && time % 1000 != 0
     }
 }
 
@@ -80,7 +88,7 @@ pub(super) fn schema(kind: CellType, stamps: Stamps) -> Schema {
         CellType::Year | CellType::Date => Logical::Date.into(),
         CellType::Time | CellType::ZonedTime => Logical::Time.into(),
         CellType::Timestamp | CellType::Instant => match stamps {
-            Stamps::Logical => Logical::Timestamp.into(),
+            Stamps::Exact | Stamps::Logical => Logical::Timestamp.into(),
             Stamps::Number(_) => Type::Int64.into(),
             Stamps::Digits(_) | Stamps::Iso(_) => Type::String.into(),
         },
@@ -97,7 +105,9 @@ pub(super) fn value(cell: &[u8], kind: CellType, stamps: Stamps, zone: &Zone) ->
     // The JDBC driver for SQLite stores milliseconds.
     let counted = || text.parse::<i64>().ok().map(|ms| Micros::from(ms) * 1000);
     let date = |moment: Micros| moment.div_euclid(DAY).try_into().ok().map(Value::Date);
-    let time = |time: Micros| (0..=DAY).contains(&time).then_some(Value::Time((time / 1000) as i32));
+    let time = |time: Micros| {
+        ((0..=DAY).contains(&time) && !stamps.rejects(time)).then_some(Value::Time((time / 1000) as i32))
+    };
     Some(match kind {
         CellType::Plain(Type::Boolean) => match text {
             "t" | "1" | "true" => true.into(),
@@ -144,7 +154,8 @@ fn without_noise(number: f64, scale: i32) -> Option<Decimal> {
 fn stamp(instant: Micros, stamps: Stamps, zone: &Zone) -> Option<Value> {
     let scaled = |time: Micros, digits: u32| time * Micros::pow(10, digits - 6);
     Some(match stamps {
-        Stamps::Logical => Value::Timestamp(instant.div_euclid(1000).try_into().ok()?),
+        _ if stamps.rejects(instant) => return None,
+        Stamps::Exact | Stamps::Logical => Value::Timestamp(instant.div_euclid(1000).try_into().ok()?),
         Stamps::Number(digits) => Value::Int64(scaled(instant, digits).try_into().ok()?),
         Stamps::Digits(digits) => scaled(instant, digits).to_string().into(),
         Stamps::Iso(digits) => {
@@ -163,6 +174,17 @@ mod tests {
     fn only_the_noise_of_a_double_is_rounded_away() {
         assert_eq!(without_noise(100.1 - 100.0, 2), Some(Decimal::new(10, 2)));
         assert_eq!(without_noise(1.005, 2), None);
+    }
+
+    #[test]
+    fn microseconds_are_cut_only_on_request() {
+        for (kind, start) in [(CellType::Timestamp, "2020-01-01 01:02:03"), (CellType::Time, "01:02:03")] {
+            let read = |fraction: &str, stamps| {
+                value(format!("{start}{fraction}").as_bytes(), kind, stamps, &Zone::UTC)
+            };
+            assert_eq!(read(".123456", Stamps::Exact), None);
+            assert_eq!(read(".123456", Stamps::Logical).unwrap(), read(".123", Stamps::Exact).unwrap());
+        }
     }
 
     #[test]
