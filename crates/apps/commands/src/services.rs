@@ -59,6 +59,15 @@ pub(crate) fn choose_apart(
     typed: &[(String, String)],
     kind: &ServiceKind,
 ) -> Result<Choice, Failure> {
+    apart(cluster, typed, async |admin| choose(admin, &connect::addresses(cluster)?, kind).await)
+}
+
+/// Sends requests from a thread of its own. `question` gets no client if the settings of the cluster cannot be used.
+pub(crate) fn apart<T: Send>(
+    cluster: &ClusterArguments,
+    typed: &[(String, String)],
+    question: impl AsyncFnOnce(Option<&Admin>) -> Result<T, Failure> + Send,
+) -> Result<T, Failure> {
     let work = || {
         let runtime =
             tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(no_threads)?;
@@ -76,18 +85,48 @@ pub(crate) fn choose_apart(
                 &Vec::from_iter(connect::borrowed(&typed)),
                 parse,
             );
-            choose(
-                client.ok().map(|(client, ())| Admin::new(client)).as_ref(),
-                &connect::addresses(cluster)?,
-                kind,
-            )
-            .await
+            question(client.ok().map(|(client, ())| Admin::new(client)).as_ref()).await
         })
     };
     std::thread::scope(|threads| {
         let thread = std::thread::Builder::new().spawn_scoped(threads, work).map_err(no_threads)?;
         thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })
+}
+
+/// Checks the addresses in a variable of the shell against the cluster that the command line names.
+///
+/// # Errors
+/// If a service at one of them belongs to another cluster.
+#[io::boxed]
+pub(crate) async fn expect_same_cluster(
+    admin: Option<&Admin>,
+    cluster: &ClusterArguments,
+    kind: &ServiceKind,
+    variable: &str,
+    urls: &[String],
+) -> Result<(), Failure> {
+    let is_named =
+        !cluster.bootstrap_server.is_empty() || cluster.context.is_some() || cluster.command_config.is_some();
+    let Some(admin) = admin.filter(|_| is_named) else { return Ok(()) };
+    for url in urls {
+        let url = url.trim().trim_end_matches('/');
+        let url = if url.contains("://") { url.to_owned() } else { format!("http://{url}") };
+        let AtGuess::OfCluster(id) = kind.look_at(&url).await else { continue };
+        let Ok(survey) = Survey::take(&connect::with_timeouts(admin, SURVEY_TIME, SURVEY_TIME)).await else {
+            break;
+        };
+        if survey.cluster_id != id {
+            let ServiceKind { title, code, option, .. } = kind;
+            let (id, own) = (id.escape_debug(), survey.cluster_id);
+            let reason = format!(
+                "{title} in {variable} belongs to the cluster {id:.60}, but the options name the cluster {own}"
+            );
+            return Err(Failure::usage(code, reason)
+                .with(format!("unset {variable}, or name the address with {option} URL")));
+        }
+    }
+    Ok(())
 }
 
 /// Asks the cluster and the usual port. Prints the warning of a guess.

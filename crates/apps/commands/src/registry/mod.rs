@@ -66,6 +66,16 @@ impl RegistryArguments {
         let of_context = of_context(cluster)?.filter(|_| cluster.context.is_some() || !is_file_named);
         let is_named = is_file_named || cluster.context.is_some() && (is_in_file || of_context.is_some());
         let of_shell = std::env::var(VARIABLE).ok().filter(|url| !url.is_empty() && !is_named);
+        if let Some(urls) = &of_shell
+            && self.registry.is_none()
+            && typed.iter().all(|(key, _)| key != Settings::URL)
+        {
+            // They are nodes of one registry.
+            let first = Vec::from_iter(urls.split(',').take(1).map(str::to_owned));
+            services::apart(cluster, typed, async |admin| {
+                services::expect_same_cluster(admin, cluster, &KIND, VARIABLE, &first).await
+            })?;
+        }
         let later =
             of_shell.map(url).into_iter().chain(typed.iter().cloned()).chain(self.registry.clone().map(url));
         login::merged(of_file, of_context.map(url), later.collect())

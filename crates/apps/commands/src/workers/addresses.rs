@@ -55,7 +55,11 @@ impl WorkerArguments {
     ) -> Result<Vec<Worker>, Failure> {
         let servers = connect::addresses(cluster)?;
         let first = &servers[..servers.len().min(1)];
-        let settings = match WorkerSettings::if_named(cluster, &self.named(cluster)?)? {
+        let named = self.named(cluster)?;
+        if self.connect.is_empty() && named == urls_of_shell() {
+            services::expect_same_cluster(Some(admin), cluster, &KIND, VARIABLE, &named).await?;
+        }
+        let settings = match WorkerSettings::if_named(cluster, &named)? {
             Some(named) => named,
             None => match services::choose(Some(admin), first, &KIND).await? {
                 // The client of the cluster has read the file, so only a pipe can fail here.

@@ -38,6 +38,18 @@ fn options_come_before_the_variable_and_the_current_context() {
 }
 
 #[test]
+fn the_registry_of_the_shell_is_not_used_for_another_cluster_on_the_command_line() {
+    let (site, other) = (Site::start(&[]), crate::commands::node::Node::start());
+    let list = |more: &[&str]| {
+        run(other.command(&["schema", "list"]).args(more).env("MILENA_REGISTRY", &site.address))
+    };
+    let told = list(&[]);
+    assert!(told.code == Some(2) && told.err.contains("unset MILENA_REGISTRY"), "{told:?}");
+    assert_eq!(list(&["--registry", &site.address]).code, Some(0));
+    site.done("schema list");
+}
+
+#[test]
 fn the_login_of_the_cluster_is_used_and_a_dry_run_knows_its_rights() {
     let folder = tempfile::tempdir().expect("a temporary directory");
     let password = folder.path().file_name().expect("a random name").display();
