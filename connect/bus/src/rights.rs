@@ -11,6 +11,7 @@ use security::Principal;
 use security::acl::{
     Acl, AclFilter, AclOperation, CLUSTER_NAME, Client, IfNoAcl, ResourceType, StandardAuthorizer,
 };
+use security::sasl::ADMINISTRATOR;
 use serde::{Deserialize, Serialize};
 
 use crate::model::Rule;
@@ -46,6 +47,8 @@ pub(crate) struct Rights {
     /// `None` if the cluster has no authorizer.
     acls: Option<Acls>,
     scram_users: BTreeSet<String>,
+    /// The administrator can have an initial password, with which it is not among the SCRAM users.
+    is_administrator_deleted: bool,
 }
 
 struct Acls {
@@ -61,7 +64,8 @@ pub(crate) fn needs<'a>(bus: &'a str, rule: &'a Rule) -> Vec<Need<'a>> {
 impl Author {
     /// Whether [`Rights::revoked`] can ever apply.
     pub fn is_revocable(&self) -> bool {
-        self.user.is_some() && self.is_scram_user != Some(false) || self.basis != Basis::Unlimited
+        self.user.as_deref().is_some_and(|user| user == ADMINISTRATOR || self.is_scram_user != Some(false))
+            || self.basis != Basis::Unlimited
     }
 }
 
@@ -71,7 +75,14 @@ impl Rights {
             Err(ClientError::UnsupportedApi { .. }) => BTreeSet::new(),
             users => users?.into_keys().collect(),
         };
-        Ok(Self { acls: Acls::read(admin).await?, scram_users })
+        let is_administrator_deleted = !scram_users.contains(ADMINISTRATOR)
+            && match admin.describe_scram_credentials(Some(&[ADMINISTRATOR.to_owned()])).await {
+                Err(ClientError::UnsupportedApi { .. }) => false,
+                users => {
+                    users?.into_values().any(|found| found.is_ok_and(|credentials| credentials.is_empty()))
+                }
+            };
+        Ok(Self { acls: Acls::read(admin).await?, scram_users, is_administrator_deleted })
     }
 
     /// The author with the rights that the brokers have confirmed; `None` if the ACLs do not explain them.
@@ -84,7 +95,10 @@ impl Rights {
 
     /// Why the author may no longer do this.
     pub fn revoked(&self, author: &Author, needs: &[Need<'_>]) -> Option<String> {
-        let is_scram_user = author.is_scram_user.unwrap_or(!self.scram_users.is_empty());
+        let is_scram_user = match author.user.as_deref() {
+            Some(ADMINISTRATOR) => self.is_administrator_deleted || author.is_scram_user == Some(true),
+            _ => author.is_scram_user.unwrap_or(!self.scram_users.is_empty()),
+        };
         match &author.user {
             Some(user) if is_scram_user && !self.scram_users.contains(user) => {
                 Some(format!("its author {} was deleted", Principal::user(user)))
@@ -187,6 +201,7 @@ mod tests {
         let with = |users: &[&str]| Rights {
             acls: Some(readable_by("ann")),
             scram_users: users.iter().map(|user| user.to_string()).collect(),
+            is_administrator_deleted: false,
         };
         let (before, after) = (with(&["ann", "bob"]), with(&["bob"]));
         for alters_cluster in [false, true] {
@@ -201,6 +216,21 @@ mod tests {
             [before, after, with(&[])].map(|it| it.revoked(&earlier, READ).is_some()),
             [false, true, false]
         );
+    }
+
+    #[test]
+    fn an_administrator_with_an_initial_password_loses_its_rights_only_by_a_deletion() {
+        let with = |is_administrator_deleted| Rights {
+            acls: None,
+            scram_users: ["connect".to_owned()].into(),
+            is_administrator_deleted,
+        };
+        let author = with(false).author(Some("admin"), true, READ).unwrap();
+        let earlier = Author { is_scram_user: None, ..author.clone() };
+        for author in [author, earlier] {
+            assert!(author.is_revocable());
+            assert_eq!([false, true].map(|it| with(it).revoked(&author, READ).is_some()), [false, true]);
+        }
     }
 
     #[test]

@@ -56,7 +56,8 @@ fn described(scram: &ScramImage, user: &str, count: usize) -> DescribeUserScramC
     };
     let infos: Vec<_> = MECHANISMS.into_iter().filter_map(info).collect();
     let (error, message) = match count {
-        1 if infos.is_empty() => {
+        // A deleted user with an initial password is found, without credentials: services cannot learn of that deletion otherwise.
+        1 if infos.is_empty() && !scram.was_ever_stored(user) => {
             (ErrorCode::ResourceNotFound, Some(format!("the user {user:?} has no credentials")))
         }
         1 => (ErrorCode::None, Some(String::new())),

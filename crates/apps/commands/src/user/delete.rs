@@ -32,6 +32,8 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
                 Err(error) if user == ADMINISTRATOR && error.code() == Some(ErrorCode::ResourceNotFound) => {
                     Ok(vec![ScramMechanism::Sha512])
                 }
+                // It is deleted already, which the controller reports.
+                Ok(all) if all.is_empty() => Ok(vec![ScramMechanism::Sha512]),
                 credentials => credentials.map(|all| Vec::from_iter(all.iter().map(|it| it.mechanism))),
             };
             (user, mechanisms)

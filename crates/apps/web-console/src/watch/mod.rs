@@ -236,6 +236,10 @@ impl Sampler<'_> {
             if !sampled {
                 self.figures = Arc::default();
             }
+            // A rejected password is checked again soon, so that its sessions end.
+            if self.shared.password.is_some() && self.shared.state.lock().refusals > 0 {
+                interval = INTERVAL_FIRST;
+            }
             let has_failed = self.figures.nodes.is_empty();
             let rest = match has_failed || interval == INTERVAL_FIRST {
                 true => interval,
@@ -250,9 +254,7 @@ impl Sampler<'_> {
                 self.shared.wait(Duration::MAX, &is_needed);
                 continue;
             }
-            // A rejected password is checked again soon, so that its sessions end.
-            let is_doubted = self.shared.password.is_some() && self.shared.state.lock().refusals > 0;
-            if interval != INTERVAL_FIRST && !is_doubted {
+            if interval != INTERVAL_FIRST {
                 self.shared.wait(INTERVAL_IDLE.saturating_sub(begun_at.elapsed()), &is_needed);
             }
             interval = REST_MIN;
