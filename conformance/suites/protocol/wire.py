@@ -7,7 +7,6 @@ docs/differences.md.
 
 import collections
 import json
-import re
 from typing import Any
 
 from harness import processes
@@ -17,7 +16,6 @@ from harness.nodes import kafka, later_release
 INCLUDES_KAFKA = "compares Milena's answers with Kafka's"
 DOCUMENT = kafka.HERE.parent / "docs/differences.md"
 UNKNOWN_SERVER_ERROR = -1
-REQUEST_TIMED_OUT = 7
 
 
 def run(world):
@@ -142,13 +140,6 @@ def share_isolation(question: Any, found: Any, expected: Any) -> bool:
     return question[0] == "DESCRIBE_CONFIGS" and ours == committed(theirs)
 
 
-def sync_timeout(question: Any, found: Any, expected: Any) -> bool:
-    """A Produce that allows no time to wait times out if its sync has not finished, and nothing else differs."""
-    has_no_time = question[0] == "PRODUCE" and question[2] in ("timeout 0", "timeout -1", f"timeout {-(2**31)}")
-    as_success = re.sub(rf'"errorCode": {REQUEST_TIMED_OUT}\b', '"errorCode": 0', json.dumps(found))
-    return has_no_time and json.loads(as_success) == expected
-
-
 def unknown_settings(question, found, expected):
     """Settings of brokers that no Kafka knows, which Kafka keeps for plug-ins."""
     return "no.such.setting=7" in question[2]
@@ -184,7 +175,6 @@ DIFFERENCES = [
     ("refused-settings", refused_settings),
     ("own-settings", own_settings),
     ("share-isolation", share_isolation),
-    ("sync-timeout", sync_timeout),
     ("unknown-settings", unknown_settings),
     ("settings-in-normal-form", normal_form),
     ("good-and-invalid", good_and_invalid),

@@ -28,7 +28,7 @@ async fn create(node: &Node, configs: &[(&str, &str)]) -> Arc<Partition> {
     node.broker().partitions().all().pop().expect("the topic's only partition")
 }
 
-/// Appends and waits like a producer; `None`: acknowledged at once.
+/// Appends and waits like a producer with a timeout of 0; `None`: acknowledged at once.
 async fn produce(
     node: &Node,
     partition: &Arc<Partition>,
@@ -38,7 +38,7 @@ async fn produce(
     let entry = ProduceEntry::new(partition.clone(), batch(records), None);
     let unacknowledged = node.broker().produce().append(vec![entry], acks).finished().await.unacknowledged;
     let waiting =
-        node.broker().produce().acknowledge(unacknowledged, Duration::from_secs(1), WaitingClient::default());
+        node.broker().produce().acknowledge(unacknowledged, Duration::ZERO, WaitingClient::default());
     waiting.await.pop().map(|(_, result)| result)
 }
 

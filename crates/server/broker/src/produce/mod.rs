@@ -25,6 +25,9 @@ use crate::schema_validation::SchemaValidator;
 use appending::LongAppends;
 pub use appending::{Appending, Appends};
 
+/// How long the only replica may wait for its sync if a request allows less. In Kafka such a request succeeds even with a timeout of 0.
+const SYNC_WAIT_MIN: Duration = Duration::from_secs(5);
+
 /// Appends to partitions, and acknowledges.
 #[derive(Debug)]
 pub struct ProduceService {
@@ -247,8 +250,9 @@ impl ProduceService {
         client: WaitingClient,
     ) -> impl Future<Output = Vec<(usize, Result<(), AcknowledgementError>)>> + Send + use<> {
         let (client, since) = (Arc::new(client), Instant::now());
-        let deadline = since + timeout;
         let begin = |entry: Unacknowledged| {
+            let is_alone = timeout < SYNC_WAIT_MIN && !entry.partition.has_followers();
+            let deadline = since + if is_alone { SYNC_WAIT_MIN } else { timeout };
             let note = DelayedProduce {
                 client: client.clone(),
                 end: entry.end,
@@ -259,12 +263,12 @@ impl ProduceService {
             let (keys, check) = ([entry.partition.id()], check_acknowledged(&entry));
             let committed = self.delayed.wait_noted(keys, deadline, note, check);
             let (index, acks) = (entry.index, entry.acks);
-            (index, acks, self.begin_flush(entry), committed)
+            (index, acks, deadline, self.begin_flush(entry), committed)
         };
         let waits: Vec<_> = unacknowledged.into_iter().map(begin).collect();
         async move {
             let mut results = Vec::with_capacity(waits.len());
-            for (index, acks, flush, committed) in waits {
+            for (index, acks, deadline, flush, committed) in waits {
                 let flushed = await_flush(flush, deadline).await;
                 let result = match flushed {
                     Ok(Flushed::Yes) if acks != -1 => Ok(()),
