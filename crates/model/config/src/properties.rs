@@ -18,7 +18,8 @@ impl Properties {
         // The library would replace such bytes, also in a password.
         let text = str::from_utf8(bytes).map_err(|error| {
             let line = bytes[..error.valid_up_to()].split(|byte| *byte == b'\n').count();
-            ConfigError::Syntax { line: Some(line), reason: format!("line {line} is not UTF-8") }
+            let reason = format!("line {line} is not UTF-8; convert the file with iconv -f latin1 -t utf-8");
+            ConfigError::Syntax { line: Some(line), reason }
         })?;
         let mut lines =
             java_properties::PropertiesIter::new_with_encoding(text.as_bytes(), encoding_rs::UTF_8);
