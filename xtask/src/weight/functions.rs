@@ -27,12 +27,35 @@ pub(super) fn read(file: &Path) -> anyhow::Result<Vec<Function>> {
 fn parse(line: &str) -> Option<Function> {
     let [_address, size, kind, name] = line.splitn(4, ' ').collect::<Vec<_>>().try_into().ok()?;
     let bytes = u64::from_str_radix(size, 16).ok()?;
-    ["t", "T", "w", "W"].contains(&kind).then(|| Function { name: name.to_owned(), bytes })
+    ["t", "T", "w", "W"].contains(&kind).then(|| Function { name: without_arguments(name).to_owned(), bytes })
+}
+
+/// Symbols in the v0 format end with the function's generic arguments.
+fn without_arguments(name: &str) -> &str {
+    let mut depth = 0;
+    for (at, letter) in name.char_indices() {
+        match letter {
+            '<' if depth == 0 && name.ends_with('>') && name[..at].ends_with("::") => return &name[..at - 2],
+            '<' => depth += 1,
+            '>' if !name[..at].ends_with('-') => depth -= 1,
+            _ => {}
+        }
+    }
+    name
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn copies_of_a_function_have_one_name() {
+        let names = ["a::sort::<u8>", "<Tree<fn() -> b::<u8>>>::insert::<u8>", "<Tree<u8>>::get"];
+        assert_eq!(
+            names.map(without_arguments),
+            ["a::sort", "<Tree<fn() -> b::<u8>>>::insert", "<Tree<u8>>::get"]
+        );
+    }
 
     #[test]
     fn only_code_counts() {
