@@ -1,5 +1,6 @@
 //! The metadata at one offset of its log; one file per part, each with its replay functions.
 
+mod acl_readers;
 mod acls;
 mod client_quotas;
 mod cluster;

@@ -304,7 +304,11 @@ impl PendingFetch {
     fn next_offset(&self, partition: &Partition, share_partition: &LedSharePartition) -> Option<Offset> {
         let offsets = partition.log().offsets();
         let (next, _) = share_partition.change(|it| {
+            let before = it.ticket();
             it.skip(0..offsets.log_start.0);
+            if it.ticket() != before {
+                tracing::warn!(share_partition = %share_partition.key, log_start = %offsets.log_start, "records were deleted before the share group processed them");
+            }
             it.next_offset(&self.limits)
         })?;
         next.filter(|next| *next < self.isolation.end(&offsets))

@@ -59,10 +59,10 @@ impl Letter {
         Some((TopicPartition::new(self.header("topic").filter(is_name)?, index), offset))
     }
 
-    /// The original, as far as the letter has it. Only a sink keeps the headers.
+    /// The original, as far as the letter has it. A broker keeps the headers only in a default topic.
     pub(super) fn copy(&self) -> Record {
         let mut copy = self.record.clone();
-        copy.headers.retain(|(key, _)| self.writer == Writer::Sink && !key.starts_with(self.writer.prefix()));
+        copy.headers.retain(|(key, _)| !key.starts_with(self.writer.prefix()));
         copy
     }
 

@@ -83,7 +83,7 @@ impl Outcomes {
                 Outcome::Sent => (change.done("sent back"), None),
                 Outcome::CopySent => (
                     change.done("sent back"),
-                    Some("the original is gone: this is the letter's copy, without headers".to_owned()),
+                    Some("the original is gone: this is the letter's copy".to_owned()),
                 ),
                 Outcome::Doubled => {
                     (change.done("skipped"), Some("another letter names the same record".to_owned()))

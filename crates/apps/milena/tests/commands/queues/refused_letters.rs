@@ -20,11 +20,13 @@ fn reject(node: &Node, count: i32) {
 }
 
 #[test]
-fn by_default_a_record_at_its_delivery_limit_becomes_a_dead_letter_with_a_copy_unless_there_are_acls() {
+fn by_default_a_record_at_its_delivery_limit_becomes_a_dead_letter_with_a_copy_unless_that_has_more_readers()
+{
     for (before, has_copy) in [
         ("topic list", true),
         ("topic create dlq.share.workers -p 1", true),
-        ("acl allow ann read --topic other", false),
+        ("acl allow ann read --topic other", true),
+        ("acl allow * all --topic jobs --host 127.0.0.1", false),
         ("config set group workers errors.deadletterqueue.copy.record.enable=false", false),
     ] {
         let node = queue(1);
@@ -38,6 +40,11 @@ fn by_default_a_record_at_its_delivery_limit_becomes_a_dead_letter_with_a_copy_u
         assert_eq!(done(&node, FINISH), "");
         let letters = done(&node, "group dead-letters workers -o template={from}:{offset}:{has_copy}");
         assert_eq!(letters, format!("dlq.share.workers:0:{has_copy}\n"), "{before}");
+        done(&node, "topic empty jobs --yes");
+        let told = node.ask(&["group", "send-back", "workers", "--all"]);
+        assert_eq!(told.code == Some(0), has_copy, "{told:?}");
+        let jobs = done(&node, "consume jobs --exit-at-end --format %k,%s,%h");
+        assert_eq!(jobs.trim(), if has_copy { "k0,v0,h=x" } else { "" }, "{before}");
     }
 }
 

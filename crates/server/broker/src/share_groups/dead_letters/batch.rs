@@ -46,12 +46,19 @@ impl LetterBatch<'_> {
                 ("__dlq.errors.message", message),
             ]
             .map(|(key, value)| HeaderRef { key: key.as_bytes(), value: Some(value.as_bytes()) });
-            let size = |key, value| BatchBuilder::record_size(0, batch.count(), key, value, &headers);
-            // If a record is too large for the dead-letter topic, its dead letter has no key and no value.
-            let copy = originals.get(&offset).map(|(key, value)| (key.as_deref(), value.as_deref()));
-            let (key, value) =
-                copy.filter(|(key, value)| HEADER_SIZE + size(*key, *value) <= bytes_max).unwrap_or_default();
-            if !batch.is_empty() && batch.uncompressed_size() + size(key, value) > bytes_max {
+            let size = |key, value, headers: &[HeaderRef<'_>]| {
+                BatchBuilder::record_size(0, batch.count(), key, value, headers)
+            };
+            let copy = originals.get(&offset).map(|original| {
+                let own =
+                    original.headers.iter().map(|it| HeaderRef { key: &it.key, value: it.value.as_deref() });
+                (original.key.as_deref(), original.value.as_deref(), Vec::from_iter(own.chain(headers)))
+            });
+            // If a record is too large for the dead-letter topic, its dead letter has no copy.
+            let (key, value, headers) = copy
+                .filter(|(key, value, headers)| HEADER_SIZE + size(*key, *value, headers) <= bytes_max)
+                .unwrap_or_else(|| (None, None, headers.to_vec()));
+            if !batch.is_empty() && batch.uncompressed_size() + size(key, value, &headers) > bytes_max {
                 end = offset;
                 break;
             }

@@ -103,7 +103,7 @@ impl ShareGroups {
         let first = letters.offsets.start;
         let mut end = letters.offsets.end.min(letters.offsets.start.saturating_add(LETTERS_MAX));
         let mut originals = Originals::new();
-        if self.copies_records(&share_partition.key.group_id, config) {
+        if self.copies_records(&share_partition.key.group_id, config, &source.name().topic) {
             match self.originals(&source, first, end, bytes_max).await {
                 Ok(read) => (originals, end) = read,
                 Err(ReadFailure::Delayed(reason)) => return Err(reason.into()),
@@ -115,6 +115,10 @@ impl ShareGroups {
                     return Err(reason.into());
                 }
             }
+        }
+        if config.errors_deadletterqueue_topic_name.is_some() {
+            // A named topic gets the letters of Apache Kafka, which copies no headers.
+            originals.values_mut().for_each(|original| original.headers.clear());
         }
         let batch = LetterBatch {
             group_id: &share_partition.key.group_id,

@@ -1,9 +1,9 @@
-//! Reads the records whose keys and values are copied into dead letters.
+//! Reads the records that are copied into dead letters.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
-use record::{AnyHeader, Batches, Limits};
+use record::{AnyHeader, Batches, Limits, Record};
 use remote_storage::Cause;
 use storage::IoMode;
 use types::{Offset, SortedMap};
@@ -14,8 +14,8 @@ use crate::share_groups::ShareGroups;
 /// How many bytes of the source partition are read at once, to copy the original records.
 const READ_BYTES: usize = 1 << 20;
 
-/// The keys and values of the original records, by offset.
-pub(super) type Originals = SortedMap<i64, (Option<Vec<u8>>, Option<Vec<u8>>)>;
+/// The original records, by offset.
+pub(super) type Originals = SortedMap<i64, Record>;
 
 /// Why the originals were not read.
 pub(super) enum ReadFailure {
@@ -39,7 +39,7 @@ impl From<PartitionReadError> for ReadFailure {
 }
 
 impl ShareGroups {
-    /// Reads the keys and values of the records in `first..end`, and stops after about `bytes_max` bytes. Records that are no longer in the
+    /// Reads the records in `first..end`, and stops after about `bytes_max` bytes. Records that are no longer in the
     /// log are left out. Also returns the offset up to which the log was searched.
     pub(super) async fn originals(
         &self,
@@ -76,7 +76,7 @@ impl ShareGroups {
     }
 }
 
-/// Decodes the keys and values for [`ShareGroups::originals`]. A record that cannot be decoded is left out, so its dead letter has no key
+/// Decodes the records for [`ShareGroups::originals`]. A record that cannot be decoded is left out, so its dead letter has no key
 /// and no value. A damaged record causes no error here, because the damage may be the very reason why the record needs a dead letter.
 fn decoded(batches: Bytes, first: i64, end: i64, bytes_max: usize) -> (Originals, i64) {
     let mut originals = Originals::new();
@@ -86,16 +86,14 @@ fn decoded(batches: Bytes, first: i64, end: i64, bytes_max: usize) -> (Originals
         let is_control = matches!(batch.header(), AnyHeader::Batch(header) if header.attributes.is_control());
         let mut records = batch.records(Limits::default()).ok().filter(|_| !is_control);
         while let Some(record) = records.as_mut().and_then(|records| records.next().ok()?) {
-            let size = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
+            let headers = record.headers.iter().flat_map(|header| [Some(header.key), header.value]);
+            let size: usize = headers.chain([record.key, record.value]).flatten().map(<[u8]>::len).sum();
             if record.offset.0 >= end || bytes > bytes_max {
                 return (originals, end.min(record.offset.0));
             }
             if record.offset.0 >= first && size <= bytes_max {
                 bytes += size;
-                originals.insert(
-                    record.offset.0,
-                    (record.key.map(<[u8]>::to_vec), record.value.map(<[u8]>::to_vec)),
-                );
+                originals.insert(record.offset.0, record.to_record());
             }
         }
         covered = covered.max(batch.last_offset().0 + 1);

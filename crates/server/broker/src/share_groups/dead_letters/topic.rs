@@ -53,15 +53,27 @@ impl ShareGroups {
         )
     }
 
-    /// Whether letters contain the key and value of their record, and so outlive its retention. Unless the group says so, those in the
-    /// default topic do, as long as no ACL could give that topic other readers than the original's.
-    pub(super) fn copies_records(&self, group_id: &str, config: &GroupConfig) -> bool {
+    /// Whether letters contain a copy of their record, and so outlive its retention. Unless the group says so, those in the default topic
+    /// do, as long as that topic has no reader who may not read `source`.
+    pub(super) fn copies_records(&self, group_id: &str, config: &GroupConfig, source: &str) -> bool {
         let image = self.parts.leaders.partitions.metadata().image();
         let group = ConfigResource { resource_type: ConfigResourceType::Group, name: group_id.to_owned() };
-        config.errors_deadletterqueue_copy_record_enable
-            || config.errors_deadletterqueue_topic_name.is_none()
-                && !image.configs.of(&group).contains_key(COPY)
-                && image.acls.iter().next().is_none()
+        if config.errors_deadletterqueue_topic_name.is_some() || image.configs.of(&group).contains_key(COPY) {
+            return config.errors_deadletterqueue_copy_record_enable;
+        }
+        let is_open = self.parts.config.properties().get("allow.everyone.if.no.acl.found");
+        let is_open = is_open.is_some_and(|it| it.trim().eq_ignore_ascii_case("true"));
+        let topic = config.dead_letter_topic(group_id);
+        let is_safe = image.acls.keeps_readers(source, &topic, is_open);
+        if !is_safe {
+            tracing::warn!(
+                group_id,
+                topic,
+                source,
+                "dead letters get no copies, because their topic has readers who may not read the source; correct the ACLs, or set {COPY}"
+            );
+        }
+        is_safe
     }
 
     /// Why the settings prevent the dead letters of a group that should have them.
