@@ -107,7 +107,6 @@ def with_user(node):
 def secured(world, jvm):
     """with TLS and logins, each user has the rights of their own ACLs, and loses them while connected"""
     with Secured() as node:
-        node.add("localhost.services/amqp", {"rights.interval.ms": 200})
         node.add("localhost", {"milena.audit.kinds": "login"})
         url, password = with_user(node)
         true(url.startswith("amqps://"), "the listener has TLS")
@@ -135,14 +134,13 @@ def secured(world, jvm):
                 '"user": "ann"' in node.until("ann", "jms", "describe", "shop.orders", "-o", "json", *ADMIN), "the user is shown"
             )
             node.milena("acl", "deny", "ann", "read", "--topic", "shop.orders", *ADMIN)
-            processes.wait_until(lambda: "unrecoverable" in thrown(consumer.receiveNoWait), 60, "the consumer ends", pause=0.1)
+            processes.wait_until(lambda: "unrecoverable" in thrown(consumer.receiveNoWait), 20, "the consumer ends", pause=0.1)
         node.until("amqp.queue.shop.orders", "group", "list", *ADMIN)
 
 
 def disconnected(world, jvm):
     """a new password ends the connections of the old one, and `user disconnect` keeps those of a valid one"""
     with Secured() as node:
-        node.add("localhost.services/amqp", {"rights.interval.ms": 86_400_000})
         url, password = with_user(node)
         with jvm.session(url, login=("ann", password)) as session:
             node.milena("user", "disconnect", "ann", *ADMIN)

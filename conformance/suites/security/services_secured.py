@@ -5,7 +5,7 @@ import subprocess
 from typing import Any
 
 from harness import processes
-from harness.checks import case, equal, true
+from harness.checks import case, equal, search, true
 from harness.nodes.whole import ADMIN, SECONDS, Secured
 from harness.security import protection
 
@@ -39,6 +39,7 @@ def run(world: Any) -> None:
             node.milena("user", "set", "shop", "--password-file", "/dev/stdin", *ADMIN, stdin=password.encode())
             for user in ("ann", "bob"):
                 node.milena("user", "set", user, "--client-config", f"{user}.properties", *ADMIN)
+        repeated_grant(node)
         announcing(node)
         teams(node)
         with case("a bus works once the worker may use its topics"):
@@ -53,6 +54,17 @@ def run(world: Any) -> None:
             events = node.until("/connectors", "audit", "--principal", "ann", "-o", "json", *ADMIN)
             true("shop-in" in events and "in.txt" not in events, f"it has the name, and no setting: {events[-600:]}")
         disconnect(node)
+
+
+def repeated_grant(node: Secured) -> None:
+    with case("a repeated grant sets only the passwords that differ"):
+        password = search(r"(?m)^registry=(.+)$", (node.scratch / "security/services.conf").read_text())[1]
+        options = ("--password-file", "/dev/stdin", "--iterations", "5000", *ADMIN)
+        node.milena("user", "set", "registry", *options, stdin=password.encode())
+        node.milena("user", "set", "amqp", *options, stdin=b"another password")
+        node.milena("security", "grant")
+        described = lambda user: node.milena("user", "list", user, "-o", "json", *ADMIN)
+        equal(["4096" in described(user) for user in ("registry", "amqp")], [False, True], "whose password was set")
 
 
 def announcing(node: Secured) -> None:

@@ -31,7 +31,7 @@ pub const KEYS: &[Key] = &[
         .one_of(LoginDemand::VALUES)
         .default(LoginDemand::VALUES[0]),
     Key::string("milena.audit.", "The [audit trail](audit.md) of logins and changes: `kinds`, `topic`, `file` and `interval.ms`, as in a node."),
-    Key::long("rights.interval.ms", "How often the passwords and the rights of users are checked again. An old one works for so long.").default("60000").range(100, DAY_MS),
+    Key::long("rights.interval.ms", "How often the permissions of producers and consumers are checked again. A revoked ACL works for this long.").default("5000").range(100, DAY_MS),
     Key::string("group.id", "Of the servers with one id, one is active. It also names their transactions, their groups, and the topic `_ID_state`.")
         .default("amqp"),
     Key::int("session.timeout.ms", "The silence after which a standby takes over.").default("6000").range(3000, DAY_MS),
@@ -136,10 +136,7 @@ impl Settings {
         let rights_interval = Duration::from_millis(settings.get("rights.interval.ms")?);
         let named = [("client.id".to_owned(), "milena-amqp".to_owned())].into_iter().chain(own.clone());
         let logins = LoginDemand { when: settings.text(LoginDemand::KEY), exposing_key, securing_key: None }
-            .logins(
-                &Vec::from_iter(named),
-                LoginLimits { verification_interval: rights_interval, ..LoginLimits::default() },
-            )
+            .logins(&Vec::from_iter(named), LoginLimits::default())
             .map_err(|(key, reason)| Problems::of(key, reason))?;
         let of_tls = Some(settings.family("listener.ssl.")).filter(|keys| !keys.is_empty());
         let tls_key = |key: &str| {

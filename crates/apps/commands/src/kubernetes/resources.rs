@@ -3,7 +3,6 @@
 use client::admin::acls::{
     Acl, AclFilter, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD,
 };
-use connection::logins::{PlainFallback, verify_password};
 use terminal::failure::Failure;
 
 use super::api::Api;
@@ -14,6 +13,7 @@ use super::secrets::Secrets;
 use super::{stopped, tell};
 use crate::acl::{principal, report};
 use crate::replicas::{self, TopicReplicas};
+use crate::security::grant::has_password;
 
 /// Creates and changes topics. A topic or a setting that has left the values stays, because its end could delete records.
 pub(super) fn topics(cluster: &Cluster, plan: &Plan) -> Result<(), Failure> {
@@ -96,12 +96,8 @@ pub(super) fn rights(api: &Api, cluster: &Cluster, plan: &Plan, memory: &mut Mem
     let known = cluster.wait(admin.describe_scram_credentials(None))?;
     for user in &users {
         let password = Secrets::new(api).password_of(plan, user)?;
-        // Setting a password ends the user's connections and delegation tokens, even if it is the same one.
-        if known.contains_key(user) {
-            let (config, secret) = (admin.client().config(), password.as_str().into());
-            if cluster.wait(verify_password(config, user, &secret, PlainFallback::Forbidden))?.is_some() {
-                continue;
-            }
+        if cluster.wait(has_password(admin, user, &password))? {
+            continue;
         }
         let file = cluster.file("password", &password)?;
         cluster.run("user set", &[user.clone(), format!("--password-file={file}")])?;

@@ -9,6 +9,8 @@ use client::admin::acls::PatternType::{self, Literal, Prefixed};
 use client::admin::acls::ResourceType::{self, Cluster, Group, Topic, TransactionalId};
 use client::admin::acls::{Acl, CLUSTER_NAME, PermissionType, WILDCARD};
 use client::admin::{Admin, ScramAlteration, ScramMechanism, ScramPassword};
+use connection::logins::verify_scram;
+use security::sasl;
 use terminal::failure::Failure;
 use terminal::output::{Report, Value, View};
 
@@ -103,11 +105,13 @@ pub(super) fn grant(GrantArguments { directory, change }: &GrantArguments) -> Re
 pub(crate) async fn admit(admin: &Admin, users: &[(&str, &str)]) -> Result<(), Failure> {
     let (mut acls, mut logins) = (Vec::new(), BTreeMap::new());
     for (user, password) in users {
-        let password = Some(ScramPassword { text: (*password).into(), iterations: 4096 });
-        logins.insert(
-            (*user).to_owned(),
-            vec![ScramAlteration { mechanism: ScramMechanism::Sha512, password }],
-        );
+        if !has_password(admin, user, password).await? {
+            let password = Some(ScramPassword { text: (*password).into(), iterations: 4096 });
+            logins.insert(
+                (*user).to_owned(),
+                vec![ScramAlteration { mechanism: ScramMechanism::Sha512, password }],
+            );
+        }
         for (_, operations, (resource_type, pattern_type, name), _) in
             RIGHTS.into_iter().filter(|it| it.0 == *user)
         {
@@ -126,5 +130,19 @@ pub(crate) async fn admit(admin: &Admin, users: &[(&str, &str)]) -> Result<(), F
     Failure::of_all(
         admin.create_acls(&acls).await?.into_values().filter_map(Result::err).map(Failure::from),
     )?;
+    if logins.is_empty() {
+        return Ok(());
+    }
     Failure::of_all(missing::settle(admin, admin.alter_scram_credentials(&logins).await?).await.1)
+}
+
+/// Whether the user has this password for SCRAM-SHA-512 already. Setting it again would end the user's connections and delegation tokens.
+pub(crate) async fn has_password(admin: &Admin, user: &str, password: &str) -> Result<bool, Failure> {
+    let known = admin.describe_scram_credentials(Some(&[user.to_owned()])).await?;
+    if !known.into_values().flatten().flatten().any(|it| it.mechanism == ScramMechanism::Sha512) {
+        return Ok(false);
+    }
+    // The check fails if the administrator's listener has no SASL. The password is then set.
+    let (config, secret) = (admin.client().config(), password.into());
+    Ok(verify_scram(config, sasl::ScramMechanism::Sha512, user, &secret).await.unwrap_or(false))
 }

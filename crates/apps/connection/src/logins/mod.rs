@@ -31,7 +31,7 @@ use table::Table;
 pub use demand::LoginDemand;
 pub use login::Login;
 pub use table::LoginLimits;
-pub use verification::{PlainFallback, takes_password, verify_password, without_login};
+pub use verification::{PlainFallback, takes_password, verify_password, verify_scram, without_login};
 pub use web::access::{Credentials, LoginError};
 
 /// The logins of a server at one cluster. All logins of users end when this is dropped.

@@ -93,6 +93,26 @@ pub async fn verify_password(
         .await
 }
 
+/// Whether the cluster accepts a password with this one mechanism.
+///
+/// # Errors
+/// If the cluster does not respond.
+#[io::boxed]
+pub async fn verify_scram(
+    config: &ClientConfig,
+    mechanism: ScramMechanism,
+    user: &str,
+    password: &Secret,
+) -> Result<bool, Failure> {
+    let login = SaslLogin::Scram {
+        mechanism,
+        user: user.to_owned(),
+        password: password.clone(),
+        entropy: entropy()?,
+    };
+    Ok(verify(config.clone().with_login(login)).await?.is_some())
+}
+
 /// Same as [`verify_password`], for the login that `config` has.
 pub(super) async fn verify(config: ClientConfig) -> Result<Option<Admin>, Failure> {
     match connect(config).await {
