@@ -8,9 +8,9 @@ fn check(topic: &Topic, version: Option<i32>, request: &SchemaRequest) -> Result
 
 #[test]
 fn each_level_compares_its_versions_in_its_directions() {
-    // Two versions before a new `long`, which reads an `int` and is read by a `double`.
+    // Two versions before a new `long`, which reads an `int` and is read by an optional `long`.
     let histories =
-        [["long", "long"], ["long", "int"], ["long", "double"], ["int", "long"], ["double", "long"]];
+        [["long", "long"], ["long", "int"], ["long", "optional"], ["int", "long"], ["optional", "long"]];
     for (level, expected) in [
         ("NONE", "+++++"),
         ("backward", "++-++"),
@@ -24,7 +24,11 @@ fn each_level_compares_its_versions_in_its_directions() {
             let mut topic = Topic::default();
             topic.configure("", &format!(r#"{{"compatibility":"{level}"}}"#)).unwrap();
             for (old, number) in history.iter().zip(1..) {
-                topic.store("a", number, number, &plain(&format!(r#"{{"type":"{old}","n":{number}}}"#)));
+                let schema = match *old {
+                    "optional" => format!(r#"["null",{{"type":"long","n":{number}}}]"#),
+                    _ => format!(r#"{{"type":"{old}","n":{number}}}"#),
+                };
+                topic.store("a", number, number, &plain(&schema));
             }
             assert_eq!(
                 check(&topic, None, &plain(LONG)).unwrap().is_compatible(),

@@ -10,7 +10,7 @@ use types::SortedMap;
 
 use super::branches::Branches;
 use super::budget::Budget;
-use super::codec::Logical;
+use super::codec::{Logical, TimeType};
 use super::finding::{Finding, Problem, Site, Step};
 use super::model::{Enum, Kind, Record, Type, TypeId};
 
@@ -87,6 +87,7 @@ impl<'a> Comparison<'a> {
                 findings.extend(other_meaning(site));
                 Ok(findings)
             }
+            (read, written) if read.changes(written) => Ok(vec![site.finding(Problem::LossyPromotion)]),
             (read, written) if read.word() == written.word() || read.promotes(written) => {
                 Ok(Vec::from_iter(other_meaning(site)))
             }
@@ -131,6 +132,9 @@ impl<'a> Comparison<'a> {
             Search::InOrder => &mut branches.iter().copied(),
         };
         for branch in candidates {
+            if self.readers[branch].kind.promotes(&site.writer.kind) {
+                return self.promoted(branch, branches, writer, site);
+            }
             let findings = self.pair(branch, writer, site.trial())?;
             let Some(first) = findings.first() else { return Ok(Vec::new()) };
             let is_other_name =
@@ -140,6 +144,24 @@ impl<'a> Comparison<'a> {
             }
         }
         Ok(vec![site.finding(Problem::MissingBranch(cause))])
+    }
+
+    /// Readers decode a primitive with the branch of its own kind, or else with the first that converts it, whatever the others could hold.
+    fn promoted(
+        &mut self,
+        found: TypeId,
+        branches: &[TypeId],
+        writer: TypeId,
+        site: &Site<'a>,
+    ) -> Compared<'a> {
+        self.spend(branches.len(), site)?;
+        let (readers, written) = (self.readers, &site.writer.kind);
+        let own = branches.iter().find(|it| readers[**it].kind.word() == written.word());
+        let used = own.or_else(|| branches.iter().find(|it| readers[**it].kind.promotes(written)));
+        let findings = self.pair(*used.unwrap_or(&found), writer, site.trial())?;
+        Ok(Vec::from_iter(
+            findings.first().map(|it| site.finding(Problem::MissingBranch(Some(Rc::clone(it))))),
+        ))
     }
 
     fn records(&mut self, read: &'a Record, written: &Record, site: &Site<'a>) -> Compared<'a> {
@@ -187,7 +209,18 @@ impl<'a> Comparison<'a> {
 
 /// The finding if the reader's logical type gives the writer's bytes another value.
 fn other_meaning<'a>(site: &Site<'a>) -> Option<Rc<Finding<'a>>> {
-    let (read, written) = Logical::of(site.reader).zip(Logical::of(site.writer))?;
+    let meaning = |it: &Type| {
+        Logical::of(it).or_else(|| {
+            let (_, name) = it.properties.iter().find(|(key, _)| key == "connect.name")?;
+            TimeType::of_connect(name.as_str()?).map(Logical::Time)
+        })
+    };
+    let read = meaning(site.reader)?;
+    if matches!(site.writer.kind, Kind::String) {
+        // The characters of a string would be read as the bytes of a number.
+        return matches!(read, Logical::Decimal(_)).then(|| site.finding(Problem::LossyPromotion));
+    }
+    let written = meaning(site.writer)?;
     (!read.reads(written)).then(|| site.finding(Problem::OtherLogicalType { read, written }))
 }
 

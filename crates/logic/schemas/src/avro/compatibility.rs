@@ -1,7 +1,7 @@
 //! Decides whether a reader's schema reads all data of a writer's, as Java's `SchemaCompatibility` does.
 //!
-//! Two verdicts differ. Java ignores logical types, so it accepts another decimal scale or time unit. And an ambiguous
-//! alias makes Java fail even while it tries a union's branch that has the wrong name.
+//! Three verdicts differ. Java ignores logical types, so it accepts another decimal scale or time unit. It accepts promotions that
+//! change values. And an ambiguous alias makes Java fail even while it tries a union's branch that has the wrong name.
 
 use super::budget::Budget;
 use super::comparison::{Comparison, Findings, Search};

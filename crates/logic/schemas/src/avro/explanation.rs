@@ -23,6 +23,9 @@ fn reason(Finding { problem, site }: &Finding<'_>, direction: Direction) -> Stri
     };
     let what = match problem {
         Problem::OtherType => format!("{writing} writes {writer}, which {reading} cannot read as {reader}"),
+        Problem::LossyPromotion => {
+            format!("{writing} writes {writer}, whose values can change if {reading} reads them as {reader}")
+        }
         Problem::OtherName => format!("{writing} writes {writer}, but {reading} calls it {reader}"),
         Problem::OtherSize { read, written } => {
             format!("{reader} has the size {written} in {writing}, but {read} in {reading}")
@@ -57,8 +60,12 @@ fn advice(Finding { problem, site }: &Finding<'_>, direction: Direction) -> Stri
     let Site { reader, writer, .. } = site;
     let field = site.field.map_or("", |(_, field)| &field.name);
     match (problem, direction) {
-        (Problem::OtherType, Backward) => format!("keep {writer}, alone or as a branch of a union"),
-        (Problem::OtherType, Forward) => format!("keep {reader} here, and put other values into a new field"),
+        (Problem::OtherType | Problem::LossyPromotion, Backward) => {
+            format!("keep {writer}, alone or as a branch of a union")
+        }
+        (Problem::OtherType | Problem::LossyPromotion, Forward) => {
+            format!("keep {reader} here, and put other values into a new field")
+        }
         (Problem::OtherName, Backward) => match site.useful_alias() {
             Some(alias) => format!("keep the old name, or add \"{alias}\" to the aliases of {reader}"),
             None => format!("keep the name of {writer}"),

@@ -14,6 +14,8 @@ pub(super) struct Finding<'a> {
 
 pub(super) enum Problem<'a> {
     OtherType,
+    /// Avro converts the writer's type to the reader's, but not every value survives.
+    LossyPromotion,
     OtherName,
     OtherSize {
         read: u32,
@@ -80,6 +82,7 @@ impl Finding<'_> {
     pub fn kind_and_path(&self) -> (&'static str, String) {
         let (kind, end) = match self.problem {
             Problem::OtherType => ("TYPE_MISMATCH", ""),
+            Problem::LossyPromotion => ("LOSSY_PROMOTION", ""),
             Problem::OtherName => ("NAME_MISMATCH", "/name"),
             Problem::OtherSize { .. } => ("FIXED_SIZE_MISMATCH", "/size"),
             Problem::OtherLogicalType { .. } => ("LOGICAL_TYPE_CHANGED", "/logicalType"),

@@ -35,11 +35,14 @@ fn schemas_are_accepted_and_printed_as_in_java() {
 
 #[test]
 fn pairs_get_the_kinds_and_paths_of_java() {
-    // Java ignores logical types, whose verdicts `usage_test` has.
+    // Java ignores logical types and lossy promotions, whose verdicts `usage_test` has.
     for row in rows(VERDICTS).filter(|row| !row[0].contains("logicalType")) {
         let [old, new] = [row[0], row[1]].map(|text| AvroSchema::parse(text, &[], Stored).unwrap());
         for (direction, javas) in [(Direction::Backward, row[2]), (Direction::Forward, row[3])] {
             let found = new.incompatibilities(&old, direction, &mut 0);
+            if found.iter().any(|it| it.reason.contains("whose values can change")) {
+                continue;
+            }
             let found: Vec<_> = found.iter().map(|it| format!("{} {}", it.kind, it.path)).collect();
             let ours = match found.first() {
                 None => "compatible".to_owned(),

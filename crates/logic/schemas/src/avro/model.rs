@@ -146,6 +146,12 @@ impl Kind {
                 | (String, Bytes)
         )
     }
+
+    /// Whether the conversion to this kind changes some values: it rounds large integers, or replaces bytes that are not UTF-8.
+    pub fn changes(&self, written: &Self) -> bool {
+        use Kind::*;
+        matches!((self, written), (Float, Int | Long) | (Double, Long) | (String, Bytes))
+    }
 }
 
 impl Record {

@@ -72,6 +72,7 @@ fn a_logical_type_that_changes_values_is_incompatible() {
     };
     let long = |logical| format!(r#"{{"type":"long","logicalType":"{logical}"}}"#);
     let optional = |logical| format!(r#"["null",{}]"#, long(logical));
+    let debezium = |name| format!(r#"{{"type":"long","connect.name":"io.debezium.time.{name}"}}"#);
     assert_eq!(
         verdict(&decimal(10, 2), &decimal(10, 4), Backward),
         [
@@ -83,11 +84,45 @@ fn a_logical_type_that_changes_values_is_incompatible() {
     for (old, new, is_compatible) in [
         (decimal(10, 2), decimal(12, 2), true),
         (decimal(12, 2), decimal(10, 2), false),
+        (decimal(10, 2), r#""string""#.to_owned(), false),
+        (r#""string""#.to_owned(), decimal(10, 2), false),
+        (decimal(10, 4), format!(r#"["string",{}]"#, decimal(10, 2)), false),
+        (debezium("Timestamp"), debezium("MicroTimestamp"), false),
+        (debezium("MicroTimestamp"), long("timestamp-millis"), false),
+        (debezium("Timestamp"), long("timestamp-millis"), true),
         (long("timestamp-millis"), long("local-timestamp-millis"), false),
         (optional("timestamp-millis"), optional("timestamp-micros"), false),
         (r#"{"type":"int","logicalType":"date"}"#.to_owned(), long("timestamp-millis"), false),
         (r#""long""#.to_owned(), long("timestamp-millis"), true),
     ] {
+        let found = parsed(&new).incompatibilities(&parsed(&old), Backward, &mut 0);
+        assert_eq!(found.is_empty(), is_compatible, "{old} to {new}");
+    }
+}
+
+#[test]
+fn a_promotion_that_changes_values_is_incompatible() {
+    assert_eq!(
+        verdict(r#""long""#, r#""double""#, Backward),
+        [
+            "LOSSY_PROMOTION /",
+            "the old schema writes long, whose values can change if the new schema reads them as double",
+            "keep long, alone or as a branch of a union",
+        ]
+    );
+    for (old, new, is_compatible) in [
+        ("'int'", "'float'", false),
+        ("'long'", "'float'", false),
+        ("'bytes'", "'string'", false),
+        ("['null','long']", "['null','double']", false),
+        ("'int'", "['float','long']", false),
+        ("'int'", "['long','float']", true),
+        ("'long'", "['double','long']", true),
+        ("'int'", "'double'", true),
+        ("'float'", "'double'", true),
+        ("'string'", "'bytes'", true),
+    ] {
+        let [old, new] = [old, new].map(|it| it.replace('\'', "\""));
         let found = parsed(&new).incompatibilities(&parsed(&old), Backward, &mut 0);
         assert_eq!(found.is_empty(), is_compatible, "{old} to {new}");
     }

@@ -4,7 +4,8 @@
 //!
 //! *Differences from Confluent:*
 //! - `format`, `contentEncoding`, `contentMediaType`, `if`, `then`, `else`, `contains`, `propertyNames`, `patternProperties`, the
-//!   exclusive limits of draft 4, and a `required` name without a property are compared, too.
+//!   exclusive limits of draft 4, and a `required` name without a property are compared, too. So is a `title` that is
+//!   a time type of Kafka Connect.
 //! - A remote `$ref` is refused. A `$ref` to a meta-schema is accepted, and compared by its address.
 //! - A `$ref` to a `$ref` is followed to its end, and a lower `exclusiveMaximum` is always found.
 //! - From draft 2019-09 on, the order of keywords has no effect, and a branch such as `{"type":…,"enum":…}` stays one branch.

@@ -6,6 +6,7 @@
 use types::{SortedMap, SortedSet};
 
 use super::limits::Bound;
+use crate::avro::TimeType;
 use crate::json::Decimal;
 
 /// The position of a node in its list.
@@ -26,6 +27,8 @@ pub struct Node {
     pub has_default: bool,
     /// Whether it has `"connect.type":"bytes"`. Kafka Connect has described such values with several types.
     pub is_connect_bytes: bool,
+    /// Its `title`, if that is a name by which Kafka Connect gives numbers a unit of time.
+    pub connect_time: Option<Box<(String, TimeType)>>,
     /// A hash of its text; `None` if the node is only a part of a schema.
     pub fingerprint: Option<u64>,
 }

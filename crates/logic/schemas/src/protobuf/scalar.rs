@@ -75,6 +75,19 @@ impl Scalar {
         }
     }
 
+    /// Whether a reader of this type gets every value of `written` unchanged.
+    pub fn keeps(self, written: Self) -> bool {
+        self == written
+            || matches!(
+                (self, written),
+                (Self::Int32 | Self::Uint32 | Self::Int64 | Self::Uint64, Self::Bool)
+                    | (Self::Int64, Self::Int32)
+                    | (Self::Int64 | Self::Uint64, Self::Uint32)
+                    | (Self::Sint64, Self::Sint32)
+                    | (Self::Bytes, Self::String)
+            )
+    }
+
     pub fn wire_type(self) -> WireType {
         match self.family() {
             Self::Fixed32 | Self::Float => WireType::Fixed32,

@@ -122,6 +122,11 @@ pub fn mismatch(value: &Json, kind: &Kind, logical: Option<Logical>, label: &str
                 it.scale
             )
         }
+        (Some(it @ Logical::Time(time)), _)
+            if value.as_str().is_some_and(|text| time.has_whole_seconds(text)) =>
+        {
+            format!("a time that is no more precise than the unit of {it}")
+        }
         (Some(Logical::Time(time)), _) => {
             let mut wanted = "an integer, or a text like ".to_owned();
             time.print(0, &mut wanted);

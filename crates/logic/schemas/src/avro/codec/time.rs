@@ -21,6 +21,23 @@ pub enum TimeType {
 }
 
 impl TimeType {
+    /// The meaning of numbers that have this name of Kafka Connect or Debezium. Their converters often write no logical type.
+    pub(crate) fn of_connect(name: &str) -> Option<Self> {
+        let short = name
+            .strip_prefix("io.debezium.time.")
+            .or_else(|| name.strip_prefix("org.apache.kafka.connect.data."))?;
+        Some(match short {
+            "Date" => Self::Date,
+            "Time" => Self::OfDay(3),
+            "MicroTime" => Self::OfDay(6),
+            "NanoTime" => Self::OfDay(9),
+            "Timestamp" => Self::Utc(3),
+            "MicroTimestamp" => Self::Utc(6),
+            "NanoTimestamp" => Self::Utc(9),
+            _ => return None,
+        })
+    }
+
     /// Appends a JSON string. `None`, and nothing is appended, outside the years 0 to 9999 or outside the day.
     pub fn print(self, number: i64, json: &mut String) -> Option<()> {
         let has_text = |date: &Date| (0..=9999).contains(&date.year);
@@ -52,5 +69,13 @@ impl TimeType {
         let unit_nanos = 10_i64.pow(9 - digits);
         let units = i128::from(time.seconds) * 10_i128.pow(digits) + i128::from(time.nanos / unit_nanos);
         i64::try_from(units).ok().filter(|_| time.is_exact && time.nanos % unit_nanos == 0)
+    }
+
+    /// Whether `text` would be a time of this type without its fraction of a second.
+    pub(super) fn has_whole_seconds(self, text: &str) -> bool {
+        text.split_once('.').is_some_and(|(seconds, rest)| {
+            let zone = rest.trim_start_matches(|it: char| it.is_ascii_digit());
+            zone.len() < rest.len() && self.parse(&format!("{seconds}{zone}")).is_some()
+        })
     }
 }

@@ -107,6 +107,9 @@ impl<'a> Builder<'a> {
         node.has_default = !matches!(node.shape, Shape::Reference(_))
             && keywords.value("default").is_some_and(|value| !is_recent || *value != Json::Null);
         node.is_connect_bytes = keywords.value("connect.type").and_then(Json::as_str) == Some("bytes");
+        let title = keywords.value("title").and_then(Json::as_str);
+        node.connect_time =
+            title.and_then(|it| Some(Box::new((it.to_owned(), crate::avro::TimeType::of_connect(it)?))));
         Ok(node)
     }
 

@@ -96,19 +96,20 @@ impl Comparison<'_> {
         self.steps += STEPS_PER_FIELD
             * (reader.slots_of(read).count() + writer.slots_of(written).count() + shared.len());
         for slot in reader.slots_of(read).filter(is_field) {
+            let namesake = writer.number(written, &slot.name).and_then(|it| writer.slots.get(&(written, it)));
+            if let Some(namesake) = namesake.filter(|it| it.name == slot.name && it.number != slot.number) {
+                found.push(Finding::Renumbered {
+                    name: &slot.name,
+                    read: slot.number,
+                    written: namesake.number,
+                });
+            }
             let Some(source) = writer.slots.get(&(written, slot.number)).filter(is_field) else {
                 found.extend(
                     (slot.label == Some(Label::Required)).then_some(Finding::RequiredUnwritten(slot)),
                 );
                 continue;
             };
-            if slot.name != source.name
-                && let Some(namesake) =
-                    writer.number(written, &slot.name).and_then(|it| writer.slots.get(&(written, it)))
-                && namesake.name == slot.name
-            {
-                found.push(Finding::Renumbered { read: slot, namesake, source });
-            }
             surviving_oneofs.extend(source.oneof.map(|at| &writer[written].oneofs[at]));
             if let Some(at) = slot.oneof {
                 shared[at].push(source);
@@ -154,7 +155,10 @@ impl Comparison<'_> {
                 .type_change(key.holds, written_key.holds)
                 .or(self.type_change(value.holds, written_value.holds)),
             (None, None) => self.type_change(read.holds, written.holds).or_else(|| {
-                // As in Confluent's registry, a field without a label agrees with every label.
+                if written.is_repeated() && !read.is_repeated() {
+                    return Some(Change::Label);
+                }
+                // As in Confluent's registry, a field without a label agrees with every other label.
                 (read.holds.scalar()?.family() != Scalar::String && read.label? != written.label?)
                     .then_some(Change::Label)
             }),
@@ -172,10 +176,33 @@ impl Comparison<'_> {
             self.pair(read, written);
             return None;
         }
+        if let (Type::Enum(read), Type::Enum(written)) = (read, written) {
+            return self.enums(read, written);
+        }
         match read.scalar().zip(written.scalar()) {
-            Some((read, written)) => (read.family() != written.family()).then_some(Change::Scalar),
+            Some((read, written)) if read.family() != written.family() => Some(Change::Scalar),
+            Some((read, written)) => (!read.keeps(written)).then_some(Change::Narrowed),
             None => Some(Change::Kind),
         }
+    }
+
+    /// Constants must keep their numbers. An enum with another name counts as the same one if it has all the constants.
+    fn enums(&mut self, read: Id, written: Id) -> Option<Change> {
+        let Self { reader, writer, .. } = *self;
+        if !self.seen.insert((read, written)) {
+            return None;
+        }
+        let mut lacks_constants = false;
+        for (&(_, number), name) in writer.constants.range((written, i32::MIN)..=(written, i32::MAX)) {
+            self.steps += STEPS_PER_FIELD;
+            match reader.number(read, name) {
+                Some(other) if other != number => {
+                    self.findings.push((written, Finding::Renumbered { name, read: other, written: number }));
+                }
+                found => lacks_constants |= found.is_none(),
+            }
+        }
+        (lacks_constants && reader.local_name(read) != writer.local_name(written)).then_some(Change::Message)
     }
 }
 

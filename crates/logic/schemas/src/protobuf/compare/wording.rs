@@ -29,11 +29,11 @@ pub(super) enum Finding<'a> {
         read: &'a Slot,
         written: &'a Slot,
     },
-    /// The reader's field gets the values of `source`, although the writer has a field of its name.
+    /// The field or the constant of this name has another number in the reader.
     Renumbered {
-        read: &'a Slot,
-        namesake: &'a Slot,
-        source: &'a Slot,
+        name: &'a str,
+        read: i32,
+        written: i32,
     },
     TooComplex,
 }
@@ -43,6 +43,8 @@ pub(super) enum Finding<'a> {
 pub(super) enum Change {
     Kind,
     Scalar,
+    /// The encoding is the same, but the reader's type cannot hold all of the writer's values.
+    Narrowed,
     Message,
     Label,
 }
@@ -124,7 +126,10 @@ impl Wording<'_> {
                 let (kind, why) = match change {
                     Change::Kind => ("FIELD_KIND_CHANGED", "which is another kind of type"),
                     Change::Scalar => ("FIELD_SCALAR_KIND_CHANGED", "which is encoded differently"),
-                    Change::Message => ("FIELD_NAMED_TYPE_CHANGED", "which is another message"),
+                    Change::Narrowed => {
+                        ("FIELD_SCALAR_NARROWED", "so readers would get other values for some records")
+                    }
+                    Change::Message => ("FIELD_NAMED_TYPE_CHANGED", "which is another message or enum"),
                     Change::Label => ("FIELD_NUMERIC_LABEL_CHANGED", "which allows another count of values"),
                 };
                 (
@@ -132,22 +137,20 @@ impl Wording<'_> {
                     format!("{}/{}", oneof.map(|name| format!("/{name}")).unwrap_or_default(), new.1.number),
                     format!("{} changed from {} to {}, {why}", field(new.1), declared(old), declared(new)),
                     format!(
-                        "keep {}{}, or give the field a new number",
+                        "keep {}{}, or use a field with a new name and number",
                         declared(old),
-                        alternatives(change, old.1)
+                        alternatives(change, old.1, self.direction)
                     ),
                 )
             }
-            Finding::Renumbered { read, namesake, source } => (
+            Finding::Renumbered { name, read, written } => (
                 "FIELD_NUMBER_CHANGED",
-                format!("/{}", read.number),
+                format!("/{read}"),
                 format!(
-                    "{} has the number {} in the {writer} schema, so the {reader} schema would read the values of {} into it",
-                    field(read),
-                    namesake.number,
-                    source.name
+                    "{message}.{name} has the number {written} in the {writer} schema and {read} in the {reader} schema, so its values \
+                     would be lost or read as others"
                 ),
-                "keep the numbers of existing fields".to_owned(),
+                "keep the numbers of existing fields and constants".to_owned(),
             ),
             Finding::TooComplex => (
                 "COMPARISON_TOO_COMPLEX",
@@ -175,11 +178,12 @@ fn declared((pool, slot): (&Pool, &Slot)) -> String {
 }
 
 /// The other types that the old field could have become.
-fn alternatives(change: Change, old: &Slot) -> String {
-    let family = old.holds.scalar().map(Scalar::family).filter(|_| !matches!(change, Change::Label));
-    let others = SCALARS
-        .iter()
-        .filter(|(scalar, _)| Some(scalar.family()) == family && Type::Scalar(*scalar) != old.holds);
+fn alternatives(change: Change, old: &Slot, direction: Direction) -> String {
+    let old = old.holds.scalar().filter(|_| !matches!(change, Change::Label));
+    let fits = |new: Scalar, old: Scalar| {
+        new != old && if direction == Direction::Backward { new.keeps(old) } else { old.keeps(new) }
+    };
+    let others = SCALARS.iter().filter(|(new, _)| old.is_some_and(|old| fits(*new, old)));
     let names: Vec<_> = others.map(|(_, name)| *name).collect();
     if names.is_empty() { String::new() } else { format!(" (also compatible: {})", names.join(", ")) }
 }

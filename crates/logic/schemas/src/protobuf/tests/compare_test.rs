@@ -4,12 +4,28 @@ use super::*;
 
 /// The old body of a message, the new body, and the kinds and paths of the findings.
 const CHANGES: &str = "\
-int32 a = 1; string b = 2; | bool renamed = 1; repeated bytes b = 2; A c = 3; |
+int32 a = 1; string b = 2; | int64 renamed = 1; repeated bytes b = 2; A c = 3; |
 int32 a = 1; enum E { X = 0; } E e = 2; | int64 e = 2; |
 int32 a = 1; int32 b = 2; | int32 b = 1; int32 a = 2; | FIELD_NUMBER_CHANGED #/A/1 FIELD_NUMBER_CHANGED #/A/2
 int32 a = 1; int32 b = 2; | int32 b = 1; | FIELD_NUMBER_CHANGED #/A/1
-int32 a = 1; | int32 old_a = 1; string a = 2; |
+int32 a = 1; | int32 old_a = 1; string b = 2; |
+int32 total = 1; | int32 tax = 1; int32 total = 2; | FIELD_NUMBER_CHANGED #/A/2
+int32 total = 1; | int32 total = 2; | FIELD_NUMBER_CHANGED #/A/2
+enum E { X = 0; Y = 1; } E e = 1; | enum E { X = 0; Z = 1; Y = 2; } E e = 1; | FIELD_NUMBER_CHANGED #/A/E/2
+enum E { X = 0; Y = 1; } E e = 1; | enum E { X = 0; Z = 1; W = 2; } E e = 1; |
+enum E { X = 0; } E e = 1; | enum F { X = 0; } F e = 1; |
+enum E { X = 0; } E e = 1; | enum F { Y = 0; } F e = 1; | FIELD_NAMED_TYPE_CHANGED #/A/1
+repeated int32 a = 1; | int32 a = 1; | FIELD_NUMERIC_LABEL_CHANGED #/A/1
+repeated string a = 1; | string a = 1; | FIELD_NUMERIC_LABEL_CHANGED #/A/1
 int32 a = 1; | sint32 a = 1; | FIELD_SCALAR_KIND_CHANGED #/A/1
+int64 a = 1; | int32 a = 1; | FIELD_SCALAR_NARROWED #/A/1
+int32 a = 1; | uint64 a = 1; | FIELD_SCALAR_NARROWED #/A/1
+uint64 a = 1; | int64 a = 1; | FIELD_SCALAR_NARROWED #/A/1
+int32 a = 1; | bool a = 1; | FIELD_SCALAR_NARROWED #/A/1
+fixed32 a = 1; | sfixed32 a = 1; | FIELD_SCALAR_NARROWED #/A/1
+bytes a = 1; | string a = 1; | FIELD_SCALAR_NARROWED #/A/1
+map<sint64, A> a = 1; | map<sint32, A> a = 1; | FIELD_SCALAR_NARROWED #/A/1
+uint32 a = 1; bool b = 2; | int64 a = 1; uint32 b = 2; |
 bytes a = 1; | A a = 1; | FIELD_KIND_CHANGED #/A/1
 A a = 1; | message B {} B a = 1; | FIELD_NAMED_TYPE_CHANGED #/A/1
 repeated int32 a = 1; | optional int32 a = 1; | FIELD_NUMERIC_LABEL_CHANGED #/A/1
@@ -17,7 +33,7 @@ int32 a = 1; | repeated int32 a = 1; |
 map<int32, A> a = 1; | map<int64, A> b = 1; |
 map<int32, A> a = 1; | map<string, A> a = 1; | FIELD_SCALAR_KIND_CHANGED #/A/1
 message B {} message C {} | message C {} | MESSAGE_REMOVED #/A/B
-required A a = 1; | required A a = 2; | REQUIRED_FIELD_ADDED #/A/2 REQUIRED_FIELD_REMOVED #/A/1
+required A a = 1; | required A b = 2; | REQUIRED_FIELD_ADDED #/A/2 REQUIRED_FIELD_REMOVED #/A/1
 A a = 1; | oneof o { A a = 1; A b = 2; } |
 A a = 1; A b = 2; | oneof o { A a = 1; A b = 2; } | MULTIPLE_FIELDS_MOVED_TO_ONEOF #/A/o
 A a = 1; oneof o { A b = 2; } | oneof o { A a = 1; A b = 2; } | FIELD_MOVED_TO_EXISTING_ONEOF #/A/o
@@ -66,13 +82,14 @@ fn a_change_in_an_import_is_explained() {
         ProtobufSchema::parse(&proto3("import 'b'; message A { B b = 1; }"), &references, Strictness::New)
             .unwrap()
     });
-    for direction in [Direction::Backward, Direction::Forward] {
+    for (direction, others) in [(Direction::Backward, " (also compatible: sint64)"), (Direction::Forward, "")]
+    {
         let found = &new.incompatibilities(&old, direction, &mut 0)[0];
         assert_eq!(
             found.reason,
             "the field B.total (number 2) changed from sint32 to string, which is encoded differently"
         );
-        assert_eq!(found.advice, "keep sint32 (also compatible: sint64), or give the field a new number");
+        assert_eq!(found.advice, format!("keep sint32{others}, or use a field with a new name and number"));
     }
     assert_eq!(
         parsed("package p; message A {}").incompatibilities(&old, Direction::Backward, &mut 0)[0].kind,

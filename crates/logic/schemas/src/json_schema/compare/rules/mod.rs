@@ -8,7 +8,7 @@ mod values;
 
 use std::mem::discriminant;
 
-use super::finding::{Finding, Problem, Step};
+use super::finding::{Finding, Problem, Step, Value};
 use super::pairs::{Pair, Pairs};
 use crate::json_schema::Policy;
 use crate::json_schema::model::{Node, NodeId, Shape};
@@ -24,6 +24,12 @@ pub fn check<'a>(pairs: &mut Pairs<'a>, pair: Pair) -> Vec<Finding<'a>> {
         check.bounds(&writer.bounds, &reader.bounds);
     } else if !(writer.is_connect_bytes && reader.is_connect_bytes) {
         check.different_shapes(&writer.shape, &reader.shape);
+    }
+    if let Some(((written, unit), (read, other))) =
+        writer.connect_time.as_deref().zip(reader.connect_time.as_deref())
+        && unit != other
+    {
+        check.constraint("title", "TIME_UNIT_CHANGED", Some(Value::String(written)), Value::String(read));
     }
     check.findings
 }
