@@ -123,7 +123,8 @@ def answer_with_mutations(node: brokers.Milena, registry: Registry, count: int) 
 def run(world: Any) -> None:
     registry, port, count = Registry(), processes.free_port(), 6000 if world.quick else 60_000
     settings = {"milena.registry.listener": registry.listener, "milena.rest.listener": f"127.0.0.1:{port}"}
-    with brokers.Milena(overrides=settings) as node:
+    # Some requests have old timestamps, which a topic with a retention rejects.
+    with brokers.Milena(overrides=settings | {"log.retention.ms": -1}) as node:
         rest = Gateway(port, node.pid).ready()
         rest.curl("/topics/t/messages", body=b"1")
         words = {

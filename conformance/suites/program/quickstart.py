@@ -39,6 +39,6 @@ def run(world: Any) -> None:
             true('"price", "type": "long"' in node.milena("produce", "new", *infer, "--dry-run"), "its own schema has a long")
             node.milena("produce", "orders", *infer)
             last = node.milena("consume", "orders", "--from-beginning", "--exit-at-end", "--decode").splitlines()[-1]
-            equal(last, '{"id":3,"item":"lamp","price":10.0,"day":"2026-11-23"}', "the record")
+            equal(last, '{"id":3,"item":"lamp","price":10.00,"day":"2026-11-23"}', "the record")
         with case("all stop cleanly"):
             equal(processes.stop(node.process, SECONDS), 0, "the exit code")

@@ -1,6 +1,6 @@
 //! Rejects an input with records that the retention of their topic would delete immediately.
 
-use client::admin::Admin;
+use client::admin::{Admin, ConfigResource, FencedBrokers, ResourceType};
 use io::Clock;
 use record_formats::input::Chunk;
 use record_formats::sending::{Expired, RecordDefaults, TopicRules};
@@ -33,9 +33,18 @@ impl<'a> Expiry<'a> {
         Self { admin, defaults, retention: None }
     }
 
+    /// Checks what has been read ahead against the brokers' defaults, if the user may read them, so that a rejected input creates no topic.
+    pub(super) async fn check_before_creation(&mut self, records: &Records<'_>) -> Result<(), Failure> {
+        let Some(chunk) = records.first.as_ref().filter(|it| self.has_timestamps(it)) else { return Ok(()) };
+        let Some(retention) = self.default_retention().await else { return Ok(()) };
+        self.retention = Some(retention);
+        let remedy = format!("milena topic create {} --config retention.ms=-1", self.defaults.topic);
+        self.compare(chunk, true, records, &remedy).await
+    }
+
     /// Fails if `chunk` has an expired record. Files are checked as a whole when the first chunk with timestamps arrives.
     pub(super) async fn check(&mut self, chunk: &Chunk, records: &Records<'_>) -> Result<(), Failure> {
-        if self.defaults.timestamp.is_none() && !chunk.has_timestamps() {
+        if !self.has_timestamps(chunk) {
             return Ok(());
         }
         let is_first = self.retention.is_none();
@@ -45,6 +54,35 @@ impl<'a> Expiry<'a> {
                 None => Retention { ms: Some(DEFAULT_RETENTION_MS), is_assumed: true },
             });
         }
+        let remedy = format!("milena config set topic {} retention.ms=-1", self.defaults.topic);
+        self.compare(chunk, is_first, records, &remedy).await
+    }
+
+    fn has_timestamps(&self, chunk: &Chunk) -> bool {
+        self.defaults.timestamp.is_some() || chunk.has_timestamps()
+    }
+
+    /// The retention that a new topic inherits.
+    async fn default_retention(&self) -> Option<Retention> {
+        let broker = self.admin.describe_cluster(FencedBrokers::Excluded).await.ok()?.nodes.first()?.id;
+        let resource = ConfigResource::new(ResourceType::Broker, broker.to_string());
+        let settings = refusals::settings(&self.admin, resource).await?;
+        let value = |key: &str| refusals::value(&settings, &format!("log.{key}"));
+        let ms = [("retention.ms", 1), ("retention.minutes", 60_000), ("retention.hours", 3_600_000)]
+            .into_iter()
+            .find_map(|(key, unit_ms)| Some(value(key)?.parse::<i64>().ok()?.saturating_mul(unit_ms)))?;
+        let deletes = value("cleanup.policy")?.contains("delete")
+            && value("message.timestamp.type")? != "LogAppendTime";
+        Some(Retention { ms: (deletes && ms >= 0).then_some(ms), is_assumed: false })
+    }
+
+    async fn compare(
+        &self,
+        chunk: &Chunk,
+        is_first: bool,
+        records: &Records<'_>,
+        remedy: &str,
+    ) -> Result<(), Failure> {
         let Some(Retention { ms: Some(ms), is_assumed }) = self.retention else { return Ok(()) };
         let (limit_ms, mut expired) = (Clock::System.now_ms().saturating_sub(ms), Expired::default());
         if is_first && let Some(mut all) = records.again()? {
@@ -62,7 +100,7 @@ impl<'a> Expiry<'a> {
             if is_assumed { " by default; reading the topic's own value needs DESCRIBE_CONFIGS" } else { "" };
         let message = format!(
             "the input has {} ({}) older than the retention of topic {topic} (retention.ms is {}{assumed}), which the brokers would \
-             delete within minutes; to keep such records, first run `milena config set topic {topic} retention.ms=-1`",
+             delete within minutes; to keep such records, first run `{remedy}`",
             words::counted(expired.records, "record"),
             words::bytes(expired.bytes),
             words::duration_ms(ms),

@@ -135,6 +135,10 @@ pub struct InputArguments {
     #[arg(long, value_name = "SIGN", value_parser = separator::parse_cells, requires = "csv")]
     pub csv_separator: Option<u8>,
 
+    /// With --csv: accept rows with fewer cells than the header. The missing cells at their end are empty.
+    #[arg(long, requires = "csv")]
+    pub csv_short_rows: bool,
+
     /// Leave out this many lines at the beginning of each file, such as a title above the header of a table.
     #[arg(long, value_name = "NUMBER", default_value_t = 0, hide_default_value = true)]
     pub skip: u64,
@@ -217,7 +221,12 @@ impl InputArguments {
         };
         if self.csv {
             let (separator, empty_is_null) = (self.csv_separator, self.tombstones);
-            return Ok(Form::Csv(RowFormat { separator, columns, empty_is_null }));
+            return Ok(Form::Csv(RowFormat {
+                separator,
+                columns,
+                empty_is_null,
+                allows_short_rows: self.csv_short_rows,
+            }));
         }
         if self.json || self.json_values {
             return Ok(Form::Objects(ObjectFormat { columns, are_values: self.json_values }));

@@ -14,7 +14,7 @@ pub(super) struct Records<'a> {
     record_bytes_max: usize,
     is_repeatable: bool,
     /// The chunk that [`Self::check`] has read ahead.
-    first: Option<Chunk>,
+    pub(super) first: Option<Chunk>,
     chunks: mpsc::Receiver<Result<Chunk, InputError>>,
     pub(super) bar: ProgressBar,
     pub(super) encoders: Option<Encoders>,
@@ -64,6 +64,7 @@ impl<'a> Records<'a> {
             // This pass closes the files before they are opened again: there may be hundreds.
             while self.next_chunk().await?.is_some() {}
             *self = self.again()?.expect("the input is repeatable");
+            self.first = self.next_chunk().await?;
         } else if self.encoders.is_some() || !matches!(self.form, Form::Lines(_)) {
             // Lines without a schema need no check: any line is a record, and the first line may come much later.
             self.first = self.next_chunk().await?;

@@ -39,9 +39,14 @@ pub(super) async fn send(
     let size = input.size;
     let mut records = Records::read(arguments, form, input, config.max_request_size)?;
     records.encoders = schemas::encoders(arguments, &records).await?;
+    let mut expiry = Expiry::new(Admin::new(client.clone()), arguments.defaults());
     if !exists {
-        let checked = records.check().await;
+        let checked = async {
+            records.check().await?;
+            expiry.check_before_creation(&records).await
+        };
         checked
+            .await
             .map_err(|it| it.with(format_args!("nothing was sent, and the topic {topic} was not created")))?;
         // The creation is reported, because the name of the topic may be a mistake.
         let partitions =
@@ -51,7 +56,6 @@ pub(super) async fn send(
     records.bar = input::progress(size);
     let acks = config.acks;
     let producer = Producer::new(client.clone(), config, io::Clock::System, connection::entropy()?);
-    let expiry = Expiry::new(Admin::new(client.clone()), arguments.defaults());
     let (first, has_first) = oneshot::channel();
     let mut sent = Sent::new(first);
     let ack_timeout = arguments.cluster.timeout;

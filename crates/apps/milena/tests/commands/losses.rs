@@ -20,6 +20,17 @@ fn warnings(node: &Node, line: &str) -> String {
 }
 
 #[test]
+fn an_import_that_retention_would_delete_creates_no_topic() {
+    let node = node(&[]);
+    let old = br#"{"value":"x","timestamp":1500000000000}"#;
+    let told = node.ask_with_input(&words("produce old --json"), old);
+    assert!(told.err.contains("`milena topic create old --config retention.ms=-1`"), "{told:?}");
+    assert_eq!(node.done(&words("topic list -o name")), "");
+    node.done(&words("config set broker all log.retention.ms=-1"));
+    assert_eq!(node.ask_with_input(&words("produce old --json"), old).code, Some(0));
+}
+
+#[test]
 fn records_that_will_be_deleted_are_counted_first() {
     let node = node(&[]);
     node.done(&words("topic create t"));

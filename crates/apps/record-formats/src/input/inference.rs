@@ -1,6 +1,6 @@
 //! `milena produce --csv --infer-schema`: the schema of Avro that takes every row of a table, and changes no value.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use schemas::json::{Comments, Json};
@@ -12,8 +12,8 @@ use crate::datetime::{self, CellTime, DateOrder};
 
 /// A double keeps so many decimal digits.
 const DOUBLE_DIGITS: usize = 15;
-/// So many numbers of a column are compared with the later ones.
-const FRACTIONS_MAX: usize = 1000;
+/// The most digits of a decimal on each side of its point. Together they fit the precision 38, which lakes and databases support.
+const DECIMAL_DIGITS: usize = 19;
 
 /// What the rows so far say about the columns.
 #[derive(Debug)]
@@ -38,8 +38,29 @@ struct Column {
     date_doubt: Option<String>,
     /// The orders that its dates have shown.
     date_orders: Vec<DateOrder>,
-    /// The length in which each number with a fraction was first written, by its bits.
-    fractions: BTreeMap<u64, usize>,
+    /// How its fractions are written, each with the decimal mark without which the cell is a whole number.
+    fractions: BTreeSet<(Option<char>, Fraction)>,
+}
+
+/// How the digits after the decimal mark are written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Fraction {
+    /// Their number; `None` if a decimal cannot show the cell as it is.
+    scale: Option<usize>,
+    /// Whether they end with a zero that a double would drop.
+    is_padded: bool,
+}
+
+impl Fraction {
+    fn of(json: &str) -> Self {
+        let (whole, digits) = json.split_once('.').unwrap_or((json, ""));
+        let is_plain = !json.contains(['e', 'E']);
+        let fits = is_plain && !digits.is_empty() && whole.len().max(digits.len()) <= DECIMAL_DIGITS;
+        Self {
+            scale: fits.then_some(digits.len()),
+            is_padded: is_plain && digits.len() > 1 && digits.ends_with('0'),
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,6 +70,8 @@ enum Kind {
     LargeLong,
     Long,
     Double,
+    /// With this scale.
+    Decimal(usize),
     Date,
     LocalTime,
     Instant,
@@ -111,7 +134,7 @@ impl Inference {
                 _ if is_optional => format!(r#"["null", {plain}], "default": null"#),
                 // A column without a name is left out of the rows in which it is empty.
                 Kind::Text if column.filled < self.rows => format!(r#"{plain}, "default": """#),
-                _ => plain.to_owned(),
+                _ => plain,
             };
             let doc = if name == column.name {
                 String::new()
@@ -164,7 +187,8 @@ impl Column {
         }
         let json = match Number::read(cell) {
             // A later cell may show the mark.
-            Some(Number::Twofold(..)) if self.mark.is_none() => {
+            Some(Number::Twofold(mark, decimal, _)) if self.mark.is_none() => {
+                self.fractions.insert((Some(mark), Fraction::of(&decimal)));
                 self.twofold.get_or_insert_with(|| cell.to_owned());
                 return Ok(Kind::Double);
             }
@@ -176,23 +200,23 @@ impl Column {
             Ok(_) => Kind::Long,
             // `12E3` may be a code.
             Err(_) if !json.contains('.') && !json.contains(['+', '-']) => Kind::Text,
-            Err(_) if self.is_kept_by_double(&json) => Kind::Double,
+            Err(_) if is_kept_by_double(&json) => {
+                self.fractions.insert((None, Fraction::of(&json)));
+                Kind::Double
+            }
             Err(_) => Kind::Text,
         })
     }
 
-    /// Whether a double gives the digits back, and differs from those of the other cells: `1.1` and `1.10` are versions.
-    fn is_kept_by_double(&mut self, json: &str) -> bool {
-        let number: f64 = json.parse().unwrap_or(f64::NAN);
-        let mut is_distinct = true;
-        if number.fract() != 0.0 && !json.contains(['e', 'E']) {
-            let bits = number.to_bits();
-            is_distinct = self.fractions.get(&bits).is_none_or(|length| *length == json.len());
-            if self.fractions.len() < FRACTIONS_MAX {
-                self.fractions.insert(bits, json.len());
-            }
+    /// Trailing zeros need a decimal, which prints all cells with one scale: `10.50` and `3.25` are money, `1.10` and `1.2` may be versions.
+    fn kind_of_fractions(&self) -> Kind {
+        let fractions = self.fractions.iter().filter(|(mark, _)| mark.is_none() || *mark == self.mark);
+        match fractions.clone().find(|(_, it)| it.is_padded) {
+            None => Kind::Double,
+            Some((_, Fraction { scale, .. })) => scale
+                .filter(|_| fractions.clone().all(|(_, it)| it.scale == *scale))
+                .map_or(Kind::Text, Kind::Decimal),
         }
-        is_distinct && number.is_finite() && digits(json) == digits(&format!("{number:e}"))
     }
 
     fn time_of(&self, cell: &str, spelling: &Spelling) -> Result<Kind, (Kind, String)> {
@@ -221,9 +245,16 @@ impl Column {
             (_, Some(cell)) => Err(format!(
                 "the mark in {cell:?} may be a decimal mark, or separate thousands: add --decimal-mark comma or --decimal-mark point"
             )),
+            _ if kind == Kind::Double => Ok(self.kind_of_fractions()),
             _ => Ok(kind),
         }
     }
+}
+
+/// Whether a double gives the significant digits back.
+fn is_kept_by_double(json: &str) -> bool {
+    let number: f64 = json.parse().unwrap_or(f64::NAN);
+    number.is_finite() && digits(json) == digits(&format!("{number:e}"))
 }
 
 /// The significant digits of a number.
@@ -242,8 +273,14 @@ fn order_of(cell: &str) -> Option<DateOrder> {
 }
 
 impl Kind {
-    fn avro(self) -> &'static str {
-        match self {
+    fn avro(self) -> String {
+        let name = match self {
+            Self::Decimal(scale) => {
+                let precision = 2 * DECIMAL_DIGITS;
+                return format!(
+                    r#"{{"type": "bytes", "logicalType": "decimal", "precision": {precision}, "scale": {scale}}}"#
+                );
+            }
             Self::Boolean => r#""boolean""#,
             Self::Long | Self::LargeLong => r#""long""#,
             Self::Double => r#""double""#,
@@ -251,7 +288,8 @@ impl Kind {
             Self::LocalTime => r#"{"type": "long", "logicalType": "local-timestamp-micros"}"#,
             Self::Instant => r#"{"type": "long", "logicalType": "timestamp-micros"}"#,
             Self::Text => r#""string""#,
-        }
+        };
+        name.to_owned()
     }
 }
 
@@ -276,7 +314,13 @@ mod tests {
             ("9007199254740993;1", Kind::LargeLong),
             ("9007199254740993;1.5", Kind::Text),
             ("12345678901234567890123", Kind::Text),
-            ("0.30000000000000004;1.50", Kind::Double),
+            ("0.30000000000000004;1.5;2.0", Kind::Double),
+            ("10.50;;3.25;7", Kind::Decimal(2)),
+            ("1.230;12,50", Kind::Decimal(2)),
+            ("1,230;0,125", Kind::Decimal(3)),
+            ("1,230;12,5", Kind::Text),
+            ("1.50;1.5e-3", Kind::Text),
+            ("1.10;1.2", Kind::Text),
             ("0.30000000000000005", Kind::Text),
             ("1e-400", Kind::Text),
             ("1.1;1.9;1.10", Kind::Text),
@@ -290,8 +334,9 @@ mod tests {
             ("192.168.100.200;10.100.100.100", Kind::Text),
             (";", Kind::Text),
         ] {
-            assert!(schema(cells).is_ok_and(|it| it.contains(wanted.avro())), "{cells}");
+            assert!(schema(cells).is_ok_and(|it| it.contains(&wanted.avro())), "{cells}");
         }
+        assert!(schema("7610;").is_ok_and(|it| it.contains(r#"["null", "long"], "default": null"#)));
     }
 
     #[test]

@@ -229,8 +229,13 @@ fn a_table_that_means_several_things_is_refused() {
     check(
         "a,b\n1,2\n3\n",
         &any(),
-        &["2 NULL={\"a\":\"1\",\"b\":\"2\"}", "row 3: has 1 cell, and the header has 2"],
+        &[
+            "2 NULL={\"a\":\"1\",\"b\":\"2\"}",
+            "row 3: has 1 cell, and the header has 2; if the missing cells are empty, add --csv-short-rows",
+        ],
     );
+    let padded = csv(RowFormat { allows_short_rows: true, ..RowFormat::default() });
+    check("a,b\n3\n", &padded, &["2 NULL={\"a\":\"3\",\"b\":\"\"}"]);
     check("a,b,c\n1,2,3,4\n", &any(), &["row 2: has 4 cells, and the header has 3"]);
     check("a,a\n", &any(), &["row 1: two columns are called a"]);
     let keyed = keyed_by("names");

@@ -26,6 +26,8 @@ pub struct RowFormat {
     pub columns: Columns,
     /// Whether an empty cell in the value column is null.
     pub empty_is_null: bool,
+    /// Whether a row may omit empty cells at its end. Otherwise it is rejected, because the file may be truncated.
+    pub allows_short_rows: bool,
 }
 
 /// Sends the records of a table, which begins after `skipped` rows. A row may have up to `size_max` bytes.
@@ -65,9 +67,12 @@ fn read_rows(rows: &mut Rows<impl Read>, format: &RowFormat, parsed: &Parsed) ->
     rows.is_spaced = rows.separator != b' ' && names.iter().skip(1).all(|name| name.starts_with(b" "));
     let mut ahead = read_ahead(rows, &names)?;
     let header = Header::new(&names, format).map_err(|reason| (number, reason))?;
-    while let Some((number, row)) =
+    while let Some((number, mut row)) =
         ahead.pop_front().map_or_else(|| next_filled(rows), |row| Ok(Some(row)))?
     {
+        while format.allows_short_rows && row.len() < names.len() {
+            row.push_field(b"");
+        }
         parsed.push(number, header.record(&row).map_err(|reason| (number, reason))?);
     }
     Ok(())
@@ -159,7 +164,9 @@ impl Header {
     fn record(&self, row: &ByteRecord) -> Result<Line<'static>, String> {
         let is_longer = row.iter().skip(self.names.len()).any(|cell| !cell.is_empty());
         if row.len() < self.names.len() || is_longer {
-            return Err(other_length(row.len(), self.names.len()));
+            let remedy =
+                if is_longer { "" } else { "; if the missing cells are empty, add --csv-short-rows" };
+            return Err(other_length(row.len(), self.names.len()) + remedy);
         }
         let mut cells = self.columns.find(|column| Ok(Some(row[*column].to_vec())))?;
         cells.key = cells.key.filter(|key| key.as_ref().is_some_and(|key| !key.is_empty()));
