@@ -70,13 +70,13 @@ async fn a_join_names_the_topic_with_another_partitioner() -> Outcome {
 }
 
 #[tokio::test]
-async fn state_without_offsets_is_reported() -> Outcome {
+async fn state_without_offsets_stops_the_instance_unless_an_offset_reset_is_set() -> Outcome {
     let log = Log::start();
     let fixture = Fixture::new().await?;
     fixture.send("lines", &["a"]).await?;
     let app = Builder::new("forgetful");
     let _ = app.stream::<String, String>("lines").group_by_key().count("counts");
-    let application = fixture.connect(app, "one")?;
+    let application = fixture.connect(app, "one")?.exactly_once();
     application.clone().run_to_end().in_time().await?;
     assert_eq!(log.count("state but no offsets", "forgetful"), 0);
     async {
@@ -89,7 +89,12 @@ async fn state_without_offsets_is_reported() -> Outcome {
     }
     .in_time()
     .await;
-    application.run_to_end().in_time().await?;
+    let empty = tempfile::tempdir()?;
+    for instance in [application.clone(), application.clone().set("state.dir", empty.path().display())] {
+        let error = instance.run_to_end().in_time().await.unwrap_err();
+        assert!(error.to_string().contains("has rows, but the group forgetful has no offsets"), "{error}");
+    }
+    application.set("auto.offset.reset", "earliest").run_to_end().in_time().await?;
     assert_ne!(log.count("state but no offsets", "forgetful"), 0);
     Ok(())
 }

@@ -109,6 +109,14 @@ impl Topics {
             .filter(|found| read.committed.as_ref().is_none_or(|(id, own)| *id == topic_id || own != found))
     }
 
+    /// Whether this instance has committed an offset for an earlier topic of this name. It has not processed the records of the new one.
+    pub fn is_replaced(&self, partition: &TopicPartition) -> bool {
+        self.reads
+            .lock()
+            .get(partition)
+            .is_some_and(|read| read.committed.as_ref().is_some_and(|(id, _)| *id != read.topic_id))
+    }
+
     /// The coordinator has accepted these offsets.
     pub fn committed(&self, offsets: Offsets) {
         let mut reads = self.reads.lock();

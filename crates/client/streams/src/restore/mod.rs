@@ -59,13 +59,6 @@ impl Restored {
         self.checkpoints.iter().map(|(changelog, at)| (changelog.topic.clone(), at.topic_id))
     }
 
-    /// Whether anything was ever written to the task's partition of this changelog.
-    pub fn has_records_of(&self, changelog: &TopicName) -> bool {
-        self.checkpoints
-            .iter()
-            .any(|(partition, at)| partition.topic == *changelog && at.next_offset > Offset(0))
-    }
-
     /// The task has committed the records of a changelog before `end`. Returns the new checkpoint.
     pub fn advance(&mut self, changelog: &TopicPartition, end: Offset) -> Option<Checkpoint> {
         let checkpoint = self.checkpoints.get_mut(changelog)?;

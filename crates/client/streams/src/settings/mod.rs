@@ -43,6 +43,9 @@ pub(crate) struct Settings {
     pub task_timeout: Duration,
     pub purge_interval: Duration,
     pub allows_recreated_topics: bool,
+    /// Whether a task with state but no offsets follows `auto.offset.reset`. The user has set that key, or has chosen at least once,
+    /// with which a crash before the first commit also leaves such a task.
+    pub reprocesses_into_state: bool,
     pub replication_factor: i16,
     pub topic_configs: BTreeMap<String, String>,
     pub endpoint: Option<(String, u16)>,
@@ -85,6 +88,10 @@ impl Settings {
             allows_recreated_topics: values
                 .parsed("allow.recreated.topics", "true or false", |text| text.parse().ok())?
                 .unwrap_or(false),
+            reprocesses_into_state: guarantee == Guarantee::AtLeastOnce
+                || ["auto.offset.reset", "consumer.auto.offset.reset"]
+                    .iter()
+                    .any(|key| values.rest.contains_key(*key)),
             replication_factor: values.number("replication.factor", -1, -1..=i16::MAX.into())? as i16,
             topic_configs: values.prefixed("topic."),
             endpoint: values.parsed("application.server", "HOST:PORT", endpoint)?,

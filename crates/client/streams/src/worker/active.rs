@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use topology::runtime::{Buffered, InputOffset, MemoryKeyspace, Output, Task, TaskId, TaskSettings, Wait};
 use types::{Offset, TopicPartition, Uuid};
 
-use super::continuity::Continuity;
+use super::continuity::{Continuity, check_offsets};
 use super::copartition::placement_of;
 use super::opening::Opened;
 use crate::error::Fault;
@@ -67,11 +67,8 @@ impl Active {
             Some(_) => tracing::warn!(task = %id, "the task continues with a topic that was created again"),
             None => {}
         }
-        let has_rows =
-            |state: &Restored| continuity.changelogs.iter().any(|(name, _)| state.has_records_of(name));
-        // A crash before the first commit looks like a deleted group, so the task does not stop.
-        if starts.iter().all(|start| start.committed.is_none()) && state.as_ref().is_some_and(has_rows) {
-            tracing::warn!(task = %id, group = shared.application(), "the task has state but no offsets, so records may count twice");
+        if let Some(state) = &state {
+            check_offsets(shared, id, state, &starts)?;
         }
         let keyspace = match &state {
             Some(state) => state.lease.keyspace(),

@@ -67,6 +67,37 @@ impl Continuity {
     }
 }
 
+/// Fails if the stores contain the results of input that the task would read again, because its offsets are gone.
+pub(super) fn check_offsets(
+    shared: &Shared,
+    id: TaskId,
+    state: &Restored,
+    starts: &[Start],
+) -> Result<(), StreamsError> {
+    if starts.iter().any(|it| it.committed.is_some() || shared.topics.is_replaced(&it.partition)) {
+        return Ok(());
+    }
+    for store in
+        shared.subtopology(id).stores.iter().filter(|it| it.changelog.is_some() && it.source.is_none())
+    {
+        if store.restorer(state.lease.keyspace()).is_empty()? {
+            continue;
+        }
+        if !shared.settings.reprocesses_into_state {
+            return Err(StreamsError::Topics(format!(
+                "the store {} of the task {id} has rows, but the group {} has no offsets for its inputs, so records could \
+                 count twice; reset the application with kafka-streams-application-reset, or start it once with an explicit \
+                 auto.offset.reset to keep the rows",
+                store.name,
+                shared.application()
+            )));
+        }
+        tracing::warn!(task = %id, group = shared.application(), "the task has state but no offsets, so records may count twice");
+        break;
+    }
+    Ok(())
+}
+
 fn names(topics: &[(TopicName, Uuid)]) -> String {
     Vec::from_iter(topics.iter().map(|(name, _)| &**name)).join(", ")
 }

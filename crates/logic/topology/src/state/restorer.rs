@@ -40,6 +40,11 @@ impl Restorer {
         Local::commit(&mut [(&mut self.local, Some(checkpoint))])
     }
 
+    /// Whether the store has no rows.
+    pub fn is_empty(&mut self) -> Result<bool, StateError> {
+        Ok(Cursor::new(Vec::new(), None).next(&mut self.local)?.is_none())
+    }
+
     /// Empties the store. The checkpoint goes first, so that the rest is not trusted after a crash.
     pub fn wipe(&mut self) -> Result<(), StateError> {
         self.local.delete_checkpoint()?;
