@@ -149,7 +149,7 @@ def service_faults() -> set[str]:
     names = {"ConnectorFailed", "RegistryFault", "ServiceDown", "CertificateExpires"}
     with Whole() as node, Secured("--days", "20") as old:
         page = processes.free_port()
-        old.add("localhost", {"milena.http.listener": f"127.0.0.1:{page}"})
+        old.add("localhost", {"milena.http.listener": f"127.0.0.1:{page}", "milena.http.password": ""})
         addresses = node.start().addresses
         targets = [addresses[name].split("/")[2] for name in ("metrics", "registry", "connect")]
         with prometheus.Prometheus({"milena": targets, "milena-old": [f"127.0.0.1:{page}"]}) as server:

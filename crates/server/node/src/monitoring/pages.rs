@@ -27,6 +27,9 @@ const LIST: &str = "\
 /// The page for rolling restarts. As a query, it gets the answer of `/readyz` from a release that lacks it.
 const REPLICAS: &str = "/readyz?replicas";
 
+const NEEDS_PASSWORD: &str =
+    "This node enforces ACLs, so other machines can read its metrics only if milena.http.password is set.\n";
+
 const TEXT: &str = "text/plain; charset=utf-8";
 
 /// The type of Prometheus' text format.
@@ -110,6 +113,9 @@ impl Service for Pages {
             let encoding = if request.prefers_gzip() { Encoding::Gzip } else { Encoding::Plain };
             let with_replicas = request.query().is_ok_and(|query| query.get("replicas").is_some());
             let path = if with_replicas && request.path() == "/readyz" { REPLICAS } else { request.path() };
+            if path == "/metrics" && self.readers.excludes(request.client) {
+                return text(StatusCode::FORBIDDEN, NEEDS_PASSWORD);
+            }
             if path == "/metrics"
                 && let Err(refusal) = self.readers.admit(&request)
             {

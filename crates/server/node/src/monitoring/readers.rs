@@ -1,6 +1,6 @@
 //! Who may read `/metrics`, which names topics, groups and clients. The health checks are open to all.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use config::{HttpListener, NodeConfig};
 use security::Secret;
@@ -15,6 +15,8 @@ pub(super) enum Readers {
     OfHosts(OwnHosts),
     /// All: `milena.http.host.names` has `*`.
     All,
+    /// Those among these that come from this machine: the node enforces ACLs, and the metrics have no password.
+    Local(Box<Self>),
 }
 
 impl Readers {
@@ -25,6 +27,14 @@ impl Readers {
         {
             return Self::WithPassword(password.into());
         }
+        let readers = Self::of_hosts(config, sockets);
+        match config.properties.get("authorizer.class.name").is_some_and(|it| !it.trim().is_empty()) {
+            true => Self::Local(Box::new(readers)),
+            false => readers,
+        }
+    }
+
+    fn of_hosts(config: &NodeConfig, sockets: &[SocketAddr]) -> Self {
         let mut names = config.monitoring.host_names.clone();
         if names.iter().any(|name| name == "*") {
             return Self::All;
@@ -38,9 +48,15 @@ impl Readers {
         Self::OfHosts(OwnHosts::new(sockets, &names))
     }
 
-    /// Checks a request.
+    /// Whether no request from this address gets the metrics.
+    pub(super) fn excludes(&self, client: IpAddr) -> bool {
+        matches!(self, Self::Local(_)) && !client.to_canonical().is_loopback()
+    }
+
+    /// Checks a request from an address that is not excluded.
     pub(super) fn admit(&self, request: &Request) -> Result<(), Refusal> {
         match self {
+            Self::Local(readers) => readers.admit(request),
             // This password protects only the page, which has no TLS either, so it is accepted without TLS.
             Self::WithPassword(expected) => {
                 let given = request
@@ -58,6 +74,31 @@ impl Readers {
                 }
             }
             Self::All => Ok(()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_with_acls_shows_metrics_to_other_machines_only_with_a_password() {
+        let acls = ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+        for (settings, client, is_excluded) in [
+            (&[acls][..], "192.0.2.1", true),
+            (&[acls, ("milena.http.host.names", "*")], "192.0.2.1", true),
+            (&[acls], "::ffff:127.0.0.1", false),
+            (&[acls, ("milena.http.password", "lion")], "192.0.2.1", false),
+            (&[], "192.0.2.1", false),
+        ] {
+            let mut properties = NodeConfig::embedded_defaults();
+            for (key, value) in settings.iter().chain(&[("log.dirs", "/data")]) {
+                properties.set(*key, *value);
+            }
+            let (config, _) = NodeConfig::from_properties(properties, "localhost").unwrap();
+            let readers = Readers::new(&config, &[]);
+            assert_eq!(readers.excludes(client.parse().unwrap()), is_excluded, "{settings:?} {client}");
         }
     }
 }
