@@ -33,6 +33,11 @@ pub(crate) trait Layout: Any + Debug + Send + Sync {
         Ok(())
     }
 
+    /// The local key at which bookkeeping begins, if `sweep` writes some in a store without rows.
+    fn rows_end(&self) -> Option<Vec<u8>> {
+        None
+    }
+
     /// The value and the time that were last applied for a changelog key.
     fn get<'a>(&self, local: &'a mut Local, key: &[u8]) -> Result<Option<Timestamped<&'a [u8]>>, StateError>;
 

@@ -42,7 +42,7 @@ impl Restorer {
 
     /// Whether the store has no rows.
     pub fn is_empty(&mut self) -> Result<bool, StateError> {
-        Ok(Cursor::new(Vec::new(), None).next(&mut self.local)?.is_none())
+        Ok(Cursor::new(Vec::new(), self.layout.rows_end()).next(&mut self.local)?.is_none())
     }
 
     /// Empties the store. The checkpoint goes first, so that the rest is not trusted after a crash.

@@ -185,6 +185,10 @@ impl Layout for WindowLayout {
         Ok(())
     }
 
+    fn rows_end(&self) -> Option<Vec<u8>> {
+        Some(INDEX.to_vec())
+    }
+
     fn topic_configs(&self) -> Vec<(&'static str, String)> {
         let retention_ms = self.logged_ms.saturating_add(CHANGELOG_MARGIN_MS);
         vec![("cleanup.policy", "compact,delete".into()), ("retention.ms", retention_ms.to_string())]
