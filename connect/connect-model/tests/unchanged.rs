@@ -124,6 +124,14 @@ fn numbers_without_a_schema_keep_their_values() {
 }
 
 #[test]
+fn a_float64_holds_the_17_digits_that_c_prints_for_it() {
+    let double = |text| Value::exact_number(text, Type::Float64);
+    assert_eq!(double("52.520007999999997"), Some(Value::Float64(52.520_008)));
+    assert_eq!(double("9.300000000000001"), Some(Value::Float64(9.3)));
+    assert_eq!(["52.520007999999998", "9007199254740993"].map(double), [None, None]);
+}
+
+#[test]
 fn converters_keep_the_digits_of_numbers() {
     for (class, keys) in [("Json", "schemas.enable=false"), ("SimpleHeader", "")] {
         let mut converter = converter(class, &config(keys));

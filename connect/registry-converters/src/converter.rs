@@ -14,6 +14,7 @@ use schemas::Referenced;
 use schemas::payload::Payload;
 
 use crate::error::ConversionError;
+use crate::numbering::Numbering;
 use crate::shape::{Form, Language, Outcome, Rules, Shape, failed};
 use crate::{avro, json_schema, protobuf, reading, writing};
 
@@ -181,10 +182,11 @@ impl RegistryConverter {
         schema: &Schema,
     ) -> Result<(Encoder, Shape), ConversionError> {
         let strategy = self.strategies[usize::from(part == Part::Value)];
+        let text = || self.text(strategy, topic, part, schema);
         let (source, subject) = match &self.fixed {
             Some(fixed) => (fixed.clone(), strategy.subject(topic, part, schema.name())),
-            None if self.registers => (SchemaSource::Register(text_of(self.rules, schema)?), None),
-            None => (SchemaSource::LookUp(text_of(self.rules, schema)?), None),
+            None if self.registers => (SchemaSource::Register(text().await?), None),
+            None => (SchemaSource::LookUp(text().await?), None),
         };
         let encoder = self
             .client
@@ -195,6 +197,27 @@ impl RegistryConverter {
         let rules = Rules { has_exact_times: false, ..self.rules };
         let shape = self.shape(rules, SchemaId::Number(encoder.id), &subject, Vec::new()).await??;
         Ok((encoder, shape))
+    }
+
+    /// The text to register or to look up.
+    async fn text(
+        &self,
+        strategy: SubjectStrategy,
+        topic: &str,
+        part: Part,
+        schema: &Schema,
+    ) -> Result<SchemaText, ConversionError> {
+        let name = schema.name().map_or_else(|| format!("{}1", protobuf::UNNAMED), str::to_owned);
+        let (Language::Protobuf, Some(subject)) =
+            (self.rules.language, strategy.subject(topic, part, Some(&name)))
+        else {
+            return Ok(text_of(self.rules, schema)?);
+        };
+        let numbering = Numbering::load(&self.client, &subject).await?;
+        Ok(SchemaText::new(
+            self.rules.language.schema_type(),
+            &protobuf::text(self.rules, schema, &numbering)?,
+        ))
     }
 
     #[io::boxed]
@@ -226,7 +249,7 @@ pub(crate) fn text_of(rules: Rules, schema: &Schema) -> Outcome<SchemaText> {
     let text = match rules.language {
         Language::Avro => avro::text(rules, schema),
         Language::Json => json_schema::text(schema),
-        Language::Protobuf => protobuf::text(rules, schema),
+        Language::Protobuf => protobuf::text(rules, schema, &Numbering::default()),
     };
     Ok(SchemaText::new(rules.language.schema_type(), &text?))
 }

@@ -9,6 +9,7 @@ mod error;
 mod json_schema;
 mod keys;
 mod labels;
+mod numbering;
 mod protobuf;
 mod reading;
 #[cfg(test)]

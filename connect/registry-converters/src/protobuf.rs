@@ -8,11 +8,14 @@ use schemas::protobuf::{FieldOutline, FieldType, ProtobufSchema};
 use schemas::{Referenced, Strictness};
 
 use crate::labels;
-use crate::scalars::{NANO_TIME, ZONED_TIMESTAMP};
+use crate::numbering::Numbering;
+use crate::scalars::{NANO_TIME, ZONED_TIMESTAMP, fine_time};
 use crate::shape::{Expansion, Form, Member, Outcome, Rules, Shape, failed, part};
 
 /// In the order of [`Type`].
 const WORDS: [&str; 9] = ["int32", "int32", "int32", "int64", "float", "double", "bool", "string", "bytes"];
+/// A struct without a name gets this one, with a count from 1.
+pub(crate) const UNNAMED: &str = "ConnectDefault";
 
 fn message_for(logical: Logical) -> &'static str {
     match logical {
@@ -23,13 +26,13 @@ fn message_for(logical: Logical) -> &'static str {
     }
 }
 
-pub(crate) fn text(rules: Rules, schema: &Schema) -> Outcome<String> {
+pub(crate) fn text(rules: Rules, schema: &Schema, numbering: &Numbering) -> Outcome<String> {
     if schema.kind() != Type::Struct {
         return Err(failed("Protobuf needs a struct; the transform HoistField makes one"));
     }
-    let mut printer = Printer { rules, imports: BTreeSet::new(), unnamed: 0 };
+    let mut printer = Printer { rules, numbering, imports: BTreeSet::new(), unnamed: 0 };
     let name = printer.name_of(schema)?;
-    let message = printer.message(&name, schema.fields())?;
+    let message = printer.message("", &name, schema.fields())?;
     let package = schema
         .name()
         .and_then(|name| name.rsplit_once('.'))
@@ -38,17 +41,19 @@ pub(crate) fn text(rules: Rules, schema: &Schema) -> Outcome<String> {
     Ok(format!("syntax = \"proto3\";\n{}{imports}{message}", package.unwrap_or_default()))
 }
 
-struct Printer {
+struct Printer<'a> {
     rules: Rules,
+    numbering: &'a Numbering,
     imports: BTreeSet<String>,
     unnamed: usize,
 }
 
-impl Printer {
-    /// The messages of fields are declared inside. The number of a field is its position.
-    fn message(&mut self, name: &str, fields: &[Field]) -> Outcome<String> {
+impl Printer<'_> {
+    /// The messages of fields are declared inside. `scope` has the names of the outer messages, each with a dot.
+    fn message(&mut self, scope: &str, name: &str, fields: &[Field]) -> Outcome<String> {
+        let path = format!("{scope}{name}");
         let (mut body, mut nested) = (String::new(), BTreeMap::new());
-        for (number, field) in (1..).zip(fields) {
+        for (number, field) in self.numbering.of(&path, fields).into_iter().zip(fields) {
             let (name, outer) = (identifier(field.name())?, field.schema());
             let schema = if outer.kind() == Type::Array { part(outer.items())? } else { outer };
             let (word, parts) = match (schema.logical(), schema.kind()) {
@@ -79,7 +84,7 @@ impl Printer {
             body += &format!("{label}{word} {name} = {number}{};\n", self.options(schema));
             let Some(parts) = parts else { continue };
             match nested.insert(word.clone(), parts.clone()) {
-                None => body += &self.message(&word, &parts)?,
+                None => body += &self.message(&format!("{path}."), &word, &parts)?,
                 Some(earlier) if earlier == parts => {}
                 Some(_) => return Err(failed(format!("two different structs have the name {word}"))),
             }
@@ -101,7 +106,7 @@ impl Printer {
     fn name_of(&mut self, schema: &Schema) -> Outcome<String> {
         let Some(name) = schema.name() else {
             self.unnamed += 1;
-            return Ok(format!("ConnectDefault{}", self.unnamed));
+            return Ok(format!("{UNNAMED}{}", self.unnamed));
         };
         name.split('.').try_fold("", |_, part| identifier(part)).map(str::to_owned)
     }
@@ -214,9 +219,9 @@ impl Parser {
 
     fn schema_for(&self, logical: Logical) -> Schema {
         match (logical, self.rules.has_exact_times) {
-            (Logical::Time, true) => Schema::from(Type::Int64).named(NANO_TIME).with_version(1),
+            (Logical::Time, true) => fine_time(Type::Int64, NANO_TIME, message_for(logical)),
             // Nanoseconds in an int64 would reach only from 1677 to 2262.
-            (Logical::Timestamp, true) => Schema::from(Type::String).named(ZONED_TIMESTAMP).with_version(1),
+            (Logical::Timestamp, true) => fine_time(Type::String, ZONED_TIMESTAMP, message_for(logical)),
             _ => logical.into(),
         }
     }

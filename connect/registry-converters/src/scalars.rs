@@ -14,6 +14,11 @@ use crate::shape::{Language, object};
 pub(crate) const NANO_TIME: &str = "io.debezium.time.NanoTime";
 pub(crate) const ZONED_TIMESTAMP: &str = "io.debezium.time.ZonedTimestamp";
 
+/// The schema of a time that Connect's own types cannot hold.
+pub(crate) fn fine_time(kind: Type, name: &str, time_type: &str) -> Schema {
+    Schema::from(kind).named(name).with_version(1).with_parameters([(Schema::TIME_TYPE, time_type)])
+}
+
 /// `None` for a value with parts, and for a decimal that would lose digits in `schema`.
 pub(crate) fn to_json(language: Language, schema: &Schema, value: &Value) -> Option<Json> {
     let numbers =
@@ -88,17 +93,23 @@ pub(crate) fn is_changed(
             !is_allowed && loses_digits(value, Type::Float32)
         }
         (_, float @ (Type::Float32 | Type::Float64)) => loses_digits(value, float),
-        (Value::Int64(_), _) => counts_finer(own, registered),
+        (Value::Int32(_) | Value::Int64(_), _) => {
+            time_unit(registered).is_some_and(|unit| own.and_then(time_unit).is_some_and(|own| own != unit))
+        }
         _ => false,
     }
 }
 
-/// Whether Debezium's microseconds or nanoseconds would be taken for milliseconds.
-fn counts_finer(own: Option<&Schema>, registered: &Schema) -> bool {
-    matches!(registered.logical(), Some(Logical::Time | Logical::Timestamp))
-        && own
-            .and_then(|schema| schema.name()?.strip_prefix("io.debezium.time."))
-            .is_some_and(|name| name.starts_with("Micro") || name.starts_with("Nano"))
+/// What the number of a time counts.
+fn time_unit(schema: &Schema) -> Option<&'static str> {
+    let name = schema.name()?;
+    match name.strip_prefix("io.debezium.time.").or(name.strip_prefix("org.apache.kafka.connect.data."))? {
+        "Date" => Some("days"),
+        "Time" | "Timestamp" => Some("milliseconds"),
+        "MicroTime" | "MicroTimestamp" => Some("microseconds"),
+        "NanoTime" | "NanoTimestamp" => Some("nanoseconds"),
+        _ => None,
+    }
 }
 
 fn loses_digits(value: &Value, float: Type) -> bool {
@@ -107,12 +118,7 @@ fn loses_digits(value: &Value, float: Type) -> bool {
         return false;
     }
     let digits = Data::schemaless(value.clone()).to_string();
-    let stored = match float {
-        Type::Float32 => digits.parse().map(float_text::<f32>),
-        _ => digits.parse().map(float_text::<f64>),
-    };
-    let stored = stored.ok().and_then(|text| Decimal::parse(&text));
-    Decimal::parse(&digits).is_some_and(|number| stored.is_none_or(|stored| !stored.has_value_of(&number)))
+    Decimal::parse(&digits).is_some() && Value::exact_number(&digits, float).is_none()
 }
 
 /// `None` if the JSON is no value of the schema.

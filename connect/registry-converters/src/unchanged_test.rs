@@ -87,6 +87,26 @@ fn a_registered_schema_of_another_type_takes_only_what_it_keeps() {
 }
 
 #[test]
+fn a_fine_time_of_avro_keeps_its_unit() {
+    let rules = Rules { has_labels: false, ..rules(Language::Avro) };
+    let millis = Schema::from(Type::Int64).named("io.debezium.time.Timestamp");
+    for (logical, name, is_instant) in [
+        ("timestamp-micros", "MicroTimestamp", true),
+        ("timestamp-nanos", "NanoTimestamp", true),
+        ("local-timestamp-micros", "MicroTimestamp", false),
+        ("time-micros", "MicroTime", false),
+    ] {
+        let text = format!(r#"{{"type":"long","logicalType":"{logical}"}}"#);
+        let schema = shape_of(rules, &text, &[], &[]).unwrap().schema;
+        assert_eq!(schema.name().and_then(|it| it.strip_prefix("io.debezium.time.")), Some(name));
+        assert_eq!(schema.is_avro_instant(), is_instant, "{logical}");
+        assert_eq!(text_of(rules, &schema).unwrap().text, text);
+        assert!(round_trip(rules, &schema, &schema, &[Value::Int64(1)]).is_ok(), "{logical}");
+        assert!(round_trip(rules, &millis, &schema, &[Value::Int64(1)]).is_err(), "{logical}");
+    }
+}
+
+#[test]
 fn a_setting_lets_a_registered_schema_round() {
     for language in LANGUAGES {
         for (rounding, value, kept) in [

@@ -38,6 +38,7 @@ def play(world: Any) -> None:
             for kind in CLASSES:
                 exchange(node, worker.rest, registry, kind)
             fine_times(node, worker.rest, registry)
+            numbers(node, worker.rest, registry)
 
 
 def converter(kind: str, registry: Registry) -> dict[str, str]:
@@ -71,6 +72,15 @@ def exchange(node: Node, rest: Rest, registry: Registry, kind: str) -> None:
         rest.create(source(theirs, converter(kind, registry) | latest))
         content = lambda data: (data[:10], json.loads(bytes.fromhex(data[10:]))) if kind == "JSON" else data
         equal(content(record(theirs, 1)), content(written), "the bytes")
+
+
+def numbers(node: Node, rest: Rest, registry: Registry) -> None:
+    with case("a source keeps the numbers that Protobuf fields have in the subject, and reuses none"):
+        text = 'syntax = "proto3"; message ConnectDefault1 { string gone = 1; int32 id = 2; }'
+        registry.call("POST", "/subjects/numbers-value/versions", {"schemaType": "PROTOBUF", "schema": text})
+        rest.create(source("numbers", converter("PROTOBUF", registry)))
+        rest.wait_until("numbers", lambda: node.end_offsets("numbers", 1)[0] > 0, "the record")
+        search(r"(?s)id = 2;.*item = 3;", registry.call("GET", "/subjects/numbers-value/versions/latest")["schema"])
 
 
 def fine_times(node: Node, rest: Rest, registry: Registry) -> None:

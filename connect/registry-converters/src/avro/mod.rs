@@ -20,3 +20,12 @@ const WORDS: [&str; 12] =
     ["int", "int", "int", "long", "float", "double", "boolean", "string", "bytes", "array", "map", "record"];
 const TIMES: [(Logical, &str); 3] =
     [(Logical::Date, "date"), (Logical::Time, "time-millis"), (Logical::Timestamp, "timestamp-millis")];
+/// The logical types of `long` that Connect lacks, and the names in `io.debezium.time` that have their units.
+const FINE_TIMES: [(&str, &str); 6] = [
+    ("time-micros", "MicroTime"),
+    ("timestamp-micros", "MicroTimestamp"),
+    ("timestamp-nanos", "NanoTimestamp"),
+    ("local-timestamp-millis", "Timestamp"),
+    ("local-timestamp-micros", "MicroTimestamp"),
+    ("local-timestamp-nanos", "NanoTimestamp"),
+];

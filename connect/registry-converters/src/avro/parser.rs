@@ -6,9 +6,9 @@ use connect_model::{Logical, Schema, Type};
 use schemas::json::{Comments, Json};
 use schemas::{Format, Referenced, SchemaType, Strictness};
 
-use super::{ENTRY, LABELS, PRECISION, TIMES, UNNAMED, WORDS};
+use super::{ENTRY, FINE_TIMES, LABELS, PRECISION, TIMES, UNNAMED, WORDS};
 use crate::labels;
-use crate::scalars::to_value;
+use crate::scalars::{fine_time, to_value};
 use crate::shape::{Expansion, Form, Language, Member, Outcome, Shape, failed, object};
 
 pub(crate) fn shape(text: &str, references: &[Referenced<'_>]) -> Outcome<Shape> {
@@ -147,7 +147,10 @@ fn scalar(node: &Json, kind: Type) -> Schema {
                     .with_parameters(precision),
             )
         }
-        name => TIMES.iter().find(|it| Some(it.1) == name).map(|it| it.0.into()),
+        name => TIMES.iter().find(|it| Some(it.1) == name).map(|it| it.0.into()).or_else(|| {
+            let (time_type, name) = FINE_TIMES.iter().find(|it| Some(it.0) == name)?;
+            Some(fine_time(Type::Int64, &format!("io.debezium.time.{name}"), time_type))
+        }),
     };
     logical.filter(|schema| schema.kind() == kind).unwrap_or_else(|| kind.into())
 }

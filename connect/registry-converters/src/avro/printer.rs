@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use connect_model::{Field, Logical, Schema, Type};
 use schemas::json::Json;
 
-use super::{ENTRY, LABELS, PRECISION, TIMES, UNNAMED, WORDS};
+use super::{ENTRY, FINE_TIMES, LABELS, PRECISION, TIMES, UNNAMED, WORDS};
 use crate::labels;
 use crate::scalars::default_of;
 use crate::shape::{Language, Outcome, Rules, failed, has_text_keys, object, part};
@@ -48,6 +48,10 @@ impl Printer {
             }
             (kind @ (Type::Int8 | Type::Int16), _) if self.rules.has_labels => {
                 members.push(("connect.type", kind.name().into()))
+            }
+            (Type::Int64, _) => {
+                let time = FINE_TIMES.iter().find(|it| Some(it.0) == schema.time_type());
+                members.extend(time.map(|it| ("logicalType", it.0.into())));
             }
             (Type::Array, _) => members.push(("items", self.nullable(part(schema.items())?)?)),
             (Type::Map, _) if has_text_keys(schema) => {

@@ -111,6 +111,19 @@ impl Schema {
         self.parameters().iter().find(|found| found.0 == name).map(|found| found.1.as_str())
     }
 
+    /// The parameter for [`Self::time_type`].
+    pub const TIME_TYPE: &str = "milena.time.type";
+
+    /// For a time that a converter has given one of Debezium's names: its logical type in Avro, or its message in Protobuf.
+    pub fn time_type(&self) -> Option<&str> {
+        self.parameter(Self::TIME_TYPE)
+    }
+
+    /// Whether this is an Avro timestamp in UTC. Debezium's own timestamps with the same names are local times.
+    pub fn is_avro_instant(&self) -> bool {
+        self.time_type().is_some_and(|name| name.starts_with("timestamp-"))
+    }
+
     /// The fields of a struct; other types have none.
     pub fn fields(&self) -> &[Field] {
         &self.0.fields

@@ -2,7 +2,7 @@
 
 use super::Value;
 use crate::Type;
-use crate::converters::numbers::is_same_number;
+use crate::converters::numbers::{is_integer, is_same_number};
 use crate::java::{float_text, parse_float, trim};
 
 impl Value {
@@ -43,7 +43,8 @@ impl Value {
         }
     }
 
-    /// A number in decimal notation as one of the type `kind`; `None` if that would change a digit.
+    /// A number in decimal notation as one of the type `kind`; `None` if that would change a digit. A float64 also holds
+    /// the fraction that C's `%.16g` or `%.17g` prints for it, such as 52.520007999999997 for 52.520008.
     pub fn exact_number(text: &str, kind: Type) -> Option<Self> {
         let value = Self::parse_number(text, kind)?;
         let printed = match value {
@@ -51,7 +52,12 @@ impl Value {
             Self::Float64(number) if number.is_finite() => float_text(number),
             _ => return Some(value),
         };
-        is_same_number(&printed, trim(text).trim_end_matches(['d', 'D', 'f', 'F'])).then_some(value)
+        let text = trim(text).trim_end_matches(['d', 'D', 'f', 'F']);
+        let is_long_form = || {
+            let Self::Float64(number) = value else { return false };
+            !is_integer(text) && (15..=16).any(|digits| is_same_number(&format!("{number:.digits$e}"), text))
+        };
+        (is_same_number(&printed, text) || is_long_form()).then_some(value)
     }
 
     /// A number in decimal notation as one of the type `kind`, if it is in range. A float is the nearest one.

@@ -14,6 +14,8 @@ pub struct FieldOutline {
     pub name: String,
     /// The name in decoded data.
     pub json_name: String,
+    /// The number on the wire.
+    pub number: i32,
     /// The type of a value.
     pub holds: FieldType,
     /// Whether the field is a list or a map.
@@ -57,6 +59,7 @@ impl ProtobufSchema {
         let outline = |slot: &Slot| FieldOutline {
             name: slot.name.clone(),
             json_name: slot.json_name.clone(),
+            number: slot.number,
             holds: match slot.holds {
                 Type::Scalar(scalar) => FieldType::Scalar(scalar.name()),
                 Type::Enum(id) => FieldType::Enum(pool.constants.get(&(id, 0)).cloned()),
