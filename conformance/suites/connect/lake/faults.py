@@ -118,7 +118,7 @@ def of_log(site: Site) -> None:
         equal(plain.lines(site.node.scratch / "lines.txt"), list("012345"), "the lines")
 
     with case("it fails if a file has the name of that offset"), site.connector("three-files", name, site.s3("three-files")):
-        search("from offset 1 would replace", site.rest.await_trace("three-files", "FAILED"))
+        search("from offset 1 would replace the older file \\S+0000000001", site.rest.await_trace("three-files", "FAILED"))
         equal(json_rows(site.objects("three-files")), [0, 1, 2], "the rows")
 
 

@@ -35,7 +35,8 @@ pub(crate) enum Names {
     Own,
     /// The names that the store has yet to be asked for. The others are free.
     Unchecked(BTreeSet<Key>),
-    Taken,
+    /// The store has a file with this name.
+    Taken(Key),
 }
 
 pub(crate) struct File {
@@ -111,7 +112,7 @@ impl Batch {
         match &self.names {
             Names::Unchecked(keys) if !keys.is_empty() => None,
             Names::Unchecked(_) | Names::Own => Some(self.cut.note()),
-            Names::Taken => Some(format!("no free names for {}", self.cut.note())),
+            Names::Taken(_) => Some(format!("no free names for {}", self.cut.note())),
         }
     }
 

@@ -74,7 +74,9 @@ impl LakeSink {
             let (is_repeating, note) =
                 (lane.is_repeating, positions.get(partition).and(notes.get(partition)));
             match lane.announced(note) {
-                Some(Batch { names: Names::Taken, cut, .. }) => return Err(taken(partition, *cut)),
+                Some(Batch { names: Names::Taken(key), cut, .. }) => {
+                    return Err(taken(partition, *cut, key.as_str()));
+                }
                 batch => batches.extend(batch.map(|batch| (batch, is_repeating))),
             }
         }
@@ -118,9 +120,9 @@ impl LakeSink {
         let mut outcome = Ok(!checks.is_empty());
         for (at, exists, key) in checks.join_all().await {
             match (exists, &mut batches[at].names) {
-                (Ok(true), names) => *names = Names::Taken,
+                (Ok(true), names) => *names = Names::Taken(key),
                 (Ok(false), Names::Unchecked(keys)) => _ = keys.remove(&key),
-                (Ok(false), Names::Own | Names::Taken) => {}
+                (Ok(false), Names::Own | Names::Taken(_)) => {}
                 (Err(fault), _) => outcome = Err(fault),
             }
         }
@@ -135,13 +137,13 @@ impl LakeSink {
     }
 }
 
-fn taken(partition: &TopicPartition, Cut { start, .. }: Cut) -> Fault {
+fn taken(partition: &TopicPartition, Cut { start, .. }: Cut, file: &str) -> Fault {
     Fault::lasting(
         format!(
-            "a file for {partition} from offset {start} would replace an older one: the offsets have gone back, \
+            "a file for {partition} from offset {start} would replace the older file {file}: the offsets have gone back, \
                  the topic was created again, or another connector has written here"
         ),
-        "write to a new directory, or move the older files away and restart the task; milena.replace.files=true gives them up",
+        "write to a new directory, or move that file away and restart the task; milena.replace.files=true overwrites older files",
     )
 }
 

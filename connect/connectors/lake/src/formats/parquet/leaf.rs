@@ -4,7 +4,7 @@ use bytes::BufMut;
 use connect_model::{DataError, Decimal, Logical, Schema, Type, Value};
 use parquet::basic::TimeUnit::{MICROS, MILLIS, NANOS};
 use parquet::basic::Type::{BOOLEAN, BYTE_ARRAY, DOUBLE, FIXED_LEN_BYTE_ARRAY, FLOAT, INT32, INT64};
-use parquet::basic::{LogicalType, Type as Physical};
+use parquet::basic::{LogicalType, TimeUnit, Type as Physical};
 use parquet::schema::types::{PrimitiveTypeBuilder, Type as Node};
 use types::rfc3339;
 
@@ -26,8 +26,10 @@ impl Leaf {
             |physical, unit| Self(physical, Some(LogicalType::Time { is_adjusted_to_u_t_c: false, unit }));
         let local = |unit| Self(INT64, Some(LogicalType::Timestamp { is_adjusted_to_u_t_c: false, unit }));
         let instant = |unit| Self(INT64, Some(LogicalType::Timestamp { is_adjusted_to_u_t_c: true, unit }));
-        let debezium =
-            schema.name().filter(|_| knows_debezium).and_then(|name| name.strip_prefix("io.debezium."));
+        let timestamp = |unit| if schema.is_avro_instant() { instant(unit) } else { local(unit) };
+        // Java's sinks write the times of Protobuf as times, too.
+        let is_typed = knows_debezium || schema.time_type().is_some_and(|name| name.starts_with("google."));
+        let debezium = schema.name().filter(|_| is_typed).and_then(|name| name.strip_prefix("io.debezium."));
         Some(match (schema.logical(), schema.kind(), debezium.unwrap_or_default()) {
             (Some(Logical::Decimal { scale }), ..) => Self::decimal(schema, scale),
             (Some(Logical::Date), ..) | (_, Type::Int32, "time.Date") => Self(INT32, Some(LogicalType::Date)),
@@ -36,8 +38,8 @@ impl Leaf {
             (_, Type::Int64, "time.MicroTime") => time(INT64, MICROS),
             (_, Type::Int64, "time.NanoTime") => time(INT64, NANOS),
             (_, Type::Int64, "time.Timestamp") => local(MILLIS),
-            (_, Type::Int64, "time.MicroTimestamp") => local(MICROS),
-            (_, Type::Int64, "time.NanoTimestamp") => local(NANOS),
+            (_, Type::Int64, "time.MicroTimestamp") => timestamp(MICROS),
+            (_, Type::Int64, "time.NanoTimestamp") => timestamp(NANOS),
             (_, Type::String, "time.ZonedTimestamp") => instant(MICROS),
             (_, Type::String, _) | (_, Type::Struct, "data.VariableScaleDecimal") => {
                 Self(BYTE_ARRAY, Some(LogicalType::String))
@@ -87,6 +89,12 @@ impl Leaf {
             DataError::new(format!("the {} does not fit the type of its Parquet column", value.type_name()))
         };
         match (value, &self.1) {
+            // Readers reject the whole file for such a value.
+            (_, Some(LogicalType::Time { unit, .. })) if !is_within_day(value, unit) => {
+                return Err(DataError::new(
+                    "a Parquet TIME must be within one day; milena.parquet.debezium.types=false writes Debezium's times as integers",
+                ));
+            }
             (Value::Boolean(truth), _) => out.put_u8((*truth).into()),
             (Value::Int8(number), _) => out.put_i32((*number).into()),
             (Value::Int16(number), _) => out.put_i32((*number).into()),
@@ -129,6 +137,15 @@ impl Leaf {
     }
 }
 
+fn is_within_day(time: &Value, unit: &TimeUnit) -> bool {
+    let per_second = match unit {
+        MILLIS => 1000,
+        MICROS => 1_000_000,
+        NANOS => 1_000_000_000,
+    };
+    time.as_i64().or(time.as_time_ms()).is_some_and(|count| (0..86_400 * per_second).contains(&count))
+}
+
 /// Since 1970. A year can have a sign and more than four digits. PostgreSQL's infinities get DuckDB's numbers for them.
 fn microseconds(text: &str) -> Option<i64> {
     match text {
@@ -153,6 +170,18 @@ fn is_finer(time: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_times_of_converters_keep_their_meaning() {
+        let instant = Some(LogicalType::Timestamp { is_adjusted_to_u_t_c: true, unit: MICROS });
+        let logical = |kind: Type, name: &str, time_type: &str, knows_debezium| {
+            let schema = Schema::from(kind).named(format!("io.debezium.time.{name}"));
+            Leaf::of(&schema.with_parameters([(Schema::TIME_TYPE, time_type)]), knows_debezium).unwrap().1
+        };
+        assert_eq!(logical(Type::String, "ZonedTimestamp", "google.protobuf.Timestamp", false), instant);
+        assert_eq!(logical(Type::Int64, "MicroTimestamp", "timestamp-micros", true), instant);
+        assert_eq!(logical(Type::Int64, "MicroTimestamp", "timestamp-micros", false), None);
+    }
 
     #[test]
     fn a_zoned_timestamp_can_have_any_year() {

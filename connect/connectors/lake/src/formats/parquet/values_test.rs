@@ -70,3 +70,10 @@ fn a_zoned_timestamp_is_cut_only_with_leave_and_never_in_silence() {
         assert_eq!(stored(schema, text.as_str().into()), cell.filter(|_| !is_fine), "{text}");
     }
 }
+
+#[test]
+fn a_time_outside_of_one_day_is_rejected() {
+    let schema = Schema::from(Type::Int64).named("io.debezium.time.MicroTime");
+    let is_stored = |micros: i64| stored(schema.clone(), micros.into()).is_some();
+    assert_eq!([-1, 0, 86_399_999_999, 86_400_000_000].map(is_stored), [false, true, true, false]);
+}
