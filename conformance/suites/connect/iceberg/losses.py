@@ -26,7 +26,7 @@ def await_notice(house: House, name: str, text: str) -> None:
 
 def drops(house: House) -> None:
     for name, value, cause in (
-        ("rounded", {"part": 1 / 3}, "does not fit the type float"),
+        ("rounded", {"part": 1 / 3}, "does not fit the type float; milena.rounding=approximate"),
         ("truncated", {"at": "1970-01-01T00:00:00.000000001Z"}, "does not fit the type timestamptz"),
         ("unmatched", {"other": 1}, "evolve-schema-enabled"),
         ("deleted", None, "TombstoneHandler"),

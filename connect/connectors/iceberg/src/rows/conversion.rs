@@ -87,7 +87,7 @@ impl Conversion<'_> {
 
     fn literal(&mut self, part: Part<'_>, kind: &Type) -> Result<Literal, DataError> {
         match (kind, part.value) {
-            (Type::Primitive(kind), _) => scalar(part, kind).ok_or_else(|| part.misfit(kind)),
+            (Type::Primitive(kind), _) => scalar(part, kind, self.matching.rounding),
             (Type::Struct(kind), _) => self.structure(part, kind).map(Literal::Struct),
             (Type::List(kind), Value::Array(values)) => {
                 let cells = values.iter().map(|value| self.cell(Some(part.item(value)), &kind.element_field));

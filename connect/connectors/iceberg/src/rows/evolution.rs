@@ -134,7 +134,7 @@ impl Evolution<'_> {
             }
             (None, Kind::Struct | Kind::Map) => self.fields(None, part)?.map(structure),
             (None, Kind::Array) => self.items(None, "element", part)?.map(list),
-            (None, _) => Some(primitive(part, kind).into()),
+            (None, _) => Some(time(part).unwrap_or_else(|| primitive(part, kind)).into()),
             (Some(Type::Struct(old)), _) => self.fields(Some(old), part)?.map(structure),
             (Some(Type::List(old)), Kind::Array) => {
                 self.items(Some(&old.element_field), "element", part)?.map(list)
@@ -142,7 +142,10 @@ impl Evolution<'_> {
             (Some(Type::Map(old)), Kind::Map) => self
                 .items(Some(&old.value_field), "value", part)?
                 .map(|value| Type::Map(MapType::new(old.key_field.clone(), value))),
-            (Some(Type::Primitive(Int)), Kind::Int64) if is_typed => Some(Long.into()),
+            // The `int` has days or milliseconds, and a time in an int64 has a finer unit.
+            (Some(Type::Primitive(Int)), Kind::Int64) if is_typed && time(part).is_none() => {
+                Some(Long.into())
+            }
             (Some(Type::Primitive(Float)), Kind::Float64) if is_typed => Some(Double.into()),
             // An array such as [1, 2.5].
             (Some(Type::Primitive(Long)), Kind::Float64) if is_new => Some(Double.into()),
@@ -166,6 +169,18 @@ impl Evolution<'_> {
     }
 }
 
+/// The type for one of Debezium's times. In a column of numbers, their units would mix when the source's column gets another precision.
+fn time(part: Part<'_>) -> Option<PrimitiveType> {
+    Some(match part.debezium_type().strip_prefix("time.")? {
+        "Date" => PrimitiveType::Date,
+        "Time" | "MicroTime" | "NanoTime" => PrimitiveType::Time,
+        "ZonedTimestamp" => PrimitiveType::Timestamptz,
+        _ if part.schema?.is_avro_instant() => PrimitiveType::Timestamptz,
+        "Timestamp" | "MicroTimestamp" | "NanoTimestamp" => PrimitiveType::Timestamp,
+        _ => return None,
+    })
+}
+
 fn primitive(part: Part<'_>, kind: Kind) -> PrimitiveType {
     let decimal = |scale: i32| match scale.max(0).unsigned_abs() {
         scale @ ..=PRECISION_MAX => PrimitiveType::Decimal { precision: PRECISION_MAX, scale },
@@ -173,6 +188,12 @@ fn primitive(part: Part<'_>, kind: Kind) -> PrimitiveType {
     };
     match (part.schema.and_then(connect_model::Schema::logical), part.value, kind) {
         (Some(Logical::Decimal { scale }), ..) => decimal(scale),
+        // Plain JSON can have a double with more digits than it needs.
+        (_, Value::Decimal(number), _)
+            if number.scale() > 0 && Value::exact_number(&number.to_string(), Kind::Float64).is_some() =>
+        {
+            PrimitiveType::Double
+        }
         (_, Value::Decimal(number), _) => decimal(number.scale()),
         (Some(Logical::Date), ..) | (_, Value::Date(_), _) => PrimitiveType::Date,
         (Some(Logical::Time), ..) | (_, Value::Time(_), _) => PrimitiveType::Time,

@@ -11,6 +11,7 @@ mod scalars;
 use std::collections::BTreeMap;
 
 use connect_model::converters::{Decimals, JsonFormat};
+use connect_model::settings::Rounding;
 use connect_model::{Data, DataError, Nulls, Schema, Type, Value};
 use iceberg::spec::NestedFieldRef;
 
@@ -27,6 +28,7 @@ pub(crate) struct Matching {
     /// Whether a field without a column is counted, to be added or dropped. Otherwise its record is bad.
     pub(crate) allows_unmatched: bool,
     pub(crate) nulls: Nulls,
+    pub(crate) rounding: Rounding,
     /// The table's name mapping: further names by the ids of columns.
     pub(crate) aliases: BTreeMap<i32, Vec<String>>,
 }
@@ -108,6 +110,11 @@ impl<'a> Part<'a> {
 
     fn key(self, value: &'a Value) -> Self {
         Self { schema: self.schema.and_then(Schema::keys), value }
+    }
+
+    /// The name of one of Debezium's logical types without `io.debezium.`; empty for other values.
+    fn debezium_type(self) -> &'a str {
+        self.schema.and_then(|schema| schema.name()?.strip_prefix("io.debezium.")).unwrap_or_default()
     }
 
     fn misfit(self, kind: impl std::fmt::Display) -> DataError {

@@ -1,7 +1,8 @@
 //! Plain JSON as rows, schemas and partitions.
 
 use connect_model::converters::JsonFormat;
-use connect_model::{Data, Nulls};
+use connect_model::settings::Rounding;
+use connect_model::{Data, Field, Nulls, Type, Value};
 use iceberg::spec::{Literal, NestedField, PartitionSpec, Schema, Struct, Transform};
 use serde_json::json;
 
@@ -13,6 +14,7 @@ fn matching() -> Matching {
         forces_optional: false,
         allows_unmatched: false,
         nulls: Nulls::Keep,
+        rounding: Rounding::None,
         aliases: [(1, vec!["former".into()])].into(),
     }
 }
@@ -60,13 +62,50 @@ fn a_value_is_converted_unless_it_loses_digits() {
         ("timestamptz", "1800000000000000", None),
         ("decimal(38,18)", "1.123456789012345678", Some(Literal::decimal(1_123_456_789_012_345_678))),
         ("decimal(38,18)", "1.1234567890123457", Some(Literal::decimal(1_123_456_789_012_345_700))),
-        ("timestamp_ns", "2", Some(Literal::long(2_000_000))),
+        ("timestamp_ns", "-2", Some(Literal::long(-2_000_000))),
+        ("timestamptz", "1700000000", None),
+        ("timestamptz", "0", Some(Literal::long(0))),
+        ("timestamptz", r#""infinity""#, Some(Literal::long(i64::MAX))),
+        ("time", r#""10:00:00+02:00""#, None),
+        ("time", r#""00:00:01Z""#, Some(Literal::long(1_000_000))),
+        ("double", "52.520007999999997", Some(Literal::double(52.520_008))),
         ("string", r#"{"b":[1]}"#, Some(Literal::string(r#"{"b":[1]}"#))),
         ("fixed[2]", r#""AQ==""#, None),
     ] {
         let expected = expected.map(|cell| Struct::from_iter([Some(cell)]));
         assert_eq!(row(kind, &format!(r#"{{"a":{value}}}"#)), expected, "{value} as {kind}");
     }
+}
+
+#[test]
+fn a_column_rounds_only_with_the_setting_that_its_error_names() {
+    for (kind, value, rounding, name, expected) in [
+        ("float", "0.30000000000000004", Rounding::Approximate, "approximate", Literal::float(0.3_f32)),
+        ("decimal(3,2)", "-0.125", Rounding::Approximate, "approximate", Literal::decimal(-13)),
+        (
+            "timestamptz",
+            r#""1969-12-31T23:59:59.9999999Z""#,
+            Rounding::Approximate,
+            "approximate",
+            Literal::long(-1),
+        ),
+        ("double", "0.50000000000000000001", Rounding::All, "all", Literal::double(0.5)),
+    ] {
+        let data = data(&format!(r#"{{"a":{value}}}"#));
+        let row =
+            |rounding| Row::of(&data, &schema(kind), &Matching { rounding, ..matching() }).map(|it| it.cells);
+        assert!(
+            row(Rounding::None).unwrap_err().to_string().contains(&format!("milena.rounding={name}")),
+            "{value}"
+        );
+        assert_eq!(row(rounding).unwrap(), Struct::from_iter([Some(expected)]), "{value}");
+    }
+}
+
+#[test]
+fn a_double_with_17_digits_creates_a_double_column() {
+    let table = widened(None, 0, &data(r#"{"a":52.520007999999997}"#), &matching()).unwrap().unwrap();
+    assert_eq!(table.field_by_name("a").unwrap().field_type.to_string(), "double");
 }
 
 #[test]
@@ -111,14 +150,19 @@ fn keys_that_are_equal_in_their_column_are_refused() {
 }
 
 #[test]
-fn debezium_names_the_unit_of_a_time() {
-    let micros =
-        connect_model::Schema::from(connect_model::Type::Int64).named("io.debezium.time.MicroTimestamp");
-    let cell = super::scalars::scalar(
-        super::Part::of(&Data::new(micros, 7_i64)),
-        &iceberg::spec::PrimitiveType::Timestamp,
-    );
-    assert_eq!(cell, Some(Literal::long(7)));
+fn the_times_of_debezium_share_a_column_in_any_unit() {
+    let record = |name: &str| {
+        let time = connect_model::Schema::from(Type::Int64).named(format!("io.debezium.time.{name}"));
+        let schema = connect_model::Schema::structure([Field::new("a", time)]).unwrap();
+        Data::new(schema, Value::Struct(vec![Value::Int64(7)]))
+    };
+    let table = widened(None, 0, &record("Timestamp"), &matching()).unwrap().unwrap();
+    assert_eq!(table.field_by_name("a").unwrap().field_type.to_string(), "timestamp");
+    for (name, micros) in [("Timestamp", 7000), ("MicroTimestamp", 7)] {
+        let row = Row::of(&record(name), &table, &matching()).unwrap();
+        assert_eq!(row.cells, Struct::from_iter([Some(Literal::long(micros))]));
+    }
+    assert_eq!(widened(Some(&schema("int")), 1, &record("MicroTimestamp"), &matching()), Ok(None));
 }
 
 #[test]

@@ -1,6 +1,6 @@
-//! The keys of Java's sink, and two own ones.
+//! The keys of Java's sink, and three own ones.
 
-use connect_model::settings::Key;
+use connect_model::settings::{Key, Rounding};
 
 const NO_COORDINATOR: &str = "Each task commits its own files, without a coordinator.";
 const NO_UPSERTS: &str = "The sink only appends rows.";
@@ -75,6 +75,9 @@ pub(crate) const KEYS: &[Key] = &[
     Key::int("milena.open.files", "A task commits early if it holds more files.")
         .range(1, 100_000)
         .default("1000"),
+    Rounding::key(
+        "The values that a column may round: `approximate` are floats and times. Others are bad records.",
+    ),
     Key::string("iceberg.catalog", "The name of the catalog in messages.").default("iceberg"),
     Key::string("iceberg.catalog.type", ONLY_REST).one_of(&["rest"]),
     Key::class("iceberg.catalog.catalog-impl", ONLY_REST).one_of(&["org.apache.iceberg.rest.RESTCatalog"]),

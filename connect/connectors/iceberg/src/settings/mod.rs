@@ -7,7 +7,7 @@ mod routing;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use connect_model::settings::{Config, FromSetting, Problems, Settings};
+use connect_model::settings::{Config, FromSetting, Problems, Rounding, Settings};
 
 use self::creation::Creation;
 pub(crate) use self::keys::KEYS;
@@ -70,6 +70,7 @@ impl Rules {
                 forces_optional: settings.get("iceberg.tables.schema-force-optional")?,
                 allows_unmatched: evolves.is_some(),
                 nulls: settings.get("iceberg.tables.replace-null-with-default")?,
+                rounding: settings.get(Rounding::KEY)?,
                 aliases: BTreeMap::new(),
             },
             creates: settings.get("iceberg.tables.auto-create-enabled")?,
