@@ -17,6 +17,9 @@ UPSERTS = {"insert.mode": "upsert", "pk.mode": "record_value", "pk.fields": "id"
 def play(site: Site, database: Database) -> None:
     keys(site, database)
     skips(site, database)
+    coercions(site, database)
+    if database.name in ("mariadb", "mysql"):
+        collations(site, database)
     if database.name != "sqlite":
         parents(site, database)
         digits(site, database)
@@ -39,6 +42,26 @@ def keys(site: Site, database: Database) -> None:
     with case("spaces at the end of a key count"), site.sink(database, "padded", CREATE | UPSERTS | {"pk.fields": "a"}) as pipe:
         pipe.deliver(row(1, a="k"), row(2, a="k "), row(3, a="k"))
         equal(database.sql("select id from padded order by id"), ["2", "3"], "the rows")
+
+
+def coercions(site: Site, database: Database) -> None:
+    own = database.pick("", ", e enum('p', 'Q'), y year", "")
+    database.sql(f"create table codes (id int, n int, v varchar(3){own})")
+    changed = [{"n": "007"}, *database.pick([{"v": "abc "}], [{"v": "abc "}, {"e": "P"}, {"y": "5"}], [])]
+    with case("a value that would not read back the same is a dead letter"), site.sink(database, "codes", TOLERANT) as pipe:
+        kept = row(0, n="7", v="ab ", **database.pick({}, {"e": "Q", "y": "2005"}, {}))
+        pipe.deliver(kept, *(row(at, **each) for at, each in enumerate(changed, 1)))
+        equal((database.sql("select id from codes"), len(pipe.dead_keys())), (["0"], len(changed)), "rows and dead letters")
+
+
+def collations(site: Site, database: Database) -> None:
+    config = UPSERTS | TOLERANT | {"pk.mode": "record_key", "pk.fields": "k", "delete.enabled": "true"}
+    for table, kind in {"cased": "varchar(9)", "latin": "char(9) character set latin1"}.items():
+        database.sql(f"create table {table} (k {kind} primary key, id int)")
+        with case(f"a key of {kind} changes no row whose key has another case"), site.sink(database, table, config) as pipe:
+            pipe.deliver(("äx", row(1)[1]), ("äx", row(2)[1]), ("äX", row(3)[1]), ("äX", None))
+            pipe.deliver(("ö ", row(4)[1]), ("ö ", row(5)[1]), ("ö ", None))
+            equal((database.sql(f"select id from {table}"), pipe.dead_keys()), (["2"], ["äX"]), "rows and dead letters")
 
 
 def skips(site: Site, database: Database) -> None:

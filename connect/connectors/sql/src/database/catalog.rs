@@ -8,6 +8,8 @@ pub(crate) struct Declared {
     pub(crate) name: String,
     /// In lower case, such as `timestamp(3) with time zone[]`. `money` has the digits that it keeps, like a decimal.
     pub(crate) type_name: String,
+    /// The type in its own case, which counts in the labels of an enum.
+    pub(crate) type_text: String,
     pub(crate) is_required: bool,
     /// Whether the database counts its values up.
     pub(crate) is_serial: bool,
@@ -62,6 +64,7 @@ impl Session {
             Declared {
                 name,
                 type_name: type_name.to_lowercase(),
+                type_text: type_name,
                 is_required,
                 is_serial,
                 is_computed,

@@ -43,7 +43,7 @@ impl<'a> Change<'a> {
         let (topic, data) = (sunk.record.topic.as_str(), &sunk.record.value);
         let whole = Struct::of(data);
         let envelope = whole.filter(|it| rules.is_debezium && it.is_envelope());
-        let table = || table_of(topic, envelope.and_then(|it| it.part("source")), rules);
+        let table = || table_of(topic, |field| envelope?.part("source")?.text(field), rules);
         let (verb, row) = match (envelope, whole) {
             (Some(envelope), _) => match envelope.text("op") {
                 Some("c" | "r" | "u") => {
@@ -134,7 +134,12 @@ fn key<'a>(
         (KeyMode::Value, ..) => row.into_iter().flat_map(|row| row.members(rules)).collect(),
         (KeyMode::Headers, ..) => record.headers.iter().filter_map(|it| named(&it.name, &it.data)).collect(),
         (KeyMode::Key, Some(key), _) => key.members(rules).collect(),
-        _ if record.key.value.is_null() => return Err("the record has no key".into()),
+        _ if record.key.value.is_null() => {
+            let mode = if rules.is_debezium { "primary.key.mode" } else { "pk.mode" };
+            return Err(format!(
+                "the record has no key; a table without a primary key needs its own sink with {mode}=none and insert.mode=insert"
+            ));
+        }
         _ if record.key.value.kind() == Some(Type::Map) => {
             return Err(format!("the key must not be a map; {NO_SCHEMA}"));
         }
@@ -167,7 +172,12 @@ fn key<'a>(
     }
 }
 
-fn table_of(topic: &str, source: Option<Struct<'_>>, rules: &Rules) -> Result<Vec<String>, String> {
+/// `source` gives the fields of the struct `source` of a change.
+pub(super) fn table_of<'a>(
+    topic: &str,
+    source: impl Fn(&str) -> Option<&'a str>,
+    rules: &Rules,
+) -> Result<Vec<String>, String> {
     // It divides the parts, so that a dot in the content of a record stays text. No name can contain it.
     const DIVIDER: &str = "\0";
     let (dialect, mapped) = (rules.url.dialect, rules.tables_by_topic.get(topic));
@@ -180,8 +190,7 @@ fn table_of(topic: &str, source: Option<Struct<'_>>, rules: &Rules) -> Result<Ve
         name += &fixed(before);
         match variable.strip_prefix("source.") {
             Some(field) => {
-                let text =
-                    source.and_then(|source| source.text(field)).filter(|text| !text.contains(DIVIDER));
+                let text = source(field).filter(|text| !text.contains(DIVIDER));
                 name +=
                     text.ok_or_else(|| format!("the record is not a change with a name in {variable}"))?;
             }
@@ -203,7 +212,11 @@ fn table_of(topic: &str, source: Option<Struct<'_>>, rules: &Rules) -> Result<Ve
     let is_reserved =
         offsets.zip(path.last()).is_some_and(|(offsets, own)| offsets.eq_ignore_ascii_case(own));
     if is_reserved || path.len() > dialect.pick([3, 2, 1]) || !path.iter().all(|part| dialect.allows(part)) {
-        return Err(format!("a table cannot have the name {:.300}", dialect.path(&path)));
+        return Err(format!(
+            "a table cannot have the name {:.300}; set another with {}",
+            dialect.path(&path),
+            rules.table_format_key()
+        ));
     }
     Ok(path)
 }

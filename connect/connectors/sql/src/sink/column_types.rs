@@ -82,7 +82,9 @@ pub(super) fn type_of(schema: &Schema, rules: &Rules) -> String {
         Some(Logical::Date) => "Date",
         Some(Logical::Time) => "Time",
         Some(Logical::Timestamp) => "Timestamp",
-        None if rules.is_debezium || schema.kind() == Type::Struct => meaning(schema),
+        None if rules.is_debezium || schema.kind() == Type::Struct || schema.time_type().is_some() => {
+            meaning(schema)
+        }
         None => "",
     };
     let names = match (meaning, schema.kind()) {

@@ -94,7 +94,7 @@ pub(super) fn literal(schema: &Schema, value: &Value, slot: &Slot, url: &Url) ->
 
 fn text<'a>(schema: Option<&Schema>, value: &'a Value, slot: &Slot, url: &Url) -> Option<Cow<'a, str>> {
     let (meaning, items) = (schema.map_or("", meaning), schema.and_then(Schema::items));
-    if let Some(text) = temporal(meaning, value, slot, url) {
+    if let Some(text) = temporal(schema, meaning, value, slot, url) {
         return Some(text.into());
     }
     Some(Cow::Owned(match (value, slot) {
@@ -144,7 +144,7 @@ fn text<'a>(schema: Option<&Schema>, value: &'a Value, slot: &Slot, url: &Url) -
 }
 
 /// `None` for other values, and for a column that takes the number or the string of the record as it is.
-fn temporal(meaning: &str, value: &Value, slot: &Slot, url: &Url) -> Option<String> {
+fn temporal(schema: Option<&Schema>, meaning: &str, value: &Value, slot: &Slot, url: &Url) -> Option<String> {
     let count = || {
         let count = value.as_i64().or(value.as_time_ms())?;
         Some(match Micros::from(count) {
@@ -170,6 +170,9 @@ fn temporal(meaning: &str, value: &Value, slot: &Slot, url: &Url) -> Option<Stri
             return count().map(time_text);
         }
         (Value::Timestamp(_), ..) => of_instant(count()?),
+        (_, "MicroTimestamp" | "NanoTimestamp", _) if schema.is_some_and(Schema::is_avro_instant) => {
+            of_instant(count()?)
+        }
         (Value::Date(_), ..) | (_, "Date" | "Timestamp" | "MicroTimestamp" | "NanoTimestamp", _) => {
             of_local(count()?)
         }
@@ -243,6 +246,18 @@ mod tests {
             let schema = Schema::from(Type::Int64).named(format!("io.debezium.{meaning}"));
             assert_eq!(literal(&schema, &value, &Slot::of(column, url.dialect), &url).as_deref(), expected);
         }
+    }
+
+    #[test]
+    fn a_timestamp_of_avro_is_an_instant() {
+        let url =
+            Url::parse("jdbc:mysql://db", Default::default(), Zone::from_setting("+02:00").unwrap()).unwrap();
+        let schema = Schema::from(Type::Int64)
+            .named("io.debezium.time.MicroTimestamp")
+            .with_parameters([(Schema::TIME_TYPE, "timestamp-micros")]);
+        let text = |slot| literal(&schema, &Value::Int64(1), &slot, &url).unwrap();
+        assert_eq!(text(Slot::Instant), "'1970-01-01 00:00:00.000001'");
+        assert_eq!(text(Slot::Timestamp), "'1970-01-01 02:00:00.000001'");
     }
 
     #[test]

@@ -5,6 +5,8 @@ mod capacity;
 mod change;
 #[cfg(test)]
 mod change_test;
+mod coercion;
+mod collisions;
 mod column_types;
 mod geometry;
 mod keys;

@@ -198,6 +198,11 @@ impl Rules {
         })
     }
 
+    /// The key of [`Self::table_format`], for messages.
+    pub(super) fn table_format_key(&self) -> &'static str {
+        if self.is_debezium { "collection.name.format" } else { "table.name.format" }
+    }
+
     /// Whether the lists allow a field.
     pub(super) fn writes(&self, topic: &str, field: &str) -> bool {
         let names = |entry: &String| names(entry, topic, field);

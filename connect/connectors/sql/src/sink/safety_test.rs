@@ -123,3 +123,20 @@ async fn null_stays_null_in_a_field_with_a_default() {
         assert_eq!(written(rules.unwrap(), "text", vec![value.clone()]).await.0, "null");
     }
 }
+
+#[tokio::test]
+async fn a_postal_code_becomes_a_number_only_on_request() {
+    let (rows, why) = written(debezium(""), "integer", vec![text("8"), text("007")]).await;
+    assert!(rows == "8" && why.contains("milena.rounding=all"), "{why}");
+    assert_eq!(written(debezium("milena.rounding=all"), "integer", vec![text("007")]).await.0, "7");
+}
+
+#[test]
+fn a_time_of_a_converter_gets_a_time_column_in_every_class() {
+    let rules =
+        Rules::confluent(&crate::settings(&super::CONFLUENT, "connection.url=jdbc:mysql://db")).unwrap();
+    let schema = Schema::from(Type::String).named("io.debezium.time.ZonedTimestamp");
+    assert_eq!(super::column_types::type_of(&schema, &rules), "longtext");
+    let schema = schema.with_parameters([(Schema::TIME_TYPE, "google.protobuf.Timestamp")]);
+    assert_eq!(super::column_types::type_of(&schema, &rules), "datetime(6)");
+}

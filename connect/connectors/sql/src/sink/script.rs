@@ -14,6 +14,8 @@ pub(super) struct Cell<'a> {
     pub(super) is_unavailable: bool,
     /// Only an insert can write the column.
     pub(super) is_identity: bool,
+    /// A string in MySQL, whose default collations find other strings equal to it.
+    pub(super) is_collated: bool,
 }
 
 #[derive(Default)]
@@ -103,7 +105,17 @@ impl Script {
 
 /// The condition for the row with this key.
 pub(super) fn condition(key: &[Cell<'_>]) -> String {
-    join(key.iter().map(equation), " AND ")
+    let test = |cell @ Cell { column, literal, .. }: &Cell<'_>| {
+        if !cell.is_collated {
+            return equation(cell);
+        }
+        // The first comparison uses the index.
+        format!(
+            "{} AND CAST(CONVERT({column} USING utf8mb4) AS BINARY) = CAST({literal} AS BINARY)",
+            equation(cell)
+        )
+    };
+    join(key.iter().map(test), " AND ")
 }
 
 fn equation(cell: &Cell<'_>) -> String {
@@ -117,9 +129,15 @@ fn on_conflict(key: &[Cell<'_>], others: &[Cell<'_>], dialect: Dialect) -> Strin
     };
     let mut assignments = Vec::from_iter(others.iter().filter(|cell| !cell.is_identity).map(assignment));
     if dialect == Dialect::MySql {
-        // MySQL updates the row that has the same value in any unique key.
-        let is_same =
-            join(key.iter().map(|Cell { column, .. }| format!("{column} <=> VALUES({column})")), " AND ");
+        // MySQL updates the row that has the same value in any unique key, by the collation of that key.
+        let test = |Cell { column, is_collated, .. }: &Cell<'_>| {
+            if *is_collated {
+                format!("CAST({column} AS BINARY) <=> CAST(VALUES({column}) AS BINARY)")
+            } else {
+                format!("{column} <=> VALUES({column})")
+            }
+        };
+        let is_same = join(key.iter().map(test), " AND ");
         let first = key[0].column;
         assignments.insert(0, format!("{first} = IF({OTHER_ROW}(NOT ({is_same})), {first}, {first})"));
     }

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::amendments::{addition, column_name, creation, new_name};
 use super::capacity::Capacity;
 use super::change::{Change, Member};
+use super::coercion::Coercion;
 use super::column_types::{Slot, meaning};
 use super::literal::{is_unavailable, literal};
 use super::rules::{Rounding, Rules, Verb};
@@ -32,6 +33,7 @@ struct Column {
     quoted: String,
     slot: Slot,
     capacity: Capacity,
+    coercion: Coercion,
     is_computed: bool,
     is_identity: bool,
     can_widen: bool,
@@ -106,7 +108,7 @@ impl Table {
     ) -> Result<Vec<Cell<'_>>, Misfit> {
         let mut cells = Vec::<Cell<'_>>::with_capacity(change.members.len());
         for (at, member) in change.members.iter().enumerate() {
-            let Column { quoted, slot, capacity, is_computed, is_identity, can_widen, has_warned } =
+            let Column { quoted, slot, capacity, coercion, is_computed, is_identity, can_widen, has_warned } =
                 self.column(member, rules).expect("the table fits");
             let is_key = at < change.key_count;
             if *is_computed && !is_key {
@@ -118,7 +120,7 @@ impl Table {
             } else {
                 literal(&member.schema, &member.value, slot, &rules.url)
             };
-            let literal = literal
+            let mut literal = literal
                 .ok_or_else(|| Misfit::Bad(format!("a value is not valid for the column {quoted}")))?;
             if *can_widen && may_widen(member, rules) && capacity.is_too_narrow(&literal) {
                 // PostgreSQL rewrites no row for this type, and two tasks cannot narrow each other's choice.
@@ -126,6 +128,13 @@ impl Table {
                 return Err(Misfit::Narrow(quoted.clone(), type_name));
             }
             let subject = || format!("the column {quoted} of {}", change.table.join("."));
+            if !is_unavailable && rules.rounding != Rounding::All && coercion.changes(&member.value, &literal)
+            {
+                return Err(Misfit::Bad(format!(
+                    "{} would not store a value as it is; change its type, or set milena.rounding=all",
+                    subject()
+                )));
+            }
             match capacity.rounding(member, &literal, &rules.url) {
                 Rounding::None => {}
                 rounding if rounding <= rules.rounding => {
@@ -141,13 +150,22 @@ impl Table {
                     )));
                 }
             }
+            let text =
+                member.value.as_str().filter(|_| rules.url.dialect == Dialect::MySql && *slot == Slot::Text);
+            if matches!(coercion, Coercion::Padded) && text.is_some_and(|text| text.ends_with(' ')) {
+                literal = format!("RTRIM({literal})");
+            }
             match cells.iter().find(|cell| cell.column == quoted) {
                 // A value can repeat a field of the key in another case.
                 Some(earlier) if !is_key && earlier.literal == literal => {}
                 Some(_) => return Err(Misfit::Bad(format!("two fields belong to the column {quoted}"))),
-                None => {
-                    cells.push(Cell { column: quoted, literal, is_unavailable, is_identity: *is_identity })
-                }
+                None => cells.push(Cell {
+                    column: quoted,
+                    literal,
+                    is_unavailable,
+                    is_identity: *is_identity,
+                    is_collated: text.is_some(),
+                }),
             }
         }
         Ok(cells)
@@ -182,6 +200,7 @@ impl Table {
                 quoted: dialect.name(&it.name),
                 slot: Slot::of(&it.type_name, dialect),
                 capacity: Capacity::of(&it.type_name, dialect),
+                coercion: Coercion::of(&it.type_text, dialect),
                 is_computed: it.is_computed,
                 is_identity: it.is_identity,
                 can_widen: dialect == Dialect::Postgres

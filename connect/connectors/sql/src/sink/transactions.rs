@@ -9,6 +9,7 @@ use connector::{Fault, Feedback, Lookup, Notices, Origin, SinkRecord};
 use tokio::time::Instant;
 
 use super::change::{Change, Effect};
+use super::collisions::Collisions;
 use super::ledger::{Ends, Ledger};
 use super::rules::{Rules, Verb};
 use super::script::{Cell, Script, condition};
@@ -27,6 +28,7 @@ pub(super) struct Transactions {
     pub(super) session: Session,
     tables: BTreeMap<Vec<String>, Table>,
     pub(super) ledger: Option<Ledger>,
+    pub(super) collisions: Collisions,
     lookup: Arc<dyn Lookup>,
     notices: Notices,
     unseen: UnseenFields,
@@ -48,6 +50,7 @@ impl Transactions {
             ledger: Ledger::new(&rules, connector),
             limit: rules.batch_records,
             tables: BTreeMap::new(),
+            collisions: Collisions::default(),
             unseen: UnseenFields::new(&rules.included),
             rules,
             session,
@@ -144,7 +147,12 @@ impl Transactions {
             }
             Effect::Nothing => return Ok(()),
         };
-        self.unseen.see(&record.record.topic, &change, &self.notices);
+        // An insert changes no other row, and a transform that renames topics has chosen their tables.
+        let topic = record.record.topic.as_str();
+        if change.verb != Verb::Insert && topic == &*record.origin.partition.topic {
+            self.collisions.check(topic, &change.table, &self.rules)?;
+        }
+        self.unseen.see(topic, &change, &self.notices);
         if self.tables.len() > TABLES_MAX {
             self.tables.clear();
         }

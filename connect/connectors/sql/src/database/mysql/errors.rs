@@ -17,7 +17,8 @@ impl From<mysql_connection::Error> for Error {
             _ if fault.is_temporary() => fault.into(),
             1216 | 1217 | 1451 | 1452 => Error::Early(cause),
             1690 if message.contains(OTHER_ROW) => Error::Data(
-                "a value is not unique: it belongs to a row with another key than that of the record".into(),
+                "a value is not unique: it belongs to a row with another key than that of the record. \
+                 The table needs the primary key of the records, with a binary collation if keys differ only in case or accents".into(),
             ),
             // Constraints, limits, and invalid columns. These messages show only names.
             1048 | 1364 | 1369 | 3819 | 4025 | 1117 | 1118 | 1060 | 1067 | 1103 | 1166 => Error::Data(cause),

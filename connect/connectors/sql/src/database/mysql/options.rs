@@ -19,9 +19,9 @@ const SESSION: &str = "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, 
 /// A source stops reading while Kafka is slow. MySQL would show a day-old `AUTO_INCREMENT`.
 const READER: &str = "SET net_write_timeout = 3600 /*!80003 , information_schema_stats_expiry = 0 */";
 /// Without the strict mode, the server cuts values off. The timeout ends the locks of a worker that hangs before its rollback.
-/// The link reads the summary of an update, which must be in English.
-const WRITER: &str =
-    "SET sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES'), wait_timeout = 60, lc_messages = 'en_US'";
+/// The link reads the summary of an update, which must be in English. Padding would make the key of a `char` column differ.
+const WRITER: &str = "SET sql_mode = CONCAT(REPLACE(@@sql_mode, 'PAD_CHAR_TO_FULL_LENGTH', ''), ',STRICT_ALL_TABLES'), \
+    wait_timeout = 60, lc_messages = 'en_US'";
 /// Otherwise each upsert of the key 0 would make a row with a new key.
 const UPSERTER: &str = "SET sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO')";
 
