@@ -50,6 +50,12 @@ def run(world: Any) -> None:
             node.milena("rule", "create", "all", "--bus", "events", "--to", "late", "--pattern", '{"data":{"n":[1]}}', *ADMIN)
             node.milena("produce", "events", *ADMIN, stdin=b'{"n":1}\n')
             node.until('{"n":1}', "consume", "late", "--from-beginning", "--exit-at-end", *ADMIN)
+        with case("a password change names the rules that the user has saved"):
+            node.milena("user", "set", "carl", "--client-config", "carl.properties", *ADMIN)
+            node.milena("acl", "allow", "carl", "read", "write", *topics, *ADMIN)
+            node.milena("rule", "create", "own", "--bus", "events", "--to", "late", "--command-config", "carl.properties")
+            said = node.attempt("user", "set", "carl", "--client-config", "carl-2.properties", *ADMIN).stderr.decode()
+            true("keep running: rule own of the bus events." in said, f"the warning: {said}")
         with case("the audit trail names the user who changed a connector"):
             events = node.until("/connectors", "audit", "--principal", "ann", "-o", "json", *ADMIN)
             true("shop-in" in events and "in.txt" not in events, f"it has the name, and no setting: {events[-600:]}")

@@ -9,10 +9,11 @@ use client::admin::Admin;
 use client::{ClientError, ErrorCode, Uuid};
 use security::Principal;
 use security::acl::{
-    Acl, AclFilter, AclOperation, CLUSTER_NAME, Client, IfNoAcl, ResourceType, StandardAuthorizer,
+    Acl, AclFilter, AclOperation, CLUSTER_NAME, Client, Decision, IfNoAcl, ResourceType, StandardAuthorizer,
 };
 use security::sasl::ADMINISTRATOR;
 use serde::{Deserialize, Serialize};
+use types::base64;
 
 use crate::model::Rule;
 
@@ -23,10 +24,16 @@ pub(crate) type Need<'a> = (AclOperation, &'a str);
 pub(crate) struct Author {
     /// `None` without logins, and for a token.
     pub user: Option<String>,
+    /// The claim `sub` of the author's token, which is its name in ACLs unless the brokers read another claim.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<String>,
     pub basis: Basis,
     /// Whether the user had SCRAM credentials, so that their absence means that the user was deleted. Earlier releases did not store this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub is_scram_user: Option<bool>,
+    /// Whether a router has seen that the user was deleted. A new user with the same name is not the author.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_deleted: bool,
 }
 
 /// Why an author had the rights.
@@ -39,6 +46,8 @@ pub(crate) enum Basis {
     Acls,
     /// Also by `allow.everyone.if.no.acl.found`.
     AclsOrNone,
+    /// The ACLs for the subject of a token do not explain them, as with the permissions of a group. Only a denial ends them.
+    NotDenied,
 }
 
 /// What the cluster says about authors at one moment.
@@ -59,6 +68,12 @@ struct Acls {
 pub(crate) fn needs<'a>(bus: &'a str, rule: &'a Rule) -> Vec<Need<'a>> {
     let written = rule.topics().chain(rule.schedule.as_ref().map(|_| bus));
     [(AclOperation::Read, bus)].into_iter().chain(written.map(|topic| (AclOperation::Write, topic))).collect()
+}
+
+fn subject_of(token: &str) -> Option<String> {
+    let claims: serde_json::Value =
+        serde_json::from_slice(&base64::decode_url(token.split('.').nth(1)?)?).ok()?;
+    claims["sub"].as_str().map(Into::into)
 }
 
 impl Author {
@@ -90,21 +105,34 @@ impl Rights {
         let basis =
             self.acls.as_ref().map_or(Some(Basis::Unlimited), |it| it.basis(user, alters_cluster, needs))?;
         let is_scram_user = user.map(|user| self.scram_users.contains(user));
-        Some(Author { user: user.map(Into::into), basis, is_scram_user })
+        Some(Author { user: user.map(Into::into), subject: None, basis, is_scram_user, is_deleted: false })
+    }
+
+    /// As [`Self::author`], for a user with Alter on the cluster who has sent this token.
+    pub fn author_with_token(&self, token: &str, needs: &[Need<'_>]) -> Author {
+        let (Some(acls), Some(subject)) = (&self.acls, subject_of(token)) else { return Author::default() };
+        let explains = |basis: &Basis| acls.revoked(&subject, *basis, needs).is_none();
+        let basis = [Basis::Acls, Basis::NotDenied].into_iter().find(explains).unwrap_or_default();
+        Author { subject: Some(subject), basis, ..Author::default() }
+    }
+
+    /// Whether the author is not among the users now.
+    pub fn lacks(&self, author: &Author) -> bool {
+        let Some(user) = &author.user else { return false };
+        let is_scram_user = match user.as_str() {
+            ADMINISTRATOR => self.is_administrator_deleted || author.is_scram_user == Some(true),
+            _ => author.is_scram_user.unwrap_or(!self.scram_users.is_empty()),
+        };
+        is_scram_user && !self.scram_users.contains(user)
     }
 
     /// Why the author may no longer do this.
     pub fn revoked(&self, author: &Author, needs: &[Need<'_>]) -> Option<String> {
-        let is_scram_user = match author.user.as_deref() {
-            Some(ADMINISTRATOR) => self.is_administrator_deleted || author.is_scram_user == Some(true),
-            _ => author.is_scram_user.unwrap_or(!self.scram_users.is_empty()),
-        };
-        match &author.user {
-            Some(user) if is_scram_user && !self.scram_users.contains(user) => {
-                Some(format!("its author {} was deleted", Principal::user(user)))
-            }
-            user => self.acls.as_ref()?.revoked(user.as_deref().unwrap_or_default(), author.basis, needs),
+        let user = author.user.as_deref().or(author.subject.as_deref()).unwrap_or_default();
+        if author.is_deleted || self.lacks(author) {
+            return Some(format!("its author {} was deleted", Principal::user(user)));
         }
+        self.acls.as_ref()?.revoked(user, author.basis, needs)
     }
 }
 
@@ -148,14 +176,18 @@ impl Acls {
     fn revoked(&self, user: &str, basis: Basis, needs: &[Need<'_>]) -> Option<String> {
         let authorizer = match basis {
             Basis::Unlimited => return None,
-            Basis::Acls => &self.strict,
+            Basis::Acls | Basis::NotDenied => &self.strict,
             Basis::AclsOrNone => &self.lenient,
         };
         let principal = Principal::user(user);
+        // Brokers apply the denials of all groups to a user with a password. The groups in a token may have changed since.
+        let client = Client::new(&principal, None);
         let (operation, topic) = needs.iter().find(|(operation, topic)| {
-            !authorizer
-                .authorize(Client::new(&principal, None), *operation, ResourceType::Topic, topic)
-                .is_allowed()
+            let decide = |client| authorizer.authorize(client, *operation, ResourceType::Topic, topic);
+            match basis {
+                Basis::NotDenied => matches!(decide(client), Decision::DeniedBy(_)),
+                _ => !decide(client.with_unknown_groups()).is_allowed(),
+            }
         })?;
         Some(format!("its author {principal} has lost the right {operation:?} on the topic {topic}"))
     }
@@ -169,16 +201,47 @@ mod tests {
 
     const READ: &[Need<'_>] = &[(AclOperation::Read, "shop")];
 
-    fn readable_by(user: &str) -> Acls {
-        Acls::new(&[Acl {
+    fn reading(principal: &str, permission_type: PermissionType) -> Acl {
+        Acl {
             resource_type: ResourceType::Topic,
             pattern_type: PatternType::Literal,
             resource_name: "shop".into(),
-            principal: format!("User:{user}"),
+            principal: principal.into(),
             host: "*".into(),
             operation: AclOperation::Read,
-            permission_type: PermissionType::Allow,
-        }])
+            permission_type,
+        }
+    }
+
+    fn readable_by(user: &str) -> Acls {
+        Acls::new(&[reading(&format!("User:{user}"), PermissionType::Allow)])
+    }
+
+    #[test]
+    fn the_subject_of_a_token_loses_a_right_with_its_acl_or_by_a_denial() {
+        let token = format!("e30.{}.c2ln", base64::encode_url(br#"{"sub":"ann"}"#));
+        let [allowed, by_group, denied] = [
+            reading("User:ann", PermissionType::Allow),
+            reading("Group:staff", PermissionType::Allow),
+            reading("User:ann", PermissionType::Deny),
+        ]
+        .map(|acl| Rights { acls: Some(Acls::new(&[acl])), ..Rights::default() });
+        for (before, expected) in [(&allowed, [false, true, true]), (&by_group, [false, false, true])] {
+            let author = before.author_with_token(&token, READ);
+            assert_eq!(
+                [&allowed, &by_group, &denied].map(|now| now.revoked(&author, READ).is_some()),
+                expected
+            );
+        }
+    }
+
+    #[test]
+    fn the_denial_of_any_group_ends_a_right() {
+        let denying = Acls::new(&[
+            reading("User:ann", PermissionType::Allow),
+            reading("Group:guests", PermissionType::Deny),
+        ]);
+        assert!(denying.revoked("ann", Basis::Acls, READ).is_some());
     }
 
     #[test]
@@ -208,6 +271,7 @@ mod tests {
             let author = before.author(Some("ann"), alters_cluster, READ).unwrap();
             assert!(author.is_revocable() && before.revoked(&author, READ).is_none());
             assert_eq!(after.revoked(&author, READ).unwrap(), "its author User:ann was deleted");
+            assert!(before.revoked(&Author { is_deleted: true, ..author }, READ).is_some());
         }
         let of_plain = after.author(Some("ann"), false, READ).unwrap();
         assert_eq!(after.revoked(&of_plain, READ), None);

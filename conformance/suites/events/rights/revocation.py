@@ -40,13 +40,40 @@ def resumed(bus: Secured) -> None:
     await_state(bus, "a", "revoked")
 
 
-@scene("the rule of a deleted user stops, although the ACLs stay")
+@scene("the rule and the source of a deleted user stop, although the ACLs stay and the name is used again")
 def deleted(bus: Secured) -> None:
-    plain.milena(bus.node, "user", "set", "dora", stdin=f"{PASSWORDS['dora']}\n".encode())
-    bus.allow("dora", "read").put_rule("a", bus.listener().target())
+    set_password = lambda: plain.milena(bus.node, "user", "set", "dora", stdin=f"{PASSWORDS['dora']}\n".encode())
+    set_password()
+    dora, target = bus.allow("dora", "read write"), bus.listener().target()
+    dora.put_rule("a", target)
+    secret = dora.call("PUT", "/sources/a", {"kind": "standard-webhooks"})["secret"]
     plain.milena(bus.node, "user", "delete", "dora")
     await_state(bus, "a", "revoked")
     search("dora was deleted", bus.rule("a")["error"])
+
+    set_password()
+    # The router checks all authors again when a rule is saved.
+    bus.put_rule("witness", bus.to())
+    bus.send(1)
+    search("dora was deleted", bus.await_letters(1)[0]["error"])
+    equal(Bus(Rest(bus.worker.port), bus.name).ask("POST", "/sources/a/events", BODY, signed(secret)).status, 403, "the source")
+    dora.put_rule("a", target)
+    await_state(bus, "a", "enabled")
+
+
+@scene("the denial of a group stops a rule, because the groups of its author are unknown")
+def denied(bus: Secured) -> None:
+    bus.allow("ann", "read").put_rule("a", bus.listener().target())
+    plain.milena(bus.node, "acl", "deny", "Group:guests", "read", "--topic", bus.name)
+    await_state(bus, "a", "revoked")
+
+
+@scene("the rule of an author with a token stops when its subject loses the permission")
+def subject(bus: Secured) -> None:
+    bus.allow("operator", "read")
+    bus.with_token("operator").put_rule("a", bus.listener().target())
+    bus.revoke("operator", "read")
+    await_state(bus, "a", "revoked")
 
 
 @scene("a revoked schedule does not tick, and a source, which needs no login, answers 403")

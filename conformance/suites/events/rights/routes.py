@@ -89,7 +89,7 @@ def tokens(bus: Secured) -> None:
     for user in ("ann", "operator"):
         bus.allow(user, "read write")
     ann, operator = bus.with_token("ann"), bus.with_token("operator")
-    refused(ann.ask("PUT", "/rules/a", {}), 403, "log in with a name")
+    refused(ann.ask("PUT", "/rules/a", {}), 403, "authenticate as a user who has ACLs")
     hook = bus.listener()
     operator.put_rule("a", hook.target())
     ann.publish(event(1))

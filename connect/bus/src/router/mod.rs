@@ -4,6 +4,7 @@
 
 mod class;
 mod committing;
+mod deleted_authors;
 mod held;
 mod ledger;
 mod letter_topics;

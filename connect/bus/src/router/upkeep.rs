@@ -9,10 +9,10 @@ use client::{Clock, ErrorCode, TopicPartition};
 use connector::{Fault, Positions};
 use tokio::time::Instant;
 
-use super::Router;
 use super::committing::RECORD_BYTES_MAX;
 use super::ledger::Ledger;
 use super::letter_topics::LetterTopics;
+use super::{Router, deleted_authors};
 use crate::model::{Mark, Route, Trouble, TroubleKind};
 use crate::names;
 use crate::reader::Reader;
@@ -175,13 +175,18 @@ impl Router<'_> {
             return Ok(false);
         }
         self.due.rights = Some(now + self.buses.settings.rights_interval);
-        Ok(!self.rules.agrees_with(&Rights::read(&self.admin).await?))
+        let rights = Rights::read(&self.admin).await?;
+        Ok(!self.rules.agrees_with(&rights) || !deleted_authors::records(&self.rules.bus, &rights).is_empty())
     }
 
     pub(super) async fn adopt(&mut self, bus: Arc<BusState>) -> Result<(), Fault> {
         let has_authors =
-            bus.rules.values().flat_map(|it| &it.entry.versions).any(|it| it.author.is_revocable());
+            bus.rules.values().flat_map(|it| &it.entry.versions).any(|it| it.author.is_revocable())
+                || bus.sources.values().any(|it| it.author.is_revocable());
         let rights = if has_authors { Some(Rights::read(&self.admin).await?) } else { None };
+        if let Some(rights) = &rights {
+            Box::pin(deleted_authors::store(&self.store, &bus, rights)).await;
+        }
         self.due.rights = has_authors.then(|| Instant::now() + self.buses.settings.rights_interval);
         let is_known = |topic: &str| self.roster.borrow().starts.contains_key(&TopicPartition::new(topic, 0));
         let (new, mut starts) =

@@ -66,17 +66,20 @@ impl Session {
 
     /// The user, as the author of something that goes on needing these rights.
     pub(super) async fn author(&self, needs: &[Need<'_>]) -> Outcome<Author> {
-        if self.login.is_none() {
-            return Ok(Author::default());
-        }
+        let Some(login) = &self.login else { return Ok(Author::default()) };
         self.require(needs).await?;
         let unreadable = |error| {
             Error::Unavailable(format!("the worker has to read the ACLs and the users, and cannot: {error}"))
         };
         let rights = Rights::read(&self.buses.admin).await.map_err(unreadable)?;
-        let reason =
-            "the worker could not check your rights later: log in with a name that has ACLs for all hosts";
-        rights.author(self.user(), self.is_operator().await?, needs).ok_or(Error::Forbidden(reason.into()))
+        let reason = "the worker could not check your permissions later: authenticate as a user who has ACLs for all hosts, \
+             on topics that are denied to no group";
+        match (login.token(), self.is_operator().await?) {
+            (Some(token), true) => Ok(rights.author_with_token(token.reveal(), needs)),
+            (_, is_operator) => {
+                rights.author(self.user(), is_operator, needs).ok_or(Error::Forbidden(reason.into()))
+            }
+        }
     }
 
     /// The newest state of a bus, on which the user needs a right. Until its first use, the default bus is empty and has no id.

@@ -67,17 +67,33 @@ fn run<'a>(
     workers: &WorkerArguments,
     verb: Verb<'a, '_>,
 ) -> Result<(), Failure> {
-    caller.ask(ask, async |admin| {
-        let mut session = Session { workers: Vec::new(), admin: admin.clone(), caller, ask, access };
-        session.workers = session.workers_at(workers).await?;
-        // Java's workers check no rights, so a program must not lend its way to them to each of its users.
-        if matches!(caller, Caller::Program(_)) && session.workers.iter().any(|worker| !worker.checks_rights)
-        {
-            let right = if access == Access::Read { rights::DESCRIBE } else { rights::ALTER };
-            rights::proven_on_cluster(admin, right, "connectors and buses").await?;
-        }
-        verb(session).await
-    })
+    caller.ask(ask, async |admin| verb(open(access, admin, caller, ask, workers).await?).await)
+}
+
+/// A session that changes nothing, with the workers of the cluster, for a command that is already connected.
+pub(crate) async fn reading<'a>(
+    admin: &Admin,
+    caller: &'a Caller<'a>,
+    ask: &'a AskArguments,
+) -> Result<Session<'a>, Failure> {
+    open(Access::Read, admin, caller, ask, &WorkerArguments { connect: Vec::new() }).await
+}
+
+async fn open<'a>(
+    access: Access,
+    admin: &Admin,
+    caller: &'a Caller<'a>,
+    ask: &'a AskArguments,
+    workers: &WorkerArguments,
+) -> Result<Session<'a>, Failure> {
+    let mut session = Session { workers: Vec::new(), admin: admin.clone(), caller, ask, access };
+    session.workers = session.workers_at(workers).await?;
+    // Java's workers check no rights, so a program must not lend its way to them to each of its users.
+    if matches!(caller, Caller::Program(_)) && session.workers.iter().any(|worker| !worker.checks_rights) {
+        let right = if access == Access::Read { rights::DESCRIBE } else { rights::ALTER };
+        rights::proven_on_cluster(admin, right, "connectors and buses").await?;
+    }
+    Ok(session)
 }
 
 /// Such names would turn the path of a connector into another path.

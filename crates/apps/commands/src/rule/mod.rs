@@ -7,6 +7,7 @@
 //! | `options` | all options that define a rule |
 //! | `edit` | what these options do to a rule: pure |
 
+pub(crate) mod authored;
 mod definition;
 mod edit;
 #[cfg(test)]

@@ -14,6 +14,7 @@ use super::password;
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
 use crate::client_config::{self, Written};
+use crate::rule::authored;
 use crate::security::settings;
 use crate::{completion, missing, rights};
 
@@ -88,13 +89,18 @@ pub(crate) fn set(arguments: &SetArguments, caller: &Caller<'_>) -> Result<(), F
         let outcome = caller.ask(&change.ask, async |admin| {
             // After this, a failure to connect or authenticate can be that of a retry, whose first attempt has changed the password.
             admin.describe_cluster(FencedBrokers::Excluded).await?;
+            let has_buses = authored::has_buses(admin).await;
             let altered = admin.alter_scram_credentials(&changes).await;
             let has_no_verdict = |error: &ClientError| error.is_login_refused() || error.code().is_none();
             is_uncertain = match &altered {
                 Ok(users) => users.values().any(|it| it.as_ref().is_err_and(has_no_verdict)),
                 Err(error) => has_no_verdict(error),
             };
-            Failure::of_all(missing::settle(admin, altered?).await.1)
+            Failure::of_all(missing::settle(admin, altered?).await.1)?;
+            if has_buses {
+                authored::warn(&arguments.user, admin, caller, &change.ask).await;
+            }
+            Ok(())
         });
         if let Some(written) = written.filter(|_| outcome.is_ok() || is_uncertain) {
             written.keep();

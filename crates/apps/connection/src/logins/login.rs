@@ -3,14 +3,15 @@
 use std::any::Any;
 use std::sync::OnceLock;
 
-use client::NetworkClient;
 use client::admin::Admin;
+use client::{NetworkClient, Secret};
 use tokio::sync::watch;
 
 /// A client that acts as one user. As long as somebody holds the login, it counts as used, and is verified regularly.
 pub struct Login {
     admin: Admin,
     user: Option<String>,
+    token: Option<Secret>,
     /// The channel closes when the login ends; `None`: it never ends.
     validity: Option<watch::Receiver<()>>,
     /// Set when the audit trail has the login.
@@ -20,7 +21,16 @@ pub struct Login {
 
 impl Login {
     pub(super) fn new(admin: Admin, user: Option<String>, validity: Option<watch::Receiver<()>>) -> Self {
-        Self { admin, user, validity, recorded: OnceLock::new(), attachment: OnceLock::new() }
+        Self { admin, user, token: None, validity, recorded: OnceLock::new(), attachment: OnceLock::new() }
+    }
+
+    pub(super) fn with_token(self, token: Option<Secret>) -> Self {
+        Self { token, ..self }
+    }
+
+    /// The OAuth token that the brokers have accepted; `None` for a password.
+    pub fn token(&self) -> Option<&Secret> {
+        self.token.as_ref()
     }
 
     /// The admin client of this user.

@@ -88,7 +88,8 @@ impl LoginDriver {
         let admin = verified?;
         table.throttle.forgive(self.ticket.attempt);
         let user = credentials.user().map(str::to_owned);
-        table.accept(&self.ticket, Login::new(admin.clone(), user, Some(validity)))?;
+        let token = if let Credentials::Token(token) = credentials { Some(token.clone()) } else { None };
+        table.accept(&self.ticket, Login::new(admin.clone(), user, Some(validity)).with_token(token))?;
         Ok(admin)
     }
 
