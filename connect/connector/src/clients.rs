@@ -101,8 +101,24 @@ pub async fn create_missing(admin: &Admin, topic: &NewTopic) -> Result<(), Fault
     if !is_missing(admin, &topic.name).await? {
         return Ok(());
     }
+    const TIERED: &str = "remote.storage.enable";
+    let is_compacted =
+        topic.configs.iter().any(|(key, value)| key == "cleanup.policy" && value.contains("compact"));
+    let may_stay_local = is_compacted && topic.configs.iter().all(|(key, _)| key != TIERED);
+    match create(admin, topic).await {
+        // New topics may be tiered by default, in a cluster that cannot compact tiered topics.
+        Err(error) if may_stay_local && error.code() == Some(ErrorCode::InvalidConfig) => {
+            let mut local = topic.clone();
+            local.configs.push((TIERED.into(), "false".into()));
+            Ok(create(admin, &local).await?)
+        }
+        created => Ok(created?),
+    }
+}
+
+async fn create(admin: &Admin, topic: &NewTopic) -> Result<(), ClientError> {
     match admin.create_topics(slice::from_ref(topic), Effect::Apply).await?.into_values().next() {
-        Some(Err(error)) if error.code() != Some(ErrorCode::TopicAlreadyExists) => Err(error.into()),
+        Some(Err(error)) if error.code() != Some(ErrorCode::TopicAlreadyExists) => Err(error),
         _ => Ok(()),
     }
 }

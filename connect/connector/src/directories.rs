@@ -18,16 +18,21 @@ impl Directories {
     /// # Errors
     /// The path or a link leads outside, the directory of the file is missing, a name is hidden, or the file is withheld. The message
     /// is always the same, so that it tells nothing about other directories.
-    pub fn resolve(&self, path: &str) -> Result<PathBuf, &'static str> {
+    pub fn resolve(&self, path: &str) -> Result<PathBuf, String> {
         let found = self
             .roots
             .first()
             .and_then(|first| canonical(&first.join(path)))
             .filter(|path| !self.withheld.iter().any(|withheld| path.starts_with(withheld)));
-        found.filter(|path| self.roots.iter().any(|directory| is_inside(path, directory))).ok_or(
-            "must be in an existing directory within the worker's milena.files.directories (for a team: its directories), and not on \
-             the command line, in plugin.path, or among the files of its node; no name may begin with a dot",
-        )
+        found.filter(|path| self.roots.iter().any(|directory| is_inside(path, directory))).ok_or_else(|| {
+            let roots = Vec::from_iter(self.roots.iter().map(|root| root.to_string_lossy())).join(" or ");
+            format!(
+                "must be in an existing directory within {} (milena.files.directories in the worker's file; for a team: its \
+                 directories), and not on the command line, in plugin.path, or among the files of its node; no name may begin \
+                 with a dot",
+                if roots.is_empty() { "an allowed directory, and there is none" } else { &roots }
+            )
+        })
     }
 }
 
@@ -72,6 +77,7 @@ mod tests {
         ] {
             assert!(directories.resolve(path).is_err(), "{path}");
         }
+        assert!(directories.resolve("../new.txt").unwrap_err().contains(inside.to_str().unwrap()));
         assert!(Directories::default().resolve("new.txt").is_err());
     }
 }

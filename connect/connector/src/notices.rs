@@ -8,6 +8,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 use types::Mutex;
 
+use crate::Fault;
+
 /// A drop is logged if this time has passed since the last line for its reason, or if the count has doubled.
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// Subjects can come from data, such as the names of tables.
@@ -40,6 +42,8 @@ struct Board {
     job: String,
     drops: BTreeMap<&'static str, Drops>,
     warnings: BTreeMap<String, String>,
+    /// Those of [`Notices::fail`], by subject.
+    failures: BTreeMap<String, Fault>,
 }
 
 #[derive(Debug, Default)]
@@ -75,6 +79,7 @@ impl Notices {
     /// Sets the warning about `subject`, and logs it if there was none. Beyond 1,000 subjects, further warnings are only counted.
     pub fn warn(&self, subject: &str, text: impl Display) {
         let mut board = self.0.lock();
+        board.failures.remove(subject);
         if let Some(standing) = board.warnings.get_mut(subject) {
             *standing = text.to_string();
         } else if board.warnings.len() < WARNINGS_MAX {
@@ -84,6 +89,18 @@ impl Notices {
             drop(board);
             self.dropped("too many warnings to show", 1, subject);
         }
+    }
+
+    /// Sets a warning about a part of the work that has stopped, such as one topic. The job goes on with the other parts, but its
+    /// state is FAILED until that warning ends or is replaced.
+    pub fn fail(&self, subject: &str, fault: Fault) {
+        self.warn(subject, format_args!("{}; {}", fault.cause, fault.remedy.as_deref().unwrap_or_default()));
+        self.0.lock().failures.insert(subject.into(), fault.about(subject));
+    }
+
+    /// The first fault of [`Self::fail`] that still stands.
+    pub fn failure(&self) -> Option<Fault> {
+        self.0.lock().failures.values().next().cloned()
     }
 
     /// Sets a line about `subject` that needs no action. It counts as a warning, but for its level in the log.
@@ -99,6 +116,7 @@ impl Notices {
     /// Ends the warning about `subject`, if there is one.
     pub fn clear(&self, subject: &str) {
         let mut board = self.0.lock();
+        board.failures.remove(subject);
         if board.warnings.remove(subject).is_some() {
             tracing::info!(job = board.job, subject, "a warning has ended");
         }

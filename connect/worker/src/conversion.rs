@@ -7,17 +7,20 @@ use bytes::Bytes;
 use connect_model::converters::{self, Converter, Role};
 use connect_model::settings::{Config, Plugin, Problems, below};
 use connect_model::transforms::Chain;
-use connect_model::{Data, DataError, Header, Record, Text, Value};
+use connect_model::{Data, DataError, Header, Record, Schema, Text, Type, Value};
 use connector::clients::check_tls_keys;
 use connector::{Fault, Notices, Origin};
 use registry_client::{Login, Settings};
 use registry_converters::{ConversionError, Part, RegistryConverter};
 
+const UNMATCHED_REMEDY: &str = "correct the name. If the field is optional, hide it in a transform of its own whose predicate has \
+    type=Cel and expression=has(record.value) && has(record.value.FIELD); see docs/connect-transforms.md#hiding-fields";
+
 pub(crate) struct Conversion {
     key: Format,
     value: Format,
     header: Format,
-    chain: Chain,
+    pub(crate) chain: Chain,
     /// Gets the warnings of converters and transforms.
     pub(crate) notices: Notices,
     /// The records that have gone on with a warning.
@@ -71,8 +74,8 @@ impl BadRecord {
 
 pub(crate) enum Unconverted {
     Bad(BadRecord),
-    /// The registry is at fault, so the record must not be skipped.
-    Registry(Fault),
+    /// The registry or the settings are at fault, so the record must not be skipped.
+    Held(Fault),
 }
 
 impl Conversion {
@@ -113,11 +116,17 @@ impl Conversion {
     }
 
     /// Returns whether the record goes on.
-    pub(crate) fn transform(&mut self, record: &mut Record) -> Result<bool, BadRecord> {
-        let verdict = self.chain.apply(record).map_err(|failed| BadRecord {
-            stage: "TRANSFORMATION",
-            class: failed.class,
-            error: DataError::new(format!("{}: {}", failed.alias, failed.error)),
+    pub(crate) fn transform(&mut self, record: &mut Record) -> Result<bool, Unconverted> {
+        let verdict = self.chain.apply(record).map_err(|failed| {
+            let cause = format!("{}: {}", failed.alias, failed.error);
+            if failed.is_unmatched {
+                return Unconverted::Held(Fault::lasting(cause, UNMATCHED_REMEDY));
+            }
+            Unconverted::Bad(BadRecord {
+                stage: "TRANSFORMATION",
+                class: failed.class,
+                error: DataError::new(cause),
+            })
         })?;
         match verdict.warning {
             Some(warning) if verdict.is_kept => {
@@ -151,7 +160,7 @@ impl Conversion {
     /// Converts and transforms; `None` for a record that is filtered out.
     pub(crate) async fn for_sink(&mut self, origin: &Origin) -> Result<Option<Record>, Unconverted> {
         let mut record = self.read(origin).await?;
-        Ok(self.transform(&mut record).map_err(Unconverted::Bad)?.then_some(record))
+        Ok(self.transform(&mut record)?.then_some(record))
     }
 
     async fn read(&mut self, origin: &Origin) -> Result<Record, Unconverted> {
@@ -271,6 +280,14 @@ impl Format {
 
     async fn read(&mut self, origin: &Origin, bytes: Option<&Bytes>) -> Result<Data, Unconverted> {
         let read = match (&mut self.converter, bytes) {
+            // Sinks that ignore keys name this converter for keys of any format.
+            (AnyConverter::Local(converter, _), Some(key))
+                if self.role == Role::Key && self.class.ends_with(".StringConverter") =>
+            {
+                Ok(converter
+                    .read(bytes)
+                    .unwrap_or_else(|_| Data::new(Schema::from(Type::Bytes).optional(), key.clone())))
+            }
             (AnyConverter::Local(converter, _), _) => converter.read(bytes).map_err(Into::into),
             (AnyConverter::Registry(..), None) => Ok(Data::default()),
             (AnyConverter::Registry(converter, part), Some(bytes)) => {
@@ -298,9 +315,9 @@ impl Format {
         match error {
             ConversionError::Record(error) => Unconverted::Bad(BadRecord { stage, class: self.class, error }),
             ConversionError::Unavailable(cause, pause) => {
-                Unconverted::Registry(Fault::temporary(cause).after(pause).about(key))
+                Unconverted::Held(Fault::temporary(cause).after(pause).about(key))
             }
-            ConversionError::Refused(cause) => Unconverted::Registry(
+            ConversionError::Refused(cause) => Unconverted::Held(
                 Fault::lasting(
                     cause,
                     format!("correct {key}.*, or the subject in the registry, then restart"),
@@ -308,5 +325,32 @@ impl Format {
                 .about(key),
             ),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use client::{Offset, TopicPartition};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_key_that_is_not_text_stays_bytes_but_such_a_value_is_a_bad_record() {
+        let classes =
+            ["key", "value", "header"].map(|part| (format!("{part}.converter"), "StringConverter".into()));
+        let mut conversion =
+            Conversion::new(&Config::new(), &classes.into(), &RegistryChoice::Later).unwrap();
+        let binary = Bytes::from_static(&[0, 200]);
+        let mut origin = Origin {
+            partition: TopicPartition::new("orders", 0),
+            offset: Offset(0),
+            timestamp_ms: None,
+            key: Some(binary.clone()),
+            value: None,
+            headers: Vec::new(),
+        };
+        assert_eq!(conversion.read(&origin).await.ok().unwrap().key.value, Value::Bytes(binary.clone()));
+        origin.value = Some(binary);
+        assert!(matches!(conversion.read(&origin).await, Err(Unconverted::Bad(_))));
     }
 }

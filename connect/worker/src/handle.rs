@@ -114,8 +114,15 @@ impl Handle {
         }
     }
 
+    /// A running job is FAILED while a part of its work has stopped.
     pub(crate) fn report(&self) -> Option<(State, Option<Text>)> {
-        self.report.lock().clone()
+        let report = self.report.lock().clone();
+        match (report, self.notices.failure()) {
+            (Some((State::Running, _)), Some(fault)) => {
+                Some((State::Failed, Some(self.settings.lock().0.hide_in(&fault.to_string()).into())))
+            }
+            (report, _) => report,
+        }
     }
 
     pub(crate) fn shown_notices(&self) -> Vec<Text> {

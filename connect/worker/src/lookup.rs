@@ -38,6 +38,8 @@ impl Lookup for Reader {
             let (own, inherited, registry) = self.conversion.clone();
             let mut conversion =
                 io::Blocking::Threads.run(move || Conversion::new(&own, &inherited, &registry)).await?;
+            // These records are only compared, and not delivered.
+            conversion.chain.recall_matches(&|_| true);
             let consumer = self.consumer();
             let end = consumer.end_offsets(slice::from_ref(partition)).await?[partition];
             while let Some(&first) = offsets.first().filter(|first| **first < end) {
@@ -46,7 +48,7 @@ impl Lookup for Reader {
                     match conversion.for_sink(&origin).await {
                         Ok(record) => visit(origin, record),
                         Err(Unconverted::Bad(_)) => visit(origin, None),
-                        Err(Unconverted::Registry(fault)) => return Err(fault),
+                        Err(Unconverted::Held(fault)) => return Err(fault),
                     }
                 }
                 offsets.retain(|offset| *offset > first && *offset >= next);

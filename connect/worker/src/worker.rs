@@ -9,6 +9,7 @@ use bus::{Buses, Sighting};
 use client::admin::Admin;
 use client::producer::{Producer, ProducerConfig};
 use client::{Clock, ErrorCode, NetworkClient};
+use connect_model::Text;
 use connect_model::assignment::Job;
 use connect_model::settings::{Config, Problems, Remark};
 use connect_model::topics::{StatusRecord, TopicUse};
@@ -136,6 +137,19 @@ impl Worker {
         let encoded = Vec::from_iter(records.iter().map(StatusRecord::encode));
         write_all(&self.producer, &self.statuses.topic, &encoded).await?;
         self.statuses.sync().await
+    }
+
+    /// Whether a task of this job's connector has stored the fact.
+    pub(crate) fn knows(&self, job: &Job, id: &str) -> bool {
+        self.statuses.table.borrow().has_fact(&job.connector, id)
+    }
+
+    /// Stores facts for all tasks of this job's connector, until it is deleted.
+    pub(crate) async fn remember(&self, job: &Job, mut ids: Vec<Text>) -> Result<(), Fault> {
+        ids.retain(|id| !self.knows(job, id));
+        let record = |id| StatusRecord::Fact { connector: job.connector.clone(), id, holds: true };
+        let records = Vec::from_iter(ids.into_iter().map(record));
+        if records.is_empty() { Ok(()) } else { Box::pin(self.publish(&records)).await }
     }
 
     /// Notes that a task uses a topic (KIP-558).

@@ -13,7 +13,7 @@ from harness.connect.rest import Rest, path_of
 from harness.nodes import listeners
 from harness.nodes.brokers import ROOT, Node
 from suites.connect.parts import operating, plain
-from suites.connect.sinks.pipe import NO_CREATION, TOLERANT, Bench
+from suites.connect.sinks.pipe import TOLERANT, Bench
 
 
 class Service(http.server.ThreadingHTTPServer):
@@ -147,7 +147,7 @@ def single_records(bench: Bench) -> None:
 
         with (
             case("an Idempotency-Key recurs in a replay, but not in a new topic"),
-            bench.pipe("paid", config | NO_CREATION) as pipe,
+            bench.pipe("paid", config) as pipe,
         ):
             service.taken.clear()
             pipe.deliver((200, "first"))

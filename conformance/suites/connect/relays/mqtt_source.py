@@ -181,8 +181,8 @@ def limited_server(bench: Bench) -> None:
         search("refuses the subscription to no", pipe.rest.await_trace("no", "FAILED"))
 
     with Mosquitto({"max_qos": 0}) as server:
-        with case("the log says if the server lowers the QoS to 0"), subscribed(bench, server, "low", {}):
-            await_line(bench.worker, "grants only QoS 0")
+        with case("the task fails if the server lowers the QoS to 0"), subscribed(bench, server, "low", {}) as pipe:
+            search("(?s)grants only QoS 0.*mqtt.qos=0", pipe.rest.await_trace("low", "FAILED"))
 
         wrong = base(server) | {"mqtt.password": f"{server.password}x"}
         with case("a refused login fails the task, and no password is shown"), source(bench, "login", wrong) as pipe:

@@ -11,7 +11,7 @@ from harness.connect import rest, workers
 from harness.nodes import brokers
 from harness.services.redis import Redis
 from suites.connect.parts import plain
-from suites.connect.sinks.pipe import JSON, NO_CREATION, TOLERANT, Bench, of_page
+from suites.connect.sinks.pipe import JSON, TOLERANT, Bench, of_page
 
 LAKE = JSON | {"connector.class": "DirectorySink", "format.class": "JsonFormat"}
 # The sink rejects a record without this field.
@@ -34,7 +34,7 @@ def around_a_file(bench: Bench, redis: Redis) -> None:
     base = of_page("connect-redis.md", "payments-file", {"redis://localhost:6379": redis.url, "payments.txt": "paid"})
     bench.refuses(base, {"dedupe.id": "offset", "dedupe.redis.url": "", "dedupe.redis.ssl.misspelt": "1"})
     mark = lambda id: redis.call("KEYS", "milena:dedupe:*/paid:mark:paid:*:id:7")[0].removesuffix("7") + id
-    with bench.pipe("paid", base | NO_CREATION | {"dedupe.lease.ms": "8000"}, partitions=2) as pipe:
+    with bench.pipe("paid", base | {"dedupe.lease.ms": "8000"}, partitions=2) as pipe:
         with case("the connector of the page delivers the first record of each id, and all without an id"):
             pipe.deliver(("", "a"), ("", "a"), ("", "changed"), header="id=7")
             pipe.send(("", "elsewhere"), header="id=7", partition=1)

@@ -15,8 +15,6 @@ from suites.connect.parts import plain
 NODE = {"group.min.session.timeout.ms": 2000, "group.initial.rebalance.delay.ms": 0}
 JSON = {"value.converter": "JsonConverter", "value.converter.schemas.enable": "false"}
 IMPATIENT = {"errors.retry.delay.max.ms": "300"}
-# Otherwise the consumer can create a deleted topic before the case does.
-NO_CREATION = {"consumer.override.allow.auto.create.topics": "false"}
 TOLERANT = {"errors.tolerance": "all"}
 
 

@@ -3,7 +3,7 @@
 from harness.checks import case, equal, search, true
 from harness.services.opensearch import OpenSearch
 from suites.connect.parts import plain
-from suites.connect.sinks.pipe import NO_CREATION, TOLERANT, Bench, of_page
+from suites.connect.sinks.pipe import TOLERANT, Bench, of_page
 
 AIVEN = {"connector.class": "io.aiven.kafka.connect.opensearch.OpensearchSinkConnector"}
 APPENDING = {"key.ignore": "true", "behavior.on.null.values": "ignore"}
@@ -68,7 +68,7 @@ def play(bench: Bench, server: OpenSearch) -> None:
     moved_keys(bench, server, confluent(server))
     mappings(bench, server, confluent(server))
     streams(bench, server, confluent(server) | APPENDING)
-    recreated(bench, server, confluent(server) | NO_CREATION | TOLERANT)
+    recreated(bench, server, confluent(server) | TOLERANT)
 
 
 def recreated(bench: Bench, server: OpenSearch, base: dict[str, str]) -> None:

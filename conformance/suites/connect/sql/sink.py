@@ -4,7 +4,7 @@ from harness.checks import case, equal, search, true
 from harness.clients import kcat
 from harness.connect.rest import path_of
 from suites.connect.parts import plain
-from suites.connect.sinks.pipe import NO_CREATION, TOLERANT, line
+from suites.connect.sinks.pipe import TOLERANT, line
 from suites.connect.sql.site import CREATE, EXACT, Database, Site, row, struct
 
 BY_KEY = {"pk.mode": "record_key", "pk.fields": "id"}
@@ -86,7 +86,7 @@ def bad_rows(site: Site, database: Database) -> None:
 
 def offsets(site: Site, database: Database) -> None:
     ids = lambda: "".join(database.sql("select id from once order by id"))
-    with site.sink(database, "once", CREATE | EXACT | NO_CREATION) as pipe:
+    with site.sink(database, "once", CREATE | EXACT) as pipe:
         with case("the offsets of the table count, not those of the group"):
             pipe.deliver(row(0), row(1))
             pipe.restart({"consumer.override.group.id": f"{pipe.name}-new"})

@@ -63,6 +63,9 @@ pub enum StatusRecord {
     /// `status-topic-T:connector-C`.
     #[allow(missing_docs, reason = "the names say it")]
     Topic { topic: Text, connector: Text, used: Option<TopicUse> },
+    /// `status-fact-C`, a tab, and the id of something that a task has learnt for all later ones. Java's workers log and skip it.
+    #[allow(missing_docs, reason = "the names say it")]
+    Fact { connector: Text, id: Text, holds: bool },
 }
 
 impl StatusRecord {
@@ -89,6 +92,10 @@ impl StatusRecord {
                     facts.map(|facts| object([("topic", facts)])),
                 )
             }
+            Self::Fact { connector, id, holds } => Encoded::new(
+                format!("status-fact-{connector}\t{id}"),
+                holds.then(|| object([("holds", true.into())])),
+            ),
         }
     }
 
@@ -104,6 +111,10 @@ impl StatusRecord {
         }
         if let Some(id) = key.strip_prefix("status-task-") {
             return Ok(Self::Task(TaskId::parse(id)?, status()?));
+        }
+        if let Some((connector, id)) = key.strip_prefix("status-fact-").and_then(|rest| rest.split_once('\t'))
+        {
+            return Ok(Self::Fact { connector: connector.into(), id: id.into(), holds: value.is_some() });
         }
         let Some((topic, connector)) =
             key.strip_prefix("status-topic-").and_then(|rest| rest.split_once(":connector-"))

@@ -2,6 +2,7 @@
 
 use super::catalog::TRANSFORMS;
 use super::predicates::PREDICATES;
+use super::unmatched::Unmatched;
 use super::{Predicate, Transform, Verdict};
 use crate::settings::{Config, Form, Key, Plugin, Problems, Settings, below};
 use crate::{DataError, Record, Text};
@@ -23,12 +24,16 @@ const TRANSFORM_KEYS: &[Key] = &[
 pub struct Chain {
     steps: Vec<Step>,
     predicates: Vec<Part<Predicate>>,
+    /// See [`Chain::take_matches`].
+    matches: Vec<Text>,
 }
 
 struct Step {
     transform: Part<Transform>,
     /// The index of a predicate, and the result for which the transform is skipped.
     condition: Option<(usize, bool)>,
+    /// `None` unless the transform hides fields.
+    unmatched: Option<Unmatched>,
 }
 
 struct Part<T> {
@@ -48,6 +53,8 @@ pub struct ChainError {
     pub class: &'static str,
     /// What went wrong.
     pub error: DataError,
+    /// Whether a field to hide has not been in any record yet. The record may be good, so it must not be skipped.
+    pub is_unmatched: bool,
 }
 
 impl Chain {
@@ -81,9 +88,10 @@ impl Chain {
                     "must be an alias from the list predicates",
                 );
             }
-            steps.push(Step { transform, condition: index.map(|index| (index, negates)) });
+            let unmatched = Unmatched::of(&transform.alias, transform.class, &transform.settings)?;
+            steps.push(Step { transform, condition: index.map(|index| (index, negates)), unmatched });
         }
-        problems.or(Self { steps, predicates })
+        problems.or(Self { steps, predicates, matches: Vec::new() })
     }
 
     /// Adds a group to a form for each alias in `config`.
@@ -97,18 +105,63 @@ impl Chain {
         self.steps.is_empty()
     }
 
+    /// Checks the chain of a sink that reads these topics.
+    ///
+    /// # Errors
+    /// A transform that hides fields has a predicate `TopicNameMatches` that matches none of them.
+    pub fn check_topics(&mut self, topics: &[String]) -> Result<(), Problems> {
+        for step in self.steps.iter().take_while(|step| !step.may_change_topic()) {
+            let (Some((index, false)), Some(_)) = (step.condition, &step.unmatched) else { continue };
+            let Part { alias, class, function, .. } = &mut self.predicates[index];
+            let misses =
+                |topic: &String| function(&Record { topic: topic.into(), ..Record::default() }) == Ok(false);
+            if class.ends_with(".TopicNameMatches") && topics.iter().all(misses) {
+                return Err(Problems::of(
+                    &format!("predicates.{alias}.pattern"),
+                    format!(
+                        "matches none of the topics, so the transform {} would hide nothing",
+                        step.transform.alias
+                    ),
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a field to hide has not been in any record without a schema yet.
+    pub fn awaits_matches(&self) -> bool {
+        self.steps.iter().filter_map(|step| step.unmatched.as_ref()).any(|names| !names.is_empty())
+    }
+
+    /// The ids of the fields to hide that have had their first match since the last call.
+    pub fn take_matches(&mut self) -> Vec<Text> {
+        std::mem::take(&mut self.matches)
+    }
+
+    /// Lets records omit the fields whose ids [`Chain::take_matches`] has returned in another task.
+    pub fn recall_matches(&mut self, has_matched: &dyn Fn(&str) -> bool) {
+        self.steps
+            .iter_mut()
+            .filter_map(|step| step.unmatched.as_mut())
+            .for_each(|it| it.remove(has_matched));
+    }
+
     /// Applies the transforms, until one drops the record.
     ///
     /// # Errors
     /// The first error. The record is then changed in part: a dead letter needs the original bytes.
     pub fn apply(&mut self, record: &mut Record) -> Result<Verdict, ChainError> {
         let mut warning = None;
-        for Step { transform, condition } in &mut self.steps {
+        for Step { transform, condition, unmatched } in &mut self.steps {
             if let Some((index, skips)) = *condition {
                 let predicate = &mut self.predicates[index];
                 if (predicate.function)(record).map_err(|error| predicate.failed(error))? == skips {
                     continue;
                 }
+            }
+            if let Some(unmatched) = unmatched.as_mut().filter(|names| !names.is_empty()) {
+                let checked = unmatched.check(record, &mut self.matches);
+                checked.map_err(|error| ChainError { is_unmatched: true, ..transform.failed(error) })?;
             }
             let verdict = (transform.function)(record).map_err(|error| transform.failed(error))?;
             warning = verdict.warning.or(warning);
@@ -117,6 +170,16 @@ impl Chain {
             }
         }
         Ok(Verdict { is_kept: true, warning })
+    }
+}
+
+impl Step {
+    fn may_change_topic(&self) -> bool {
+        let Part { class, settings, .. } = &self.transform;
+        class.ends_with("Router")
+            || class.contains(".ExtractTopic$")
+            || class.ends_with(".ExtractNewRecordState")
+                && settings.text("route.by.field").is_some_and(|field| !field.is_empty())
     }
 }
 
@@ -133,7 +196,7 @@ impl<T> Part<T> {
     }
 
     fn failed(&self, error: DataError) -> ChainError {
-        ChainError { alias: self.alias.clone(), class: self.class, error }
+        ChainError { alias: self.alias.clone(), class: self.class, error, is_unmatched: false }
     }
 }
 

@@ -1,13 +1,13 @@
 //! Finds the fields that `MaskField` and `ReplaceField` hide. A name that matches nothing is an error, because the data that it was
-//! meant for would pass. Without a schema a field can be optional, so there it is an error only if the record has a similar name.
+//! meant for would pass. Without a schema a field can be optional, so there the chain requires only a first match: see `unmatched`.
 //!
 //! A name is a field, or a path with dots that also leads through arrays. In a change event, `email` and `after.email` both name
-//! the column in `before` and in `after`.
+//! the column in `before` and in `after`. A name such as `source` hides both the field of the envelope and the column.
 
 use std::collections::BTreeSet;
 
 use super::shape::without_fields;
-use super::{Verdict, near_miss};
+use super::spelling;
 use crate::error::{Outcome, fail};
 use crate::settings::{Problems, Settings};
 use crate::{Field, Map, Schema, Text, Type, Value};
@@ -21,22 +21,15 @@ pub(super) struct Hidden {
     names: Vec<Name>,
 }
 
-struct Name {
-    text: Text,
+pub(super) struct Name {
+    pub(super) text: Text,
     /// The paths of the column in the two rows of a change event.
     in_rows: [Text; 2],
-    /// Whether a record without a schema has had the field. It only ends the warning, so that a restart rejects no other records.
-    has_matched: bool,
 }
 
 impl Hidden {
     pub(super) fn new(settings: &Settings, key: &'static str) -> Result<Self, Problems> {
-        let name = |text: Text| {
-            let column = text.strip_prefix("after.").unwrap_or(&text);
-            let in_rows = ["before.", "after."].map(|row| Text::from_iter([row, column]));
-            Name { text, in_rows, has_matched: false }
-        };
-        Ok(Self { key, names: settings.get::<Vec<Text>>(key)?.into_iter().map(name).collect() })
+        Ok(Self { key, names: Name::all(settings, key)? })
     }
 
     /// The places of the fields, last first, so that removing one does not move the next.
@@ -60,37 +53,25 @@ impl Hidden {
     }
 
     /// Calls `hide` with each map that has one of the fields, and with the key in that map.
-    pub(super) fn in_map(
-        &mut self,
-        map: &mut Map,
-        hide: &impl Fn(&mut Map, &str) -> Outcome<()>,
-    ) -> Outcome<Verdict> {
+    pub(super) fn in_map(&self, map: &mut Map, hide: &impl Fn(&mut Map, &str) -> Outcome<()>) -> Outcome<()> {
         // All fields are found first, because hiding one can remove what identifies a change event, or the parent of another field.
         let mut paths = Vec::with_capacity(self.names.len());
-        for at in 0..self.names.len() {
-            let (name, earlier) = (&self.names[at], paths.len());
-            paths.extend(
-                name.paths(|field| map.get(field).is_some()).filter(|path| has_path(map, path)).cloned(),
-            );
-            if paths.len() > earlier {
-                self.names[at].has_matched = true;
-            } else {
+        for name in &self.names {
+            let earlier = paths.len();
+            paths.extend(name.paths_in(map).cloned());
+            if paths.len() == earlier {
                 self.check_absent(name, map)?;
             }
         }
-        paths.iter().try_for_each(|path| at_path(map, path, hide))?;
-        let is_unproven = self.names.iter().any(|name| !name.has_matched);
-        let warning = is_unproven.then_some("a field to hide has not been in any record yet; check its name");
-        Ok(Verdict { is_kept: true, warning })
+        paths.iter().try_for_each(|path| at_path(map, path, hide))
     }
 
     fn check_absent(&self, name: &Name, map: &Map) -> Outcome<()> {
-        let is_listed =
-            |key: &str| self.names.iter().any(|other| other.text != name.text && other.field() == key);
-        near_miss::find(map, name.field(), &is_listed).map_or(Ok(()), |near| {
+        let is_listed = |key: &str| self.names.iter().any(|listed| listed.field() == key);
+        spelling::find(map, name.field(), &is_listed).map_or(Ok(()), |other| {
             fail(format!(
-                "the record has no field {}, which the setting {} should hide, but it has {near:.200}; correct the \
-                 name or its path, or select the records that have the field with the predicate Cel",
+                "the record has no field {}, which the setting {} should hide, but it has {other:.200}; hide that \
+                 field, too, or select the records that have the field with the predicate Cel",
                 name.text, self.key
             ))
         })
@@ -98,6 +79,21 @@ impl Hidden {
 }
 
 impl Name {
+    /// The names in the setting `key`.
+    pub(super) fn all(settings: &Settings, key: &str) -> Result<Vec<Self>, Problems> {
+        let name = |text: Text| {
+            let column = text.strip_prefix("after.").unwrap_or(&text);
+            let in_rows = ["before.", "after."].map(|row| Text::from_iter([row, column]));
+            Self { text, in_rows }
+        };
+        Ok(settings.get::<Vec<Text>>(key)?.into_iter().map(name).collect())
+    }
+
+    /// The paths at which a record without a schema has the field.
+    pub(super) fn paths_in(&self, map: &Map) -> impl Iterator<Item = &Text> {
+        self.paths(move |field| map.get(field).is_some()).filter(move |path| has_path(map, path))
+    }
+
     /// The last step of the path.
     fn field(&self) -> &str {
         self.text.rsplit('.').next().unwrap_or_default()
@@ -105,8 +101,8 @@ impl Name {
 
     /// `has` tells the top-level fields of the record.
     fn paths(&self, has: impl Fn(&str) -> bool) -> impl Iterator<Item = &Text> {
-        let is_column = !has(&self.text) && has("op") && (has("before") || has("after"));
-        std::iter::once(&self.text).chain(self.in_rows.iter().filter(move |_| is_column))
+        let is_change = has("op") && (has("before") || has("after"));
+        std::iter::once(&self.text).chain(self.in_rows.iter().filter(move |_| is_change))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::hidden::{Hidden, at_place};
 use super::shape::{Shape, edit, shape};
-use super::{Created, Side, Verdict};
+use super::{Created, Side};
 use crate::error::{DataError, Outcome};
 use crate::settings::{Key, NULLS, Settings};
 use crate::{Decimal, Map, SchemaCache, Text, Type, Value};
@@ -21,7 +21,7 @@ pub(super) const KEYS: &[Key] = &[
 ];
 
 pub(super) fn create(settings: &Settings, side: Side) -> Created {
-    let mut hidden = Hidden::new(settings, "fields")?;
+    let hidden = Hidden::new(settings, "fields")?;
     let masks = masks(settings.text("replacement").map(|_| settings.filled("replacement")).transpose()?);
     let mask = move |value: &mut Value| {
         let found = masks.iter().find(|mask| std::mem::discriminant(*mask) == std::mem::discriminant(value));
@@ -31,7 +31,7 @@ pub(super) fn create(settings: &Settings, side: Side) -> Created {
         Outcome::Ok(())
     };
     let (nulls, mut plans) = (settings.get(NULLS.name)?, SchemaCache::default());
-    side.judging(move |data| match shape(data, nulls)? {
+    side.unless_null(move |data| match shape(data, nulls)? {
         Shape::Map(map) => edit(map, |map| {
             hidden.in_map(map, &|map, name| mask(map.entry(name)).map_err(|error| error.in_field(name)))
         }),
@@ -40,8 +40,7 @@ pub(super) fn create(settings: &Settings, side: Side) -> Created {
             places.iter().try_for_each(|place| {
                 at_place(values, place, &|values, at| mask(&mut values[at]))
                     .map_err(|error| error.in_field(schema.fields()[place[0]].name()))
-            })?;
-            Ok(Verdict::KEEP)
+            })
         }
     })
 }

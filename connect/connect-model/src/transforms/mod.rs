@@ -14,13 +14,14 @@ mod headers;
 mod hidden;
 mod insert;
 mod mask;
-mod near_miss;
 mod path;
 mod predicates;
 mod replace;
 mod routers;
 mod shape;
+mod spelling;
 mod timestamp;
+mod unmatched;
 
 pub use catalog::TRANSFORMS;
 pub use chain::{Chain, ChainError};
@@ -84,14 +85,6 @@ impl Side {
     /// A transform of this side alone.
     fn always(self, mut change: impl FnMut(&mut Data) -> Outcome<()> + Send + 'static) -> Created {
         keeping(move |record| change(self.of(record)))
-    }
-
-    /// As [`Side::unless_null`], for a change that can have a warning.
-    fn judging(self, mut change: impl FnMut(&mut Data) -> Outcome<Verdict> + Send + 'static) -> Created {
-        Ok(Box::new(move |record| {
-            let data = self.of(record);
-            if data.value.is_null() { Ok(Verdict::KEEP) } else { change(data) }
-        }))
     }
 
     /// A transform of this side that leaves null as it is.

@@ -5,7 +5,7 @@ use std::mem::take;
 
 use super::hidden::{Hidden, at_place, without};
 use super::shape::{Selection, Shape, shape, with_distinct_names};
-use super::{Created, Side, Verdict};
+use super::{Created, Side};
 use crate::error::{Outcome, fail};
 use crate::settings::{Key, NULLS, Problems, Settings};
 use crate::{Nulls, Schema, SchemaCache, Text, Value};
@@ -33,7 +33,7 @@ impl Rules {
 }
 
 pub(super) fn fields(settings: &Settings, side: Side) -> Created {
-    let mut excluded = Hidden::new(settings, "exclude")?;
+    let excluded = Hidden::new(settings, "exclude")?;
     let renames =
         settings.get::<Vec<Text>>("renames")?.into_iter().map(|entry| match entry.split_once(':') {
             Some((old, new)) if !new.is_empty() && !new.contains(':') => Ok((old.into(), new.into())),
@@ -44,11 +44,11 @@ pub(super) fn fields(settings: &Settings, side: Side) -> Created {
         renames: renames.collect::<Result<_, _>>()?,
     };
     let (nulls, mut plans) = (settings.get(NULLS.name)?, SchemaCache::default());
-    side.judging(move |data| {
-        Ok(match shape(data, nulls)? {
+    side.unless_null(move |data| {
+        match shape(data, nulls)? {
             Shape::Map(map) => {
                 let capacity = map.len();
-                let verdict = excluded.in_map(map, &|map, name| {
+                excluded.in_map(map, &|map, name| {
                     map.remove(name);
                     Ok(())
                 })?;
@@ -58,7 +58,6 @@ pub(super) fn fields(settings: &Settings, side: Side) -> Created {
                 });
                 *map = with_distinct_names(renamed.collect())?;
                 map.reorder(capacity);
-                verdict
             }
             Shape::Struct(schema, values) => {
                 let (places, selection) = plans.get(schema, || {
@@ -73,9 +72,9 @@ pub(super) fn fields(settings: &Settings, side: Side) -> Created {
                     })?;
                 }
                 selection.apply(schema, values);
-                Verdict::KEEP
             }
-        })
+        }
+        Ok(())
     })
 }
 

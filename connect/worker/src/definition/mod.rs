@@ -122,13 +122,18 @@ impl Definition {
         let keys = Vec::from_iter(groups(catalog, class).into_iter().flat_map(|(_, keys)| keys).copied());
         let settings = problems.gather(Settings::read(&keys, &config));
         let conversion = problems.gather(Conversion::new(&config, &converters, &registry));
-        let Some((settings, conversion)) = settings.zip(conversion) else { return Err(problems) };
+        let Some((settings, mut conversion)) = settings.zip(conversion) else { return Err(problems) };
 
         let connector = (class.plugin.create)(&settings)?;
         let direction = match class.kind {
             Kind::Source => Direction::Source(SourceSettings::read(&settings, &config, worker, &*connector)?),
             Kind::Sink => Direction::Sink(SinkSettings::read(&settings, catalog)?.into()),
         };
+        if let Direction::Sink(sink) = &direction
+            && let Subscription::Topics(topics) = &sink.subscription
+        {
+            conversion.chain.check_topics(topics)?;
+        }
         let transaction_time = match direction {
             Direction::Source(SourceSettings { boundary: Boundary::Interval(time), .. }) => time,
             _ => Duration::ZERO,

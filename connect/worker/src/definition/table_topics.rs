@@ -25,7 +25,7 @@ pub(crate) struct TableTopics {
 }
 
 impl Retention {
-    pub(super) fn configs(self) -> &'static [(&'static str, &'static str)] {
+    pub(crate) fn configs(self) -> &'static [(&'static str, &'static str)] {
         match self {
             // Tombstones stay for a century: a sink that is away for longer than they stay keeps deleted rows, and cannot tell.
             Self::LastOfEachKey => &[

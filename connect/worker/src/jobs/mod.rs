@@ -164,6 +164,9 @@ async fn attempt(
     let (mut definition, mut conversion) = worker.define(config).await?;
     handle.adopt(&mut definition);
     conversion.notices = handle.notices.clone();
+    if conversion.chain.awaits_matches() {
+        worker.statuses.sync().await?;
+    }
     let task = Running { worker, handle, definition: &definition, number, share };
     match &definition.direction {
         _ if definition.is_router() => router::run(worker, handle).await,

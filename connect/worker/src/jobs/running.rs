@@ -70,13 +70,17 @@ impl<'a> Running<'a> {
             tracing::warn!(job = %self.handle.job, cause = hidden, count, value, "a bad record");
         }
         if !errors.tolerates {
-            let remedy = "correct the converters, the transforms or the target, or skip such records with errors.tolerance=all";
-            let is_sink = self.definition.class.kind == connector::Kind::Sink;
-            let of_format = bad
-                .remedy()
-                .filter(|_| is_sink)
-                .map(|it| format!("{it}. If only single records are bad, errors.tolerance=all skips them"));
-            return Err(Fault::lasting(cause, of_format.as_deref().unwrap_or(remedy)));
+            const REMEDY: &str = "correct the converters, the transforms or the target";
+            // A source has no dead letter topic, so it would lose the records that it skips.
+            if self.definition.class.kind == connector::Kind::Source {
+                return Err(Fault::lasting(cause, REMEDY));
+            }
+            let remedy = format!(
+                "{}. If only single records are bad, errors.tolerance=all with errors.deadletterqueue.topic.name=TOPIC \
+                 moves them to that topic",
+                bad.remedy().as_deref().unwrap_or(REMEDY)
+            );
+            return Err(Fault::lasting(cause, remedy));
         }
         self.handle.notices.dropped(fate, 1, hidden);
         Ok(())

@@ -67,6 +67,8 @@ impl<'a> Sender<'a> {
     /// The records that are neither filtered out nor skipped.
     pub(super) async fn convert(&mut self, records: Vec<Record>) -> Result<Vec<Converted>, Fault> {
         self.task.handle.add(Counter::Read, records.len());
+        let (worker, job) = (self.task.worker, &self.task.handle.job);
+        self.conversion.chain.recall_matches(&|id| worker.knows(job, id));
         let mut converted = Vec::with_capacity(records.len());
         for mut record in records {
             let mut attempts = Attempts::default();
@@ -81,12 +83,13 @@ impl<'a> Sender<'a> {
                     match self.conversion.write(&record).await {
                         Ok(outgoing) => break Ok(outgoing),
                         Err(Unconverted::Bad(bad)) => break Err(bad),
-                        Err(Unconverted::Registry(fault)) => {
+                        Err(Unconverted::Held(fault)) => {
                             self.task.await_registry(fault, &mut attempts).await?
                         }
                     }
                 },
-                Err(bad) => Err(bad),
+                Err(Unconverted::Bad(bad)) => Err(bad),
+                Err(Unconverted::Held(fault)) => return Err(fault),
             };
             match outgoing {
                 Ok(outgoing) => {
@@ -104,11 +107,12 @@ impl<'a> Sender<'a> {
             }
             tokio::task::coop::consume_budget().await;
         }
+        worker.remember(job, self.conversion.chain.take_matches()).await?;
         Ok(converted)
     }
 
     /// Returns whether the record goes on. The first change event for a topic decides its retention.
-    fn transform(&mut self, record: &mut Record) -> Result<bool, BadRecord> {
+    fn transform(&mut self, record: &mut Record) -> Result<bool, Unconverted> {
         let Some(tables) = self.settings.tables.filter(|tables| tables.is_change(record)) else {
             return self.conversion.transform(record);
         };

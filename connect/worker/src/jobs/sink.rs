@@ -1,12 +1,16 @@
 //! The task of a sink: its consumer, and what happens when. It keeps polling while its target is down, with all partitions paused,
 //! so it stays in its group.
 
+use std::convert::Infallible;
+use std::future::pending;
+use std::time::Duration;
+
 use client::consumer::{Callback, Consumer, RebalanceListener};
 use client::{NetworkClient, TopicPartition};
 use connect_model::topics::State;
 use connector::{Fault, Offsets, Task};
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::dead_letters::DeadLetters;
 use super::delivery::Delivery;
@@ -14,6 +18,8 @@ use super::running::Running;
 use crate::conversion::Conversion;
 use crate::definition::{SinkSettings, Subscription};
 use crate::handle::Wish;
+
+const MISSING_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 pub(super) async fn run(
     task: Running<'_>,
@@ -39,11 +45,34 @@ pub(super) async fn run(
         Subscription::Topics(topics) => consumer.subscribe(topics)?,
         pattern => consumer.subscribe_matching(move |topic| pattern.contains(topic))?,
     }
-    let delivery = Delivery::new(task, client, &consumer, sink, conversion, dead_letters);
-    let ended = drive(task, &consumer, delivery, rebalances).await;
+    let delivery = Delivery::new(task, client.clone(), &consumer, sink, conversion, dead_letters);
+    let ended = tokio::select! {
+        biased;
+        ended = drive(task, &consumer, delivery, rebalances) => ended,
+        never = report_missing(task, &client, &settings.subscription) => match never {},
+    };
     // The other tasks get the partitions at once.
     _ = timeout(task.worker.settings.stop_time, consumer.close()).await;
     ended
+}
+
+/// Warns of each topic that the consumer has not found. It waits first, because a source often creates its topics a moment later.
+async fn report_missing(
+    task: Running<'_>,
+    client: &NetworkClient,
+    subscription: &Subscription,
+) -> Infallible {
+    let Subscription::Topics(topics) = subscription else { return pending().await };
+    loop {
+        sleep(MISSING_CHECK_INTERVAL).await;
+        for topic in topics {
+            let subject = format!("the topic {topic}");
+            match client.known_topic(topic) {
+                Some(_) => task.handle.notices.clear(&subject),
+                None => task.handle.notices.warn(&subject, "not found; the sink waits until it is created"),
+            }
+        }
+    }
 }
 
 async fn drive(

@@ -1,19 +1,19 @@
-//! Gives the topic of a captured table its retention if a consumer, such as a sink, has made the brokers create it first.
+//! Gives the topic of a captured table its retention if a consumer has made the brokers create it first.
 
 use client::admin::{
     Admin, ConfigChange, ConfigOperation, ConfigResource, ConfigSource, Effect, NewTopic, OffsetSpec,
     ResourceType,
 };
 use client::consumer::IsolationLevel;
-use client::{ErrorCode, Offset, TopicPartition};
+use client::{ClientError, ErrorCode, Offset, TopicPartition};
 use connector::Fault;
 
-use crate::definition::RETENTION_CHOICES;
+use crate::definition::{RETENTION_CHOICES, Retention};
 
 /// Sets the configs of `wanted`, unless the topic has ever had a record, or has a retention of its own.
 pub(super) async fn configure(admin: &Admin, wanted: &NewTopic) -> Result<(), Fault> {
-    let resource = || ConfigResource::new(ResourceType::Topic, &*wanted.name);
-    let entries = match admin.describe_configs(&[resource()]).await?.into_values().next().transpose() {
+    let resource = ConfigResource::new(ResourceType::Topic, &*wanted.name);
+    let entries = match admin.describe_configs(&[resource]).await?.into_values().next().transpose() {
         // The worker has only just created the topic, or may not see its configs.
         Err(error)
             if matches!(
@@ -31,13 +31,25 @@ pub(super) async fn configure(admin: &Admin, wanted: &NewTopic) -> Result<(), Fa
     if is_chosen || has_had_records(admin, &wanted.name).await? {
         return Ok(());
     }
-    let set = |(name, value): &(String, String)| ConfigChange {
-        name: name.clone(),
-        operation: ConfigOperation::Set(value.clone()),
+    let configs = Vec::from_iter(wanted.configs.iter().map(|(name, value)| (name.as_str(), value.as_str())));
+    match alter(admin, &wanted.name, configs).await {
+        // A tiered topic cannot be compacted.
+        Err(error) if error.code() == Some(ErrorCode::InvalidConfig) => {
+            Ok(alter(admin, &wanted.name, Retention::All.configs().to_vec()).await?)
+        }
+        altered => Ok(altered?),
+    }
+}
+
+async fn alter(admin: &Admin, topic: &str, configs: Vec<(&str, &str)>) -> Result<(), ClientError> {
+    let set = |(name, value): (&str, &str)| ConfigChange {
+        name: name.to_owned(),
+        operation: ConfigOperation::Set(value.to_owned()),
     };
-    let changes = [(resource(), Vec::from_iter(wanted.configs.iter().map(set)))].into();
-    let outcomes = admin.incremental_alter_configs(&changes, Effect::Apply).await?;
-    Ok(outcomes.into_values().collect::<Result<(), _>>()?)
+    let changes =
+        [(ConfigResource::new(ResourceType::Topic, topic), Vec::from_iter(configs.into_iter().map(set)))]
+            .into();
+    admin.incremental_alter_configs(&changes, Effect::Apply).await?.into_values().collect()
 }
 
 async fn has_had_records(admin: &Admin, topic: &str) -> Result<bool, Fault> {

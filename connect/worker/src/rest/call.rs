@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use connect_model::settings::{Config, KeyType};
 use connect_model::topics::{ConfigRecord, Connector};
-use connection::secrets::Secrets;
+use connection::secrets::{HIDDEN, Secrets};
 use serde_json::Value;
 use tokio::time::timeout;
 use web_api::{Parameters, Response, StatusCode};
@@ -46,17 +46,46 @@ impl Call {
         self.reach.check(&self.worker.settings.teams, connector)
     }
 
-    /// What responses hide of a connector with these settings; `None` for a user who may change it.
+    /// What responses hide of a connector with these settings; `None` for an authenticated user who may change it.
     pub(super) fn secrets(&self, connector: &str, config: &Config) -> Option<Secrets> {
-        if self.reach.manages(&self.worker.settings.teams, connector) {
-            return None;
+        let sees_all = self.manages(connector) && !matches!(self.reach, Reach::Anonymous);
+        (!sees_all).then(|| self.secrets_in(config))
+    }
+
+    /// Whether the caller may change a connector with this name.
+    pub(super) fn manages(&self, connector: &str) -> bool {
+        self.reach.manages(&self.worker.settings.teams, connector)
+    }
+
+    /// Puts the stored secrets of a connector into those of its new settings that are still as a response has shown them.
+    pub(super) async fn restore_secrets(&self, connector: &str, config: &mut Config) -> Result<(), Error> {
+        // The replacement of a mask can be any text.
+        let is_hidden = |key: &str, value: &str| value.contains(HIDDEN) && !key.starts_with("transforms.");
+        if !config.values().any(|value| value.contains(HIDDEN)) {
+            return Ok(());
         }
+        self.refresh().await;
+        let stored = self.known(connector).unwrap_or_default().config;
+        let secrets = self.secrets_in(&stored);
+        for (key, value) in config {
+            match stored.get(key).filter(|stored| secrets.in_setting(key, stored) == *value) {
+                Some(stored) => value.clone_from(stored),
+                None if is_hidden(key, value) => {
+                    return Err(Error::invalid(format!("{key:.200}: write the secret in place of {HIDDEN}")));
+                }
+                None => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn secrets_in(&self, config: &Config) -> Secrets {
         let catalog = &self.worker.catalog;
         let class = config.get(CLASS).and_then(|name| class_named(catalog, name));
         let keys =
             class.map(|it| it.plugin.keys).into_iter().chain(catalog.wrappers.iter().map(|it| it.keys));
         let passwords = keys.flatten().filter(|key| key.kind == KeyType::Password);
-        Some(Secrets::default().with_passwords(passwords.map(|key| key.name.to_owned())).with_values(config))
+        Secrets::default().with_passwords(passwords.map(|key| key.name.to_owned())).with_values(config)
     }
 
     /// The settings of a connector or of one of its tasks, as this user may see them.

@@ -1,5 +1,6 @@
 //! The routes for connectors and their settings. Settings are shown as they were written, without the values of providers.
-//! Their secrets are hidden from users who may not change the connector.
+//! Their secrets are hidden from unknown callers and from users who may not change the connector; a request that returns them
+//! hidden keeps them.
 
 use connect_model::settings::Config;
 use connect_model::topics::{ConfigRecord, Connector, KeyOrder};
@@ -81,9 +82,16 @@ fn with_body(call: &Call, base: Config) -> Result<NewConnector, Error> {
         .map_err(Error::invalid)
 }
 
-async fn put(call: &Call, new: NewConnector, precondition: Precondition) -> Answer {
+async fn put(call: &Call, mut new: NewConnector, precondition: Precondition) -> Answer {
     call.check_reach(&new.name)?;
-    let is_new = new.put(&call.worker, precondition).await?;
+    call.restore_secrets(&new.name, &mut new.config).await?;
+    let written = new.put(&call.worker, precondition).await;
+    // The message about an invalid value can repeat a secret that the caller has not sent.
+    let stored = call.known(&new.name).ok().and_then(|it| call.secrets(&new.name, &it.config));
+    let is_new = written.map_err(|error| match (error, stored) {
+        (Error::Status(400, message), Some(secrets)) => Error::invalid(secrets.in_text(&message)),
+        (error, _) => error,
+    })?;
     let tasks = if is_new { Vec::new() } else { call.known(&new.name).unwrap_or_default().tasks };
     let body = info(call, &new.name, &Connector { config: new.config.into(), tasks, ..Connector::default() });
     if !is_new {

@@ -146,7 +146,8 @@ impl Api {
         let teams = &self.settings.teams;
         let reach = match &login {
             Some(login) => Reach::of(login.admin(), teams, pattern, only_reads).await?,
-            None => Reach::All,
+            None if self.settings.listeners.trusts_everybody => Reach::All,
+            None => Reach::Anonymous,
         };
         let body = request.whole_body().await?;
         // The routes that read settings check the name that they have found there.

@@ -15,6 +15,7 @@ use super::call::{Answer, Call, JSON, ok};
 use crate::changes::redirect_for_class;
 use crate::definition::{Definition, Direction};
 use crate::error::Error;
+use crate::topics::commit_prefix;
 
 pub(super) async fn list(call: &Call) -> Answer {
     let definition = define(call).await?;
@@ -24,8 +25,9 @@ pub(super) async fn list(call: &Call) -> Answer {
         }
         Direction::Sink(_) => Group::of(&definition).read().await,
     };
-    // The offsets of a source can have URLs.
-    let secrets = call.secrets(call.name(), &call.known(call.name())?.config);
+    // The offsets of a source can have URLs. Who may change them needs their exact values.
+    let config = call.known(call.name())?.config;
+    let secrets = call.secrets(call.name(), &config).filter(|_| !call.manages(call.name()));
     let shown = |members: &Map| {
         Map::from_iter(members.iter().map(|(name, value)| match secrets.as_ref().zip(value.as_str()) {
             Some((secrets, text)) => (name.clone(), Value::from(secrets.in_text(text).as_str())),
@@ -98,7 +100,16 @@ async fn change(call: &Call, changes: Option<Offsets>) -> Result<(), Error> {
         definition.connector.alter_offsets(&changes).await.map_err(refused)?;
         let in_target = is_partial.then_some(&positions);
         definition.connector.alter_target(&definition.context, in_target).await.map_err(refused)?;
-        group.alter(positions).await
+        let removed =
+            positions.iter().filter(|(_, offset)| offset.is_none()).map(|(partition, _)| Some(partition));
+        let prefixes =
+            if is_partial { removed.map(commit_prefix).collect() } else { vec![commit_prefix(None)] };
+        group.alter(positions).await?;
+        // The next task must not take the removal for an expiry.
+        let forgetting =
+            |prefix: &String| call.worker.statuses.table.borrow().forgetting_facts(call.name(), prefix);
+        let records = Vec::from_iter(prefixes.iter().flat_map(forgetting));
+        Ok::<_, Error>(call.worker.publish(&records).await?)
     };
     changing.await.map_err(|error| hidden(&definition, error))
 }

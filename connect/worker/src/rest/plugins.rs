@@ -76,10 +76,18 @@ pub(super) async fn validate(call: &Call) -> Answer {
     if !names_class(call.name(), class.plugin.class) {
         return Err(Error::invalid("connector.class differs from the class in the path"));
     }
-    call.check_reach(config.get("name").map_or("", String::as_str))?;
-    let (defined, remarks) = call.worker.define_with_remarks(&config).await;
-    let mut answer =
-        form(catalog, class, &config).validated(&config[CLASS], &config, &defined.err().unwrap_or_default());
+    let (name, mut restored) = (config.get("name").map_or("", String::as_str), config.clone());
+    call.check_reach(name)?;
+    call.restore_secrets(name, &mut restored).await?;
+    let (defined, mut remarks) = call.worker.define_with_remarks(&restored).await;
+    let mut problems = defined.err().unwrap_or_default();
+    if let Some(secrets) = call.secrets(name, &restored).filter(|_| restored != config) {
+        let messages = problems.0.iter_mut().map(|problem| &mut problem.message);
+        for message in messages.chain(remarks.iter_mut().map(|remark| &mut remark.message)) {
+            *message = secrets.in_text(message);
+        }
+    }
+    let mut answer = form(catalog, class, &config).validated(&config[CLASS], &config, &problems);
     if call.query.get("remarks").is_some() {
         answer["remarks"] = remarks.iter().map(Remark::json).collect();
     }

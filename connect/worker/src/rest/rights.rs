@@ -6,6 +6,8 @@
 //! | any other GET | Describe on the cluster |
 //! | any other method, and the secrets in responses | Alter on the cluster |
 //! | for the connectors of a team, and for plug-ins | or Alter on the topics of the team |
+//!
+//! Without authentication, everybody may do everything, but sees no secrets unless the worker has `milena.logins=never`.
 
 use client::admin::Admin;
 use client::admin::acls::AclOperation;
@@ -16,6 +18,8 @@ use crate::settings::Teams;
 /// The connectors that a request may be about.
 pub(super) enum Reach {
     All,
+    /// All, but without their secrets, because the caller is unknown.
+    Anonymous,
     /// All, but with their secrets only those of the teams with these prefixes.
     Described(Vec<String>),
     /// Those of the teams with these prefixes.
@@ -52,10 +56,10 @@ impl Reach {
         }
     }
 
-    /// Whether the user may change this connector, and so may see its secrets.
+    /// Whether the user may change this connector.
     pub(super) fn manages(&self, teams: &Teams, connector: &str) -> bool {
         match self {
-            Self::All => true,
+            Self::All | Self::Anonymous => true,
             Self::Teams(own) | Self::Described(own) => {
                 !bus::is_router_name(connector)
                     && teams.of(connector).is_some_and(|team| own.contains(&team.guard()))

@@ -98,8 +98,12 @@ impl ClientSettings {
             ProducerConfig::from_settings(pairs(&keys)).map_err(|error| problem(&prefix, error))?;
 
         let group = format!("connect-{name}");
-        let defaults =
-            [("group.id", &*group), ("isolation.level", "read_committed"), ("enable.auto.commit", "false")];
+        let defaults = [
+            ("group.id", &*group),
+            ("isolation.level", "read_committed"),
+            ("enable.auto.commit", "false"),
+            ("allow.auto.create.topics", "false"),
+        ];
         let (prefix, mut keys) = self.layered(ClientKind::Consumer, name, config, &defaults)?;
         let may_skip_expired = keys.contains_key("auto.offset.reset");
         keys.entry("auto.offset.reset".into()).or_insert_with(|| "earliest".into());

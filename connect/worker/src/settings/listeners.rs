@@ -13,6 +13,8 @@ pub(crate) struct Listeners {
     pub(crate) all: Vec<Listener>,
     /// `None`: everybody may do everything.
     pub(crate) logins: Option<Logins>,
+    /// Whether the user has turned authentication off.
+    pub(crate) trusts_everybody: bool,
     /// `SCHEME://HOST:PORT`, under which users know this worker.
     pub(crate) advertised: String,
     /// Whether other machines can connect.
@@ -130,6 +132,7 @@ impl Listeners {
         Ok(Self {
             all: urls.into_iter().map(listener).collect::<Result<_, _>>()?,
             logins,
+            trusts_everybody: settings.text(LoginDemand::KEY) == Some("never"),
             advertised,
             is_exposed,
         })

@@ -102,7 +102,7 @@ impl Providers {
         if setting("class").ends_with("DirectoryConfigProvider") {
             file.push(last);
         }
-        directories.resolve(&file.to_string_lossy()).map(drop).map_err(String::from)
+        directories.resolve(&file.to_string_lossy()).map(drop)
     }
 
     fn value(&self, reference: &str) -> Result<String, String> {

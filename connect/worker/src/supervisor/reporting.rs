@@ -48,11 +48,15 @@ pub(super) fn corrections(
             records.push(unassigned(job, status));
         }
     }
-    for name in table.topics.keys() {
+    let is_deleted = |name: &str| {
         let connector = Job::new(name, None);
-        if !busy.contains(&connector) && !standing.jobs.contains_key(&connector) {
-            records.extend(table.forgetting_topics(name));
-        }
+        !busy.contains(&connector) && !standing.jobs.contains_key(&connector)
+    };
+    for name in table.topics.keys().filter(|name| is_deleted(name)) {
+        records.extend(table.forgetting_topics(name));
+    }
+    for name in table.facts.keys().filter(|name| is_deleted(name)) {
+        records.extend(table.forgetting_facts(name, ""));
     }
     records
 }

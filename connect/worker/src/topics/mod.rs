@@ -8,4 +8,4 @@ pub(crate) use configs::{ConfigTopic, Configs};
 pub(crate) use connector::log::{Log, Readers};
 pub(crate) use connector::writer::{Unit, Writer, new_producer, write_all};
 pub(crate) use offsets::{OffsetStore, OffsetTable};
-pub(crate) use statuses::{Statuses, status_record};
+pub(crate) use statuses::{Statuses, commit_prefix, status_record};

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use client::TopicPartition;
 use client::consumer::RecordView;
 use connect_model::assignment::Job;
 use connect_model::topics::{State, Status, StatusRecord, TaskId};
@@ -13,6 +14,8 @@ pub(crate) struct Statuses {
     pub(crate) jobs: BTreeMap<Job, Status>,
     /// The topics that each connector has used.
     pub(crate) topics: BTreeMap<Text, BTreeSet<Text>>,
+    /// For each connector, the ids of the fields to hide that have matched, and of the partitions with a committed offset.
+    pub(crate) facts: BTreeMap<Text, BTreeSet<Text>>,
     /// How often this worker has read RESTARTING for a job.
     pub(crate) restarts: BTreeMap<Job, u64>,
 }
@@ -21,6 +24,17 @@ impl Statuses {
     /// The status of a connector, and then those of its tasks.
     pub(crate) fn of(&self, connector: &str) -> impl Iterator<Item = (&Job, &Status)> + use<'_> {
         self.jobs.range(Job::new(connector, None)..=Job::new(connector, Some(u32::MAX)))
+    }
+
+    pub(crate) fn has_fact(&self, connector: &str, id: &str) -> bool {
+        self.facts.get(connector).is_some_and(|ids| ids.contains(id))
+    }
+
+    /// The records that make the table forget the facts of a connector whose ids begin with `prefix`.
+    pub(crate) fn forgetting_facts(&self, connector: &str, prefix: &str) -> Vec<StatusRecord> {
+        let ids = self.facts.get(connector).into_iter().flatten().filter(|id| id.starts_with(prefix));
+        ids.map(|id| StatusRecord::Fact { connector: connector.into(), id: id.clone(), holds: false })
+            .collect()
     }
 
     /// The records that make the table forget the topics of a connector.
@@ -44,11 +58,11 @@ impl Table for Statuses {
                 (Job { connector, task: Some(task) }, status)
             }
             StatusRecord::Topic { topic, connector, used } => {
-                let topics = self.topics.entry(connector.clone()).or_default();
-                _ = if used.is_some() { topics.insert(topic) } else { topics.remove(&topic) };
-                if topics.is_empty() {
-                    self.topics.remove(&connector);
-                }
+                set_member(&mut self.topics, connector, topic, used.is_some());
+                return Ok(());
+            }
+            StatusRecord::Fact { connector, id, holds } => {
+                set_member(&mut self.facts, connector, id, holds);
                 return Ok(());
             }
         };
@@ -60,6 +74,19 @@ impl Table for Statuses {
             None => self.jobs.remove(&job),
         };
         Ok(())
+    }
+}
+
+/// The start of the id of the fact that a sink has committed an offset: in this partition, or in any.
+pub(crate) fn commit_prefix(partition: Option<&TopicPartition>) -> String {
+    partition.map_or_else(|| "committed:".to_owned(), |partition| format!("committed:{partition}:"))
+}
+
+fn set_member(sets: &mut BTreeMap<Text, BTreeSet<Text>>, connector: Text, member: Text, is_present: bool) {
+    let set = sets.entry(connector.clone()).or_default();
+    _ = if is_present { set.insert(member) } else { set.remove(&member) };
+    if set.is_empty() {
+        sets.remove(&connector);
     }
 }
 

@@ -92,7 +92,7 @@ impl Cluster {
             match StatusRecord::decode(record.key?, record.value).expect("workers write valid statuses") {
                 StatusRecord::Connector(name, status) => status.filter(|it| is_wanted(&name, it)),
                 StatusRecord::Task(id, status) => status.filter(|it| is_wanted(&id.to_string(), it)),
-                StatusRecord::Topic { .. } => None,
+                StatusRecord::Topic { .. } | StatusRecord::Fact { .. } => None,
             }
         })
         .await

@@ -7,6 +7,7 @@ mod worker;
 
 mod fencing;
 mod handover;
+mod masks;
 mod notices;
 mod panics;
 mod refusals;

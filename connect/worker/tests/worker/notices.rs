@@ -78,6 +78,28 @@ async fn a_sink_fails_for_expired_records_even_if_none_follows() {
 }
 
 #[tokio::test]
+async fn a_sink_whose_offset_has_expired_with_its_records_fails_until_a_reset() {
+    let mut cluster = Cluster::start().await;
+    cluster.produce(&["a", "b", "c"].map(Some)).await;
+    let worker = Worker::start(&cluster, &[]).await;
+    worker.configure(&[SINK]).await;
+    cluster.tasks.offer(0).await.answer(Verdict::Reject("no such column"));
+    cluster.failure("shop-0").await;
+    let deleted = Admin::new(cluster.node.client("test")).delete_groups(&["connect-shop".to_owned()]).await;
+    assert!(deleted.unwrap().values().all(Result::is_ok));
+    expire(&cluster, 2).await;
+    worker.restart_task().await;
+    let is_expiry = |trace: &str| trace.contains("records before offset 2 may have expired unread");
+    cluster.find_status(|_, status| status.trace.as_deref().is_some_and(is_expiry)).await;
+
+    for (method, path) in [("PUT", "stop"), ("DELETE", "offsets"), ("PUT", "resume")] {
+        let (status, body) = worker.request(method, &format!("/connectors/shop/{path}"), Value::Null).await;
+        assert!(status < 300, "{body}");
+    }
+    cluster.tasks.offer(2).await.answer(Verdict::Deliver);
+}
+
+#[tokio::test]
 async fn a_sink_with_auto_offset_reset_counts_expired_records() {
     let cluster = Cluster::start().await;
     cluster.produce(&["a", "b", "c"].map(Some)).await;
@@ -136,4 +158,19 @@ async fn sink_at(cluster: &Cluster, offset: i64, more: &[(&str, &str)]) -> Worke
         assert!(status < 300, "{answer}");
     }
     worker
+}
+
+#[tokio::test]
+async fn a_sink_creates_no_topic_but_names_it_and_waits_for_it() {
+    let mut cluster = Cluster::start().await;
+    let admin = Admin::new(cluster.node.client("test"));
+    admin.delete_topics(&[TOPIC.to_owned()]).await.unwrap();
+    let worker = Worker::start(&cluster, &[]).await;
+    worker.configure(&[SINK]).await;
+    cluster.notice("the topic orders: not found").await;
+    assert!(admin.list_topics().await.unwrap().iter().all(|topic| topic.name != TOPIC));
+
+    cluster.create(TOPIC, &[]).await;
+    cluster.produce(&[Some("a")]).await;
+    cluster.tasks.offer(0).await.answer(Verdict::Deliver);
 }

@@ -31,6 +31,32 @@ async fn only_the_task_gets_the_value_of_a_reference() {
 }
 
 #[tokio::test]
+async fn an_unknown_caller_sees_no_secret_and_keeps_those_that_it_returns_hidden() {
+    let mut cluster = Cluster::start().await;
+    let worker = Worker::start(&cluster, &[]).await;
+    let login = format!("db://ann:{SECRET}@host");
+    worker.configure(&[SOURCE, &[("login", &login)]]).await;
+    drop(cluster.tasks.sources::<1>().await);
+    for path in ["?expand=info", "/shop", "/shop/config", "/shop/tasks"] {
+        assert_hidden(&worker.get(&format!("/connectors{path}")).await.to_string());
+    }
+
+    let mut shown = worker.get("/connectors/shop/config").await;
+    let (status, body) = worker.request("PUT", "/connectors/shop/config", shown.clone()).await;
+    assert_eq!(status, 200, "{body}");
+    assert_hidden(&body);
+    let [task] = cluster.tasks.sources().await;
+    assert_eq!(task.login, login);
+
+    shown["validation"] = "refuse".into();
+    for path in ["/connectors/shop/config", "/connector-plugins/ScriptedSource/config/validate"] {
+        assert_hidden(&worker.request("PUT", path, shown.clone()).await.1);
+    }
+    let moved = json!({ "login": format!("db://ann:{HIDDEN}@other") });
+    assert_eq!(worker.request("PATCH", "/connectors/shop/config", moved).await.0, 400);
+}
+
+#[tokio::test]
 async fn no_trace_has_a_secret() {
     let mut cluster = Cluster::start().await;
     let vault = Vault::new();

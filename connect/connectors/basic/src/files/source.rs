@@ -40,6 +40,8 @@ pub(crate) static CLASS: Class = Class {
     defaults: &[],
 };
 
+/// At the start of a file, this character only marks the encoding.
+const BOM: char = '\u{feff}';
 /// The pause at the end of the file.
 const IDLE_TIME: Duration = Duration::from_millis(250);
 /// A writer can be in the middle of a line, so the warning about it comes only after this number of pauses.
@@ -216,6 +218,9 @@ impl Reader {
             };
             let place = || format!("the line at byte {}", position + read_bytes);
             match str::from_utf8(text.strip_suffix(b"\r").unwrap_or(text)) {
+                Ok(text) if position + read_bytes == 0 => {
+                    lines.push(text.strip_prefix(BOM).unwrap_or(text).into())
+                }
                 Ok(text) => lines.push(text.into()),
                 Err(_) if self.source.skips_bad_lines => {
                     self.notices.dropped("a line that is not UTF-8", 1, place())
@@ -223,7 +228,7 @@ impl Reader {
                 // The lines before it are sent first.
                 Err(_) if !lines.is_empty() => break,
                 Err(_) => {
-                    let remedy = "convert the file to UTF-8, or skip such lines with errors.tolerance=all";
+                    let remedy = "convert the file to UTF-8; or stop the connector, set its position behind the line, and resume it";
                     return Err(Fault::lasting(format!("{name}: {} is not UTF-8", place()), remedy));
                 }
             }

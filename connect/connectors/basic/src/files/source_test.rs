@@ -38,6 +38,15 @@ fn only_complete_lines_are_read_and_a_cut_or_rotated_file_fails() {
 }
 
 #[test]
+fn only_the_byte_order_mark_at_the_start_of_the_file_is_dropped() {
+    let scratch = tempfile::tempdir().unwrap();
+    let (mut reader, path) = reader(&scratch);
+    fs::write(&path, "\u{feff}a\r\n\u{feff}b\n").unwrap();
+    assert_eq!(reader.next_lines().unwrap(), ["a", "\u{feff}b"]);
+    assert_eq!(reader.place.position, 11);
+}
+
+#[test]
 fn a_replaced_file_is_read_to_its_end_before_the_task_fails() {
     let scratch = tempfile::tempdir().unwrap();
     let (mut reader, path) = reader(&scratch);
@@ -56,7 +65,7 @@ fn a_line_arrives_unchanged_or_fails_the_task() {
     for line in lines.filter(|line| !line.contains(&b'\n')) {
         let (mut reader, path) = reader(&scratch);
         fs::write(path, [&line[..], b"\n"].concat()).unwrap();
-        let expected = str::from_utf8(&line).ok().map(|text| vec![Text::from(text)]);
+        let expected = str::from_utf8(&line).ok().map(|text| vec![Text::from(text.trim_start_matches(BOM))]);
         assert_eq!(reader.next_lines().ok(), expected, "{line:?}");
     }
 }

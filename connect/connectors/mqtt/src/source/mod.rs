@@ -254,7 +254,7 @@ impl MqttSource {
         } else {
             return Err(self.connection.named(Fault::lasting(
                 format!("a message has {size_bytes} bytes, more than mqtt.message.max.bytes"),
-                "raise this limit and those of Kafka, or skip such messages with errors.tolerance=all",
+                "raise this limit and those of Kafka",
             )));
         };
         self.notices.dropped(reason, 1, format_args!("packet {} with {size_bytes} bytes", message.pkid));
@@ -269,15 +269,15 @@ impl MqttSource {
                 format!("it refuses the subscription to {filter:.300}"),
                 "allow the user this filter and restart, or remove it from mqtt.topics",
             ))),
-            (Some(_), [SubscribeReasonCode::Success(granted)]) => {
-                let subject = format!("filter {} of mqtt.topics", answer.pkid);
-                if *granted == QoS::AtMostOnce && *granted != self.options.qos {
-                    self.notices.warn(&subject, "the MQTT server grants only QoS 0, which can lose messages");
-                } else {
-                    self.notices.clear(&subject);
-                }
-                Ok(())
+            (Some(filter), [SubscribeReasonCode::Success(QoS::AtMostOnce)])
+                if self.options.qos != QoS::AtMostOnce =>
+            {
+                Err(self.connection.named(Fault::lasting(
+                    format!("it grants only QoS 0 for {filter:.300}, which can lose messages"),
+                    "allow QoS 1 in the server and restart, or accept losses with mqtt.qos=0",
+                )))
             }
+            (Some(_), [SubscribeReasonCode::Success(_)]) => Ok(()),
             _ => Err(self.connection.unexpected()),
         }
     }

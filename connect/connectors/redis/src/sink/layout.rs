@@ -88,14 +88,6 @@ impl Layout {
                 )
             }
         };
-        let prints_key = !matches!(self.command, Command::Xadd | Command::TsAdd);
-        let prints_value = matches!(self.command, Command::Hset | Command::Xadd);
-        if prints_key && has_milliseconds(&record.key.value) || prints_value && has_milliseconds(&value.value)
-        {
-            return Err(DataError::new(
-                "a time would lose its milliseconds: format it with the transform TimestampConverter",
-            ));
-        }
         let own_ttl =
             record.headers.iter().filter(|header| header.name == TTL).find_map(|header| parsed(&header.data));
         let ttl_seconds = own_ttl.filter(|seconds| *seconds > 0).unwrap_or(self.ttl_seconds);
@@ -175,16 +167,6 @@ fn text(schema: Option<&Schema>, value: &Value) -> Vec<u8> {
     }
 }
 
-/// Whether [`text`] cuts a time in this value.
-fn has_milliseconds(value: &Value) -> bool {
-    match value {
-        Value::Time(_) | Value::Timestamp(_) => value.as_time_ms().is_some_and(|ms| ms % 1000 != 0),
-        Value::Array(values) | Value::Struct(values) => values.iter().any(has_milliseconds),
-        Value::Map(map) => map.iter().any(|(key, value)| has_milliseconds(key) || has_milliseconds(value)),
-        _ => false,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use connect_model::{Field, Map, Type};
@@ -247,11 +229,13 @@ mod tests {
     }
 
     #[test]
-    fn a_time_that_would_lose_its_milliseconds_is_rejected() {
-        for (key_ms, field_ms, is_written) in [(1000, 2000, true), (1001, 2000, false), (1000, 2001, false)] {
-            let value = Data::schemaless(Map::from_iter([("at", Value::Timestamp(field_ms))]));
-            assert_eq!(write(Command::Hset, Value::Timestamp(key_ms), value).is_ok(), is_written);
-        }
+    fn a_time_keeps_its_milliseconds() {
+        let written = |ms| {
+            let value = Data::schemaless(Map::from_iter([("at", Value::Timestamp(ms))]));
+            write(Command::Hset, Value::Timestamp(ms), value).unwrap()
+        };
+        let (one, other) = (written(1001), written(1002));
+        assert!(one.key != other.key && one.arguments != other.arguments);
     }
 
     #[test]

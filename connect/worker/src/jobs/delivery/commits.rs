@@ -1,12 +1,15 @@
 //! Writes the offsets of a sink to its group.
 
+use client::TopicPartition;
 use client::consumer::{Consumer, OffsetAndMetadata, Offsets};
+use connect_model::Text;
 use connector::{Fault, Notes, Positions};
 use tokio::time::Instant;
 
 use super::Delivery;
 use crate::handle::{Counter, DELAY_MAX};
 use crate::jobs::running::Running;
+use crate::topics::commit_prefix;
 
 impl Delivery<'_> {
     /// The sink is not told, because no record before a start is its own.
@@ -22,9 +25,22 @@ impl Delivery<'_> {
         let offsets =
             starts.iter().map(|(partition, at)| (partition.clone(), OffsetAndMetadata::at(*at))).collect();
         if try_commit(self.task, self.consumer, offsets).await? {
+            let facts = self.commit_facts(&Vec::from_iter(self.continuity.starts.keys()));
             self.continuity.starts.clear();
+            self.task.worker.remember(&self.task.handle.job, facts).await?;
         }
         Ok(())
+    }
+
+    /// The ids of the facts that the group has had an offset in these partitions. They outlast the offsets, which expire.
+    pub(super) fn commit_facts(&self, partitions: &[&TopicPartition]) -> Vec<Text> {
+        let group = self.task.definition.clients.consumer.1.group_id.as_deref().unwrap_or_default();
+        let fact = |partition: &&TopicPartition| {
+            let topic_id =
+                self.topic_ids.known.get(&partition.topic).map(ToString::to_string).unwrap_or_default();
+            format!("{}{topic_id}:{group}", commit_prefix(Some(*partition))).into()
+        };
+        partitions.iter().map(fact).collect()
     }
 
     pub(super) async fn commit(&mut self, wanted: &Positions, notes: &Notes) -> Result<(), Fault> {

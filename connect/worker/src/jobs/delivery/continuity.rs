@@ -8,7 +8,7 @@ use client::consumer::Consumer;
 use client::{Offset, TopicPartition};
 use connector::{Fault, Notices, Positions};
 
-const EXPIRED_REMEDY: &str = "to continue without these records, stop the connector, set its offsets, and resume it; \
+const EXPIRED_REMEDY: &str = "to continue without these records, stop the connector, set its offsets or reset them, and resume it; \
                               consumer.override.auto.offset.reset=earliest always skips expired records";
 
 pub(super) struct Continuity {
@@ -16,6 +16,8 @@ pub(super) struct Continuity {
     expected: Positions,
     /// The partitions without a committed offset, until the consumer has found their start.
     pub(super) unplaced: BTreeSet<TopicPartition>,
+    /// Those among them that have had an offset. The offsets of a group without members expire, by default as soon as its records.
+    pub(super) forgotten: BTreeSet<TopicPartition>,
     /// Those starts, until an offset is committed. Without one, the next task could not tell what has expired.
     pub(super) starts: Positions,
     may_skip_expired: bool,
@@ -27,6 +29,7 @@ impl Continuity {
         Self {
             expected: Positions::new(),
             unplaced: BTreeSet::new(),
+            forgotten: BTreeSet::new(),
             starts: Positions::new(),
             may_skip_expired,
             notices,
@@ -42,6 +45,7 @@ impl Continuity {
     pub(super) fn remove(&mut self, partition: &TopicPartition) {
         self.expected.remove(partition);
         self.unplaced.remove(partition);
+        self.forgotten.remove(partition);
         self.starts.remove(partition);
     }
 
@@ -51,7 +55,14 @@ impl Continuity {
         partition: &TopicPartition,
         Range { start, end }: Range<Offset>,
     ) -> Result<(), Fault> {
+        if self.forgotten.contains(partition) && start > Offset(0) && !self.may_skip_expired {
+            let cause = format!(
+                "{partition}: the sink's offset has expired or was deleted, so records before offset {start} may have expired unread"
+            );
+            return Err(Fault::lasting(cause, EXPIRED_REMEDY));
+        }
         if self.unplaced.remove(partition) {
+            self.forgotten.remove(partition);
             self.starts.insert(partition.clone(), start);
         }
         let expected = self.expected.insert(partition.clone(), end).unwrap_or(start);

@@ -40,7 +40,7 @@ impl Delivery<'_> {
             let converted = match self.conversion.for_sink(&origin).await {
                 Ok(record) => Ok(record),
                 Err(Unconverted::Bad(bad)) => self.dead_letters.report(&origin, &bad).await.map(|()| None),
-                Err(Unconverted::Registry(fault)) => match self.task.registry_delay(fault, &mut attempts) {
+                Err(Unconverted::Held(fault)) => match self.task.registry_delay(fault, &mut attempts) {
                     Ok(delay) => {
                         self.registry_retry = Some((Instant::now() + delay, attempts));
                         return self.progress.unconverted.push_front(origin);

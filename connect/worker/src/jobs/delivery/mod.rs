@@ -105,7 +105,11 @@ impl<'a> Delivery<'a> {
     pub(super) async fn work(&mut self, wish: Wish) -> Result<(), Fault> {
         self.commit_starts().await?;
         if wish == Wish::Run && self.next_conversion().is_some_and(|at| at <= Instant::now()) {
+            let (worker, job) = (self.task.worker, &self.task.handle.job);
+            self.conversion.chain.recall_matches(&|id| worker.knows(job, id));
             self.convert().await;
+            // Before the commit, after which no task reads these records again.
+            worker.remember(job, self.conversion.chain.take_matches()).await?;
         }
         let offered = self.progress.pending.len();
         if wish == Wish::Run && offered > 0 && self.put.at <= Instant::now() {
@@ -139,10 +143,20 @@ impl<'a> Delivery<'a> {
         self.topic_ids.learn(partitions).await?;
         self.continuity.unplaced.extend(partitions.iter().cloned());
         if !partitions.is_empty() {
+            self.task.worker.statuses.sync().await?;
             for (partition, committed) in self.consumer.committed(partitions).await? {
                 self.continuity.place(&partition, committed.offset);
                 if self.sink.reads_notes() && !committed.metadata.is_empty() {
                     self.progress.notes.insert(partition, committed.metadata);
+                }
+            }
+            let (new, known): (Vec<_>, Vec<_>) =
+                partitions.iter().partition(|it| self.continuity.unplaced.contains(*it));
+            let facts = self.commit_facts(&known);
+            self.task.worker.remember(&self.task.handle.job, facts).await?;
+            for (partition, id) in new.iter().zip(self.commit_facts(&new)) {
+                if self.task.worker.knows(&self.task.handle.job, &id) {
+                    self.continuity.forgotten.insert((*partition).clone());
                 }
             }
         }

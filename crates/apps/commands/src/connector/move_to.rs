@@ -15,7 +15,7 @@ use crate::caller::Caller;
 use crate::workers::connector::Connector;
 use crate::workers::plugins::{self, class_of};
 use crate::workers::status::Target;
-use crate::workers::{Worker, WorkerArguments};
+use crate::workers::{Config, Worker, WorkerArguments, has_placeholder};
 
 /// How often the offsets are compared. A task that ends slowly may commit once more after the first copy.
 const COMPARISONS_MAX: usize = 4;
@@ -107,7 +107,7 @@ async fn check(
             "the destination uses another Kafka cluster, for which its offsets do not hold",
         ));
     }
-    if new.is_some_and(|new| new.config != old.config) {
+    if new.is_some_and(|new| !has_same_settings(old, new)) {
         return Err(refusal(
             old,
             "the destination has a connector with this name and other settings: make them equal, or delete one",
@@ -116,8 +116,13 @@ async fn check(
     let stage = handover::stage(&old.status, new.map(|new| &new.status), arguments.state);
     let stage = stage.map_err(|reason| refusal(old, reason))?;
     if stage == Stage::Create {
+        if old.config.values().any(|value| has_placeholder(value)) {
+            return Err(refusal(old, "its worker hides its secrets").with(
+                "create it at the destination with its secrets and --state stopped, and run this command again",
+            ));
+        }
         plugins::having(std::slice::from_ref(to), class_of(&old.config)).await?;
-        to.validate(&old.config, caller).await?;
+        to.validate(&old.config, &Config::new(), caller).await?;
         old.offsets().await?;
     }
     // Two stopped connectors do not show which is the copy. A user who turns back must not replace the offsets by those of the copy.
@@ -130,6 +135,15 @@ async fn check(
         ));
     }
     Ok(stage)
+}
+
+/// A secret that one of the workers hides cannot be compared.
+fn has_same_settings(old: &Connector, new: &Connector) -> bool {
+    let hidden = |key: &str, value: &str| old.worker.secrets.in_setting(key, value);
+    old.config.keys().eq(new.config.keys())
+        && old.config.iter().zip(new.config.values()).all(|((key, own), other)| {
+            own == other || *own == hidden(key, other) || hidden(key, own) == *other
+        })
 }
 
 async fn hand_over(

@@ -61,7 +61,7 @@ pub(super) async fn set(arguments: &SetArguments, session: Session<'_>) -> Resul
     if changed.is_empty() {
         session.caller.advise("the connector has these settings already");
     } else {
-        connector.worker.validate(&after, session.caller).await?;
+        connector.worker.validate(&after, before, session.caller).await?;
         if !arguments.change.dry_run {
             connector.configure(&after, &changed).await?;
         }

@@ -103,8 +103,16 @@ impl Worker {
     }
 
     /// Fails with all mistakes that the worker finds, and shows its remarks. The client must be [`Self::hiding`] these settings.
-    pub(crate) async fn validate(&self, config: &Config, caller: &Caller<'_>) -> Result<(), Failure> {
-        if let Some((key, _)) = config.iter().find(|(_, value)| has_placeholder(value)) {
+    /// `stored` has the settings as this worker has shown them, whose hidden secrets it puts back itself.
+    pub(crate) async fn validate(
+        &self,
+        config: &Config,
+        stored: &Config,
+        caller: &Caller<'_>,
+    ) -> Result<(), Failure> {
+        if let Some((key, _)) =
+            config.iter().find(|(key, value)| has_placeholder(value) && stored.get(*key) != Some(value))
+        {
             return Err(Failure::usage("connector", format!("{key}: write the secret in place of {HIDDEN}")));
         }
         let path = format!("/connector-plugins/{}/config/validate?remarks=true", segment(class_of(config)));
