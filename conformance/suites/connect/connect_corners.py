@@ -12,7 +12,7 @@ from harness.connect.rest import Rest, path_of
 from harness.nodes import brokers
 from harness.nodes.brokers import Node
 from harness.nodes.registries import Registry
-from suites.connect.parts import files, mirror_losses, plain, sizes, two_clusters
+from suites.connect.parts import files, mirror_acls, mirror_losses, plain, sizes, two_clusters
 
 SETTINGS = {
     "exactly.once.source.support": "enabled",
@@ -52,6 +52,7 @@ def run(world: Any) -> None:
     with world.Node(overrides=quick) as node:
         takeover(node)
     sizes.play(world)
+    mirror_acls.play(world)
 
 
 def takeover(node: Node) -> None:

@@ -52,4 +52,3 @@ def with_kafka(world: Any) -> None:
 def with_groups(world: Any) -> None:
     with world.Oracle() as apache, world.Node() as node:
         mirror_groups.play(apache, node)
-    mirror_groups.acls(world)

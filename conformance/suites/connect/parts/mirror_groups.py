@@ -1,8 +1,6 @@
 """Offset syncs, checkpoints and heartbeats: groups continue in the copies, and Java's classes read the same topics."""
 
 import os
-import re
-from typing import Any
 
 from harness import processes
 from harness.checks import case, equal, search, true
@@ -10,7 +8,6 @@ from harness.clients import kcat, wire
 from harness.connect import plug_ins, workers
 from harness.connect.examples import Terminal
 from harness.nodes import brokers, kafka
-from harness.security import protection
 from suites.connect.parts import mirror, plain
 
 END = mirror.WRITTEN - mirror.DELETED
@@ -113,27 +110,3 @@ def translated_by_java(flow: mirror.Flow, settings: dict[str, str]) -> None:
             java.rest.wait_until("java", lambda: committed(flow, "for-java")[0] >= 0, "the offset")
         last = kcat.consume(flow.target, flow.copy, "-p", 0, format="%o\\n")[-1]
         equal(committed(flow, "for-java")[0], int(last) + 1, "the offset")
-
-
-def acls(world: Any) -> None:
-    guarded = protection.AUTHORIZER | {"super.users": "User:ANONYMOUS"}
-    with (
-        case("a copy gets the ACLs of its topic, but no right to write"),
-        world.Node(overrides=guarded) as node,
-        plain.worker(node) as worker,
-    ):
-        wire.create_topic(node.port, "guarded", 1, {})
-        acl = lambda *words: kafka.tool("kafka-acls", "--bootstrap-server", node.bootstrap, *words)
-        acl("--add", "--topic", "guarded", "--allow-principal", "User:ann", "--deny-principal", "User:eve", "--operation", "All")
-        acl("--add", "--topic", "guarded", "--allow-principal", "User:bob", "--operation", "Write")
-        config = {"source.cluster.alias": "a", "source.cluster.bootstrap.servers": node.bootstrap, "topics": "guarded"}
-        worker.rest.create(plain.connector("acls", "MirrorSource", config))
-        found = re.findall(r"User:(\w+), host=., operation=(\w+), permissionType=(\w+)", acl("--list", "--topic", "a.guarded"))
-        equal(sorted(found), [("ann", "READ", "ALLOW"), ("eve", "ALL", "DENY")], "the ACLs")
-
-        with case("a protected topic is not copied into a cluster without an authorizer"), world.Node() as other:
-            target = {f"{prefix}.bootstrap.servers": other.bootstrap for prefix in ("target.cluster", "producer.override")}
-            worker.rest.call("POST", "/connectors", plain.connector("open", "MirrorSource", config | target))
-            is_refused = lambda: "sync.topic.acls.enabled=false" in str(worker.rest.statuses("open"))
-            processes.wait_until(is_refused, 60, "the failure", pause=0.2)
-            equal("a.guarded" in plain.milena(other, "topic", "list"), False, "whether the copy exists")

@@ -1,5 +1,6 @@
 """The mirror connector loses nothing in silence, and a topic that the target refuses holds up no other."""
 
+from harness import processes
 from harness.checks import case, equal, search
 from harness.clients import kcat, wire
 from harness.connect.rest import Rest, path_of
@@ -9,7 +10,7 @@ from suites.connect.parts import plain, two_clusters
 
 def play(own: Node, other: Node, rest: Rest) -> None:
     def await_notice(words: str) -> None:
-        rest.wait_until("shop", lambda: words in str(rest.statuses("shop")), words)
+        processes.wait_until(lambda: words in str(rest.statuses("shop")), 120, words, pause=0.1)
 
     with case("a mirror says so while it finds no topic"):
         config = two_clusters.copying(other, "late") | {"refresh.topics.interval.seconds": "1"}
@@ -39,6 +40,7 @@ def play(own: Node, other: Node, rest: Rest) -> None:
         await_notice("shop.audit: it is not copied")
         plain.milena(own, "topic", "delete", "shop_audit", "--yes")
         equal(plain.values(own, "shop.audit", 1), ["1"], "the refused topic")
+        processes.wait_until(lambda: "FAILED" not in str(rest.statuses("shop")), 60, "the end of the failure", pause=0.1)
 
     with case("a setting that the target refuses holds up neither the records nor other settings"):
         wire.create_topic(own.port, "shop.carts", 1, {"min.compaction.lag.ms": "5000"})
@@ -54,10 +56,10 @@ def play(own: Node, other: Node, rest: Rest) -> None:
         plain.milena(other, "topic", "empty", "shop.ledger")
         kcat.produce(other, "shop.ledger", [b"4"])
         rest.call("PUT", path_of("shop", "resume"))
-        await_notice("shop.ledger: it is no longer copied")
+        search("shop.ledger: it is no longer copied", rest.await_trace("shop", "FAILED"))
         kcat.produce(other, "shop.carts", [b"2"])
         equal(plain.values(own, "shop.carts", 2), ["1", "2"], "another topic")
-        rest.change("shop", "stop")
+        rest.stop_failed("shop")
         rest.call("PATCH", path_of("shop", "config"), {"consumer.auto.offset.reset": "earliest"})
         rest.change("shop", "resume")
         equal(plain.values(own, "shop.ledger", 2), ["1", "4"], "the copy")
@@ -67,16 +69,24 @@ def play(own: Node, other: Node, rest: Rest) -> None:
         rest.change("shop", "stop")
         plain.milena(other, "topic", "delete", "shop.refunds", "--yes")
         kcat.produce(other, "shop.refunds", [b"first", b"second"])
-        rest.change("shop", "resume")
+        rest.call("PUT", path_of("shop", "resume"))
         await_notice("shop.refunds was deleted and created again")
         kcat.produce(other, "shop.carts", [b"3"])
         equal(plain.values(own, "shop.carts", 3), ["1", "2", "3"], "another topic")
         equal(plain.values(own, "shop.refunds", 1), ["1"], "the copy")
 
+    with case("a deleted copy is not continued from the middle"):
+        rest.stop_failed("shop")
+        plain.milena(own, "topic", "delete", "shop.audit", "--yes")
+        kcat.produce(other, "shop.audit", [b"2"])
+        rest.call("PUT", path_of("shop", "resume"))
+        await_notice("its copy shop.audit was deleted")
+        equal(own.end_offsets("shop.audit", 1), [0], "the end of the new copy")
+
     with case("the status says so while the other cluster is away"):
         with other.away():
             await_notice("cannot be read")
-        rest.wait_until("shop", lambda: "cannot be read" not in str(rest.statuses("shop")), "the end of the notice")
+        processes.wait_until(lambda: "cannot be read" not in str(rest.statuses("shop")), 120, "the end of the notice", pause=0.1)
         rest.delete("shop")
 
     with case("a new task notices that the other cluster has lost records and uses their offsets again"):

@@ -55,13 +55,12 @@ def play(apache: brokers.Node, node: brokers.Node) -> None:
             partition = {"topic": "news", "partition": 0, "cluster": "kafka"}
             worker.rest.call("PATCH", path_of(NAME, "offsets"), {"offsets": [{"partition": partition, "offset": {"offset": 50}}]})
             worker.rest.call("PUT", path_of(NAME, "resume"))
-            worker.rest.wait_until(NAME, lambda: "news: it is no longer copied" in str(worker.rest.statuses(NAME)), "the notice")
-            search("news-0.*set its offsets", str(worker.rest.statuses(NAME)))
+            search("(?s)news: it is no longer copied.*news-0.*set its offsets", worker.rest.await_trace(NAME, "FAILED"))
 
     with case("MirrorMaker goes on at our offsets, which have the id of the topic and the leader epoch"):
         equal(
             {tuple(sorted(json.loads(offset))) for offset in offsets().values()},
-            {("leader_epoch", "offset", "topic_id")},
+            {("copy_id", "leader_epoch", "offset", "topic_id")},
             "the members",
         )
         mirror.write(flow, range(150, 160))
@@ -87,9 +86,11 @@ def refuse_and_correct(node: brokers.Node, name: str) -> None:
     config = {"source.cluster.alias": "own", "source.cluster.bootstrap.servers": node.bootstrap, "topics": f"{name}-.*"}
     settings = plain.topics(f"of-{name}") | {"group.id": name, "exactly.once.source.support": name}
     with plain.worker(node, settings) as worker:
-        worker.rest.create(plain.connector(name, NAME, config | {"sync.topic.configs.enabled": "false"}))
+        worker.rest.call("POST", "/connectors", plain.connector(name, NAME, config | {"sync.topic.configs.enabled": "false"}))
         status = lambda: str(worker.rest.statuses(name))
-        worker.rest.wait_until(name, lambda: all(f"{it}: it is no longer copied" in status() for it in limits), "the notices")
+        processes.wait_until(
+            lambda: all(f"{it}: it is no longer copied" in status() for it in limits), 120, "the notices", pause=0.1
+        )
         equal(plain.values(node, f"own.{name}-wide", 1)[0] == value, True, "the large record is whole")
         for topic, (key,) in limits.items():
             search(key, status())

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use client::consumer::{Consumer, OffsetReset, PartitionRecords};
-use client::{LeaderEpoch, NetworkClient, Offset, TopicPartition, Uuid};
+use client::{AutoCreate, LeaderEpoch, NetworkClient, Offset, TopicName, TopicPartition, Uuid};
 use connect_model::{Data, Header, Map, Record, Schema, Text, Type, Value};
 use connector::{Batch, Durable, Fault, Notices, Outlet, Source, Step, TaskContext};
 use tokio::time::{Instant, sleep_until, timeout};
@@ -30,6 +30,8 @@ pub(super) struct Copying {
 
 struct Copier {
     client: NetworkClient,
+    /// Knows the ids of the copies. `None` with transforms, which can send the records to other topics.
+    target: Option<NetworkClient>,
     consumer: Consumer,
     progress: BTreeMap<TopicPartition, Progress>,
     notices: Notices,
@@ -39,8 +41,9 @@ struct Copier {
 }
 
 impl Copying {
-    pub(super) fn new(mirror: &Mirror, task: &TaskContext<'_>) -> Result<Self, Fault> {
+    pub(super) async fn new(mirror: &Mirror, task: &TaskContext<'_>) -> Result<Self, Fault> {
         let copier = Copier::new(mirror, task)?;
+        copier.refresh_copies().await?;
         let partitions = Vec::from_iter(copier.consumer.assignment());
         let syncs = mirror
             .syncs
@@ -62,7 +65,10 @@ impl Copier {
             .ok_or_else(|| Fault::lasting(format!("{ASSIGNED} is invalid"), "restart the connector"))?;
         let (client, config) = mirror.consumer.clone();
         let client = NetworkClient::new(client);
+        let has_transforms = task.share.get("transforms").is_some_and(|list| !list.trim().is_empty());
         let mut copier = Self {
+            target: (!has_transforms)
+                .then(|| NetworkClient::new(mirror.target.client(task.connector).clone())),
             consumer: Consumer::new(&client, config),
             client,
             progress: BTreeMap::new(),
@@ -139,11 +145,41 @@ impl Copier {
         Ok(first.or(present))
     }
 
+    async fn refresh_copies(&self) -> Result<(), Fault> {
+        let Some(target) = &self.target else { return Ok(()) };
+        let copy = |it: TopicPartition| TopicName::from(self.naming.copy_of(&it.topic).as_str());
+        let copies = Vec::from_iter(BTreeSet::from_iter(self.consumer.assignment().into_iter().map(copy)));
+        Ok(target.refresh_topics(&copies, AutoCreate::Forbidden).await.map(drop)?)
+    }
+
+    /// The id of the copy, unless it has changed: a new copy lacks the records before the position.
+    fn checked_copy_id(&self, partition: &TopicPartition) -> Result<Option<Uuid>, Halt> {
+        let Some(target) = &self.target else { return Ok(None) };
+        let first = self.progress.get(partition).and_then(|progress| progress.copy_id);
+        let copy = self.naming.copy_of(&partition.topic);
+        let present = target.known_topic(&copy).map(|topic| topic.id).filter(|id| !id.is_zero());
+        if first.zip(present).is_some_and(|(first, present)| first != present) {
+            let fault = Fault::lasting(
+                format!("its copy {copy} was deleted, so the new one lacks the earlier records"),
+                "stop the connector, delete the copy and the offsets for this topic, and resume it",
+            );
+            return Err(Halt::Topic(partition.topic.to_string(), fault));
+        }
+        Ok(first.or(present))
+    }
+
+    async fn check(&self) -> Result<(), Halt> {
+        self.warn_of_unreadable();
+        // The producer reports a target that is away.
+        _ = timeout(CHECK_INTERVAL, self.refresh_copies()).await;
+        self.consumer.assignment().iter().try_for_each(|partition| self.checked_copy_id(partition).map(drop))
+    }
+
     /// Notes that the consumer has read from `first` up to `next`, and counts what `auto.offset.reset` has skipped before that.
     async fn pass(&mut self, partition: &TopicPartition, first: Offset, next: Offset) -> Result<(), Halt> {
         let topic_id =
             self.checked_id(partition).map_err(|fault| Halt::Topic(partition.topic.to_string(), fault))?;
-        let progress = Progress { topic_id, ..Progress::at(next) };
+        let progress = Progress { topic_id, copy_id: self.checked_copy_id(partition)?, ..Progress::at(next) };
         let expected = self.progress.insert(partition.clone(), progress).map_or(first, |before| before.next);
         if first < expected {
             let text = format!("it has gone back from offset {expected} to {first}, so the copy can differ");
@@ -177,7 +213,7 @@ impl Copier {
         }
     }
 
-    /// Stops reading a topic, whose offsets stay. The task fails if it has no other.
+    /// Stops reading a topic, whose offsets stay. The task ends if it has no other.
     fn set_aside(&self, topic: &str, fault: Fault) -> Result<(), Fault> {
         // To the consumer, a new topic with fewer records looks like a log that was cut.
         let mut own = self.progress.keys().filter(|partition| *partition.topic == *topic);
@@ -187,8 +223,7 @@ impl Copier {
         if others.is_empty() {
             return Err(fault);
         }
-        let remedy = fault.remedy.unwrap_or_default();
-        self.notices.warn(topic, format!("it is no longer copied: {}; {remedy}", fault.cause));
+        self.notices.fail(topic, fault.about("it is no longer copied"));
         Ok(self.consumer.assign(others)?)
     }
 
@@ -200,11 +235,12 @@ impl Copier {
         let (mut ready, ends) = loop {
             tokio::select! {
                 biased;
-                () = sleep_until(self.next_check) => self.warn_of_unreadable(),
+                () = sleep_until(self.next_check) => {}
                 polled = self.consumer.poll() => break (Some(polled?), Vec::new()),
                 // A partition can end with markers of transactions. Their deletion must not look like lost records.
                 ends = self.consumer.reached_ends(is_new) => break (None, ends),
             }
+            self.check().await?;
             self.next_check = Instant::now() + CHECK_INTERVAL;
         };
         for (partition, end) in ends {

@@ -56,8 +56,6 @@ struct Mirror {
     target: Target,
     syncs: Option<SyncTopic>,
     syncs_acls: bool,
-    /// Whether protected topics are copied only into a cluster with an authorizer.
-    needs_authorizer: bool,
     replicas: Option<i16>,
     excluded_configs: Patterns,
     syncs_configs: bool,
@@ -97,7 +95,6 @@ impl Mirror {
             source: clusters::source(settings)?,
             target: Target::read(settings)?,
             syncs_acls: acls.is_some(),
-            needs_authorizer: acls.is_some() && settings.text("sync.topic.acls.enabled").is_none(),
             replicas: Some(settings.get("replication.factor")?).filter(|replicas| *replicas != -1),
             excluded_configs: settings.get("config.properties.exclude")?,
             syncs_configs: configs.is_some(),
@@ -121,7 +118,7 @@ impl Connector for Mirror {
     }
 
     fn open<'a>(&'a self, task: &'a TaskContext<'a>) -> Step<'a, Task> {
-        Box::pin(async { Ok(Task::Source(Box::new(copying::Copying::new(self, task)?))) })
+        Box::pin(async { Ok(Task::Source(Box::new(copying::Copying::new(self, task).await?))) })
     }
 
     fn copies_topics(&self) -> bool {

@@ -1,4 +1,5 @@
-//! Gives each copy the partitions and the settings of its topic. A refusal holds up only its own topic, and becomes a warning.
+//! Gives each copy the partitions and the settings of its topic. A refusal holds up only its own topic. It becomes a warning, and
+//! the connector's state is FAILED if it keeps records from being copied.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
@@ -9,8 +10,9 @@ use connector::clients::{cluster_id, create_missing};
 use connector::{Context, Fault};
 use tokio::time::{Instant, sleep};
 
+use super::acls::{self, Acls};
 use super::configs::{self, Configs, OF_RETENTION};
-use super::{Mirror, acls, clusters};
+use super::{Mirror, clusters};
 
 /// How long the brokers get to learn of a new copy, and the time between the requests for its settings.
 const NEW_COPY_TIME: Duration = Duration::from_secs(5);
@@ -27,9 +29,7 @@ pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<St
             "name another cluster in source.cluster.bootstrap.servers",
         ));
     }
-    if mirror.needs_authorizer && !is_same_cluster {
-        acls::check_target(&source, &target).await?;
-    }
+    let acls = if mirror.syncs_acls { Some(Acls::read(&source, &target).await) } else { None };
     let existing = BTreeMap::from_iter(
         target.list_topics().await?.into_iter().map(|topic| (topic.name, topic.partitions)),
     );
@@ -39,7 +39,7 @@ pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<St
         topics.iter().filter(|_| is_same_cluster).map(|topic| mirror.naming.copy_of(&topic.name)),
     );
     let mut partitions = Vec::new();
-    let (mut copied, mut warned) = (BTreeSet::new(), BTreeSet::new());
+    let mut warned = BTreeSet::new();
     for topic in topics {
         let name = mirror.naming.copy_of(&topic.name);
         if copies.contains(&topic.name)
@@ -48,13 +48,30 @@ pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<St
         {
             continue;
         }
+        let protected = match &acls {
+            Some(Ok(acls)) => acls.copy(&target, &topic.name, &name).await,
+            Some(Err(fault)) => Err(fault.clone()),
+            None => Ok(()),
+        };
+        if let Err(fault) = protected {
+            if fault.is_temporary() {
+                return Err(fault);
+            }
+            let cause = format!("it is not copied, because its ACLs cannot be copied: {}", fault.cause);
+            context.notices.fail(&topic.name, Fault::lasting(cause, acls::REMEDY));
+            warned.insert(topic.name);
+            continue;
+        }
         let mut copy =
             TopicCopy { mirror, source: &source, target: &target, topic: &topic, name, warnings: Vec::new() };
         let count = copy.prepare(existing.get(&copy.name).copied()).await?;
         partitions.extend((0..count).map(|index| format!("{}-{index}", topic.name)));
-        copied.insert(topic.name.clone());
         if copy.warnings.is_empty() {
             context.notices.clear(&topic.name);
+        } else if count < topic.partitions {
+            let remedy = "remove the cause in the target cluster, or exclude the topic with topics.exclude";
+            context.notices.fail(&topic.name, Fault::lasting(copy.warnings.join("; "), remedy));
+            warned.insert(topic.name);
         } else {
             context.notices.warn(&topic.name, copy.warnings.join("; "));
             warned.insert(topic.name);
@@ -63,13 +80,6 @@ pub(super) async fn prepare(mirror: &Mirror, context: &Context) -> Result<Vec<St
     if partitions.is_empty() && warned.is_empty() {
         let subject = "nothing is copied";
         context.notices.warn(subject, "no topic that the login may see fits topics and topics.exclude");
-        warned.insert(subject.into());
-    }
-    if mirror.syncs_acls
-        && let Err(fault) = acls::copy(&source, &target, &mirror.naming, &copied).await
-    {
-        let subject = "ACLs are not copied";
-        context.notices.warn(subject, fault.cause);
         warned.insert(subject.into());
     }
     let mut earlier = mirror.warned.lock();

@@ -56,7 +56,7 @@ pub(super) const OF_SOURCE: &[Key] = with_flow_keys![
     Key::list("config.properties.exclude", "Patterns of the settings that copies do not get.").default(
         r".*\.replication\.throttled\.replicas,message\.timestamp\.type,message\.timestamp\.difference\.max\.ms,message\.timestamp\.before\.max\.ms,unclean\.leader\.election\.enable,min\.insync\.replicas",
     ),
-    Key::boolean("sync.topic.acls.enabled", "Whether copies get the ACLs that name their topics, without the right to write. None is removed. Without a value they do, and the connector fails if the source has ACLs and the target has no authorizer."),
+    Key::boolean("sync.topic.acls.enabled", "Whether copies get [the ACLs of their topics](connect-mirror.md#settings-and-acls). A topic whose ACLs cannot be copied is then not copied either.").default("true"),
     seconds("sync.topic.acls.interval.seconds", "600"),
     Key::boolean("emit.offset-syncs.enabled", "Whether the offsets of the copies are recorded, as checkpoints need. A fault there is only a warning.").default("true"),
     Key::original(include_str!("checkpoints.keys")),
