@@ -65,13 +65,17 @@ impl RegistryConverter {
             return Err(Problems::stray(key, "has no effect unless auto.register.schemas is false"));
         }
         let is_on = |key| all.get(key).is_some_and(|text| text == "true");
+        let is_off = |key| all.get(key).is_some_and(|text| text == "false");
         let rules = Rules {
             language,
             nulls: if is_on("ignore.default.for.nullables") { Nulls::Keep } else { Nulls::Replace },
             drops_unknown: is_on("ignore.unknown.fields"),
             rounding: settings.get(Rounding::KEY)?,
             has_labels: is_on("connect.meta.data"),
-            marks_optional: is_on("optional.for.nullables"),
+            part: Part::Value,
+            closes_objects: is_off("object.additional.properties"),
+            marks_optional: !is_off("optional.for.nullables"),
+            empties_null: all.contains_key("optional.for.nullables"),
             has_exact_times: is_on("milena.exact.times"),
         };
         let strategies = [strategy("key.subject.name.strategy")?, strategy("value.subject.name.strategy")?];
@@ -126,7 +130,7 @@ impl RegistryConverter {
             .writers
             .get_with(&schema, topic.clone(), || new.ok_or(()))
             .expect("a look-up removes no entry that the last one has found");
-        let json = writing::write(self.rules, shape, data.schema.as_ref(), &data.value)?;
+        let json = writing::write(Rules { part, ..self.rules }, shape, data.schema.as_ref(), &data.value)?;
         Ok(Some(encoder.encode(&json.to_string(), JsonStyle::Avro).map_err(failed)?.into()))
     }
 
@@ -191,7 +195,15 @@ impl RegistryConverter {
         let encoder = self
             .client
             .encoder(topic, part, &SchemaChoice { source, subject, strategy, message: None })
-            .await?;
+            .await
+            .map_err(|error| {
+                let subject = strategy.subject(topic, part, schema.name());
+                ConversionError::of_registration(
+                    error,
+                    self.rules.language,
+                    subject.as_deref().unwrap_or("SUBJECT"),
+                )
+            })?;
         let subject = encoder.subject.clone().unwrap_or_else(|| part.subject(topic));
         // A worker's settings also apply to its sources, whose times have Connect's own types.
         let rules = Rules { has_exact_times: false, ..self.rules };
@@ -248,7 +260,7 @@ impl RegistryConverter {
 pub(crate) fn text_of(rules: Rules, schema: &Schema) -> Outcome<SchemaText> {
     let text = match rules.language {
         Language::Avro => avro::text(rules, schema),
-        Language::Json => json_schema::text(schema),
+        Language::Json => json_schema::text(rules, schema),
         Language::Protobuf => protobuf::text(rules, schema, &Numbering::default()),
     };
     Ok(SchemaText::new(rules.language.schema_type(), &text?))

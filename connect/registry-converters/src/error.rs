@@ -5,7 +5,7 @@ use std::time::Duration;
 use connect_model::DataError;
 use registry_client::RegistryError;
 
-use crate::shape::failed;
+use crate::shape::{Language, failed};
 
 /// Why a key or a value is not converted.
 #[derive(Debug)]
@@ -16,6 +16,36 @@ pub enum ConversionError {
     Unavailable(String, Option<Duration>),
     /// The registry refuses the login or the schema.
     Refused(String),
+    /// The subject does not allow the new schema of a source.
+    Incompatible {
+        /// What the subject rejects.
+        cause: String,
+        /// The command that allows it.
+        remedy: String,
+    },
+}
+
+impl ConversionError {
+    /// For a failed registration under `subject`.
+    pub(crate) fn of_registration(error: RegistryError, language: Language, subject: &str) -> Self {
+        let RegistryError::Refused { code: 409, message, .. } = &error else { return error.into() };
+        let unchecked = format!("`milena schema set {subject} --compatibility none` allows any change");
+        if language != Language::Json {
+            return Self::Incompatible {
+                cause: message.clone(),
+                remedy: format!("undo the change; {unchecked}"),
+            };
+        }
+        // The registry lists each branch of each optional field, which hides the cause.
+        Self::Incompatible {
+            cause: format!(
+                "the new JSON Schema is incompatible with the subject {subject}, as it is by default after a field is added"
+            ),
+            remedy: format!(
+                "`milena schema set {subject} --policy lenient` (compatibilityPolicy=LENIENT) allows added and removed fields; {unchecked}"
+            ),
+        }
+    }
 }
 
 impl From<DataError> for ConversionError {

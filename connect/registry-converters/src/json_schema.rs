@@ -8,19 +8,21 @@ use schemas::json::{Comments, Json};
 
 use crate::labels::{self, Names};
 use crate::scalars::{default_of, to_value};
-use crate::shape::{Expansion, Form, Language, Member, Outcome, Shape, failed, has_text_keys, object, part};
+use crate::shape::{
+    Expansion, Form, Language, Member, Outcome, Rules, Shape, failed, has_text_keys, object, part,
+};
 
 const LABELS: Names = ["title", "description"];
 const INDEX: &str = "connect.index";
 const KIND: &str = "connect.type";
 
-pub(crate) fn text(schema: &Schema) -> Outcome<String> {
-    Ok(print(schema, None)?.to_string())
+pub(crate) fn text(rules: Rules, schema: &Schema) -> Outcome<String> {
+    Ok(print(rules, schema, None)?.to_string())
 }
 
 /// `index` is the position of a field.
-fn print(schema: &Schema, index: Option<i64>) -> Outcome<Json> {
-    let (kind, items) = (schema.kind(), || print(part(schema.items())?, None));
+fn print(rules: Rules, schema: &Schema, index: Option<i64>) -> Outcome<Json> {
+    let (kind, items) = (schema.kind(), || print(rules, part(schema.items())?, None));
     let (word, parts) = match kind {
         Type::Int8 | Type::Int16 | Type::Int32 | Type::Int64 => ("integer", None),
         Type::Bytes if schema.logical().is_none() => ("string", None),
@@ -33,18 +35,21 @@ fn print(schema: &Schema, index: Option<i64>) -> Outcome<Json> {
                 Field::new("key", part(schema.keys())?.clone()),
                 Field::new("value", part(schema.items())?.clone()),
             ];
-            ("array", Some(("items", print(&Schema::structure(entry)?, None)?)))
+            ("array", Some(("items", print(rules, &Schema::structure(entry)?, None)?)))
         }
         Type::Struct => {
             let fields = (0..)
                 .zip(schema.fields())
-                .map(|(index, field)| Ok((field.name(), print(field.schema(), Some(index))?)));
+                .map(|(index, field)| Ok((field.name(), print(rules, field.schema(), Some(index))?)));
             ("object", Some(("properties", object(fields.collect::<Outcome<Vec<_>>>()?))))
         }
     };
     let mut members = vec![("type", Json::from(word))];
     members.extend((kind != Type::Struct && word != kind.name()).then(|| (KIND, kind.name().into())));
     members.extend(labels::properties(schema, LABELS).into_iter().chain(parts));
+    members.extend(
+        (kind == Type::Struct && rules.closes_objects).then_some(("additionalProperties", Json::Bool(false))),
+    );
     members.extend(default_of(Language::Json, schema).map(|default| ("default", default)));
     if schema.is_optional() {
         members = vec![("oneOf", Json::Array(vec![object([("type", "null".into())]), object(members)]))];

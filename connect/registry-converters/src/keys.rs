@@ -69,8 +69,8 @@ pub static CONVERTERS: &[Plugin<RegistryConverter>] = &[
                 .default("NUMERIC"),
             Key::boolean("use.optional.for.nonrequired", "A property that is not required is optional.")
                 .refused_unless(&["true", "false"]),
-            Key::boolean("object.additional.properties", "New schemas allow further properties.")
-                .refused_unless(&["true"])
+            Key::boolean("object.additional.properties", "Whether new schemas allow undeclared properties. With `false`, added fields are backward compatible, and removed ones are not.")
+                .default("true")
         ],
         create: |settings| RegistryConverter::new(Language::Json, settings),
     },
@@ -80,9 +80,8 @@ pub static CONVERTERS: &[Plugin<RegistryConverter>] = &[
         keys: keys![
             Key::boolean(
                 "optional.for.nullables",
-                "Whether optional fields get the label `optional`. With `false`, null becomes 0 or empty where Protobuf has no null."
-            )
-            .default("true"),
+                "Whether optional fields get the label `optional`. With either value, null becomes 0 or empty where Protobuf has no null, as in an array. Without a value, they get the label, and such a record is rejected."
+            ),
             Key::boolean(
                 "milena.exact.times",
                 "Whether a sink reads times as Debezium's `ZonedTimestamp` and `NanoTime`. With `false`, they are cut to milliseconds and counted."

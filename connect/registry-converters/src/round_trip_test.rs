@@ -3,7 +3,7 @@
 use connect_model::converters::JsonFormat;
 use connect_model::settings::Rounding;
 use connect_model::{Decimal, Field, Logical, Map, Nulls, Schema, Type, Value};
-use registry_client::{JsonStyle, SchemaId};
+use registry_client::{JsonStyle, Part, SchemaId};
 use schemas::payload::Payload;
 use schemas::{Codec, Strictness};
 
@@ -18,7 +18,10 @@ pub(crate) fn rules(language: Language) -> Rules {
         drops_unknown: false,
         rounding: Rounding::None,
         has_labels: true,
+        part: Part::Value,
+        closes_objects: false,
         marks_optional: true,
+        empties_null: false,
         has_exact_times: false,
     }
 }
@@ -100,6 +103,17 @@ fn unions_and_enums_of_other_writers_are_read() {
     let json = r##"{"properties":{"a":{"$ref":"#/definitions/a"},"b":{},"c":{"type":"string"}},"definitions":{"a":{"type":["null","integer"]}}}"##;
     assert_eq!(read(Language::Json, json, r#"{"a":1,"b":[2]}"#), r#"{"a":1,"b":"[2]","c":null}"#);
     assert!(read(Language::Json, json, r#"{"d":1}"#).starts_with("field d: the schema lacks it"));
+}
+
+#[test]
+fn only_a_closed_json_schema_forbids_other_properties() {
+    let schema = Schema::structure([Field::new("id", Type::Int32)]).unwrap();
+    for closes_objects in [false, true] {
+        let rules = Rules { closes_objects, ..rules(Language::Json) };
+        let text = text_of(rules, &schema).unwrap().text;
+        assert_eq!(text.contains(r#""additionalProperties":false"#), closes_objects);
+        assert_eq!(shape_of(rules, &text, &[], &[]).unwrap().schema, schema);
+    }
 }
 
 #[test]

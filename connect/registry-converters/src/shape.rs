@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use connect_model::settings::Rounding;
 use connect_model::{DataError, Field, Nulls, Schema, Type};
+use registry_client::Part;
 use schemas::SchemaType;
 use schemas::json::Json;
 
@@ -31,8 +32,14 @@ pub(crate) struct Rules {
     pub(crate) rounding: Rounding,
     /// For Avro.
     pub(crate) has_labels: bool,
-    /// For Protobuf: whether null must stay null.
+    /// For messages, which name the settings with their prefix.
+    pub(crate) part: Part,
+    /// For JSON Schema: whether objects forbid undeclared properties.
+    pub(crate) closes_objects: bool,
+    /// For Protobuf: whether optional fields get that label.
     pub(crate) marks_optional: bool,
+    /// For Protobuf: whether null may become 0 or empty in a field without presence.
+    pub(crate) empties_null: bool,
     /// For Protobuf: whether times have Debezium's types, which keep nanoseconds.
     pub(crate) has_exact_times: bool,
 }

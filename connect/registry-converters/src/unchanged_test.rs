@@ -147,11 +147,11 @@ fn json_is_read_by_its_value_and_into_the_branch_that_keeps_it() {
 fn protobuf_writes_an_empty_array_for_null_only_on_request() {
     let (schema, rules) = (Schema::array(Type::Int32).optional(), rules(Language::Protobuf));
     let written = |rules| round_trip(rules, &schema, &schema, &[Value::Null]);
-    assert!(written(rules).unwrap_err().to_string().contains("optional.for.nullables=false"));
-    assert_eq!(
-        written(Rules { marks_optional: false, ..rules }),
-        Ok(Value::Struct(vec![Value::Array(Vec::new())]))
-    );
+    assert!(written(rules).unwrap_err().to_string().contains("value.converter.optional.for.nullables=true"));
+    let rules = Rules { empties_null: true, ..rules };
+    assert_eq!(written(rules), Ok(Value::Struct(vec![Value::Array(Vec::new())])));
+    let number = Schema::from(Type::Int32).optional();
+    assert_eq!(round_trip(rules, &number, &number, &[Value::Null]), Ok(Value::Struct(vec![Value::Null])));
 }
 
 #[test]

@@ -88,9 +88,11 @@ fn structure(rules: Rules, members: &[Member], mut unwritten: Fields<'_>) -> Out
             Some((schema, value)) => {
                 let json = write(rules, shape, schema, value).map_err(|error| error.in_field(name))?;
                 let reads_as_zero = rules.language == Language::Protobuf && *default != Json::Null;
-                if reads_as_zero && json == Json::Null && rules.marks_optional {
-                    let reason =
-                        "Protobuf has no null for it; optional.for.nullables=false writes 0 or empty";
+                if reads_as_zero && json == Json::Null && !rules.empties_null {
+                    let reason = format!(
+                        "Protobuf has no null for it; {}.converter.optional.for.nullables=true writes it as empty, and keeps null in optional fields",
+                        rules.part.name()
+                    );
                     return Err(failed(reason).in_field(name));
                 }
                 json

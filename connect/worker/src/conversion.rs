@@ -317,6 +317,9 @@ impl Format {
             ConversionError::Unavailable(cause, pause) => {
                 Unconverted::Held(Fault::temporary(cause).after(pause).about(key))
             }
+            ConversionError::Incompatible { cause, remedy } => {
+                Unconverted::Held(Fault::lasting(cause, remedy).about(key))
+            }
             ConversionError::Refused(cause) => Unconverted::Held(
                 Fault::lasting(
                     cause,

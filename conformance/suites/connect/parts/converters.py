@@ -39,6 +39,7 @@ def play(world: Any) -> None:
                 exchange(node, worker.rest, registry, kind)
             fine_times(node, worker.rest, registry)
             numbers(node, worker.rest, registry)
+            added_fields(node, worker.rest, registry)
 
 
 def converter(kind: str, registry: Registry) -> dict[str, str]:
@@ -81,6 +82,26 @@ def numbers(node: Node, rest: Rest, registry: Registry) -> None:
         rest.create(source("numbers", converter("PROTOBUF", registry)))
         rest.wait_until("numbers", lambda: node.end_offsets("numbers", 1)[0] > 0, "the record")
         search(r"(?s)id = 2;.*item = 3;", registry.call("GET", "/subjects/numbers-value/versions/latest")["schema"])
+
+
+def added_fields(node: Node, rest: Rest, registry: Registry) -> None:
+    more = {"transforms": "cast,wrap,add,more", "transforms.more.type": "InsertField$Value", "transforms.more.topic.field": "at"}
+    for name, is_open in {"open": "true", "closed": "false"}.items():
+        with case(f"a JSON Schema that is {name} gains a field"):
+            config = converter("JSON", registry) | {"file": name, "value.converter.object.additional.properties": is_open}
+            files.append(node.scratch / name, ["1"])
+            rest.create(source(name, config))
+            rest.wait_until(name, lambda: node.end_offsets(name, 1)[0] > 0, "the first record")
+            rest.change(name, "stop")
+            rest.call("PATCH", f"/connectors/{name}/config", more)
+            files.append(node.scratch / name, ["2"])
+            rest.call("PUT", f"/connectors/{name}/resume")
+            if name == "open":
+                search("milena schema set open-value --policy lenient", rest.await_trace(name, "FAILED"))
+                registry.call("PUT", "/config/open-value", {"compatibilityPolicy": "LENIENT"})
+                rest.stop_failed(name)
+                rest.change(name, "resume")
+            rest.wait_until(name, lambda: len(registry.call("GET", f"/subjects/{name}-value/versions")) == 2, "the new schema")
 
 
 def fine_times(node: Node, rest: Rest, registry: Registry) -> None:

@@ -30,7 +30,10 @@ impl AvroWriter {
             drops_unknown: false,
             rounding: Rounding::None,
             has_labels,
+            part: registry_client::Part::Value,
+            closes_objects: false,
             marks_optional: false,
+            empties_null: false,
             has_exact_times: false,
         };
         let text = super::text(rules, schema)?;
