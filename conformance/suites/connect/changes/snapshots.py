@@ -17,7 +17,7 @@ SMALL = {"snapshot.mode": "no_data", "incremental.snapshot.chunk.size": "20"}
 
 
 def play(stage: AnyStage) -> None:
-    for check in (while_rows_change, by_signals, refusals):
+    for check in (while_rows_change, by_signals, refusals, added_table, renamed_secret, shared_topic):
         with stage.case(str(check.__doc__)):
             check(stage)
 
@@ -101,6 +101,35 @@ def by_signals(stage: AnyStage) -> None:
         stage.rest.change("asked", "resume")
         stage.sql("insert into asked values (6)")
         equal(stage.story("asked", 4), "r1 r2 r5 c6", "the events after a restart")
+
+
+def added_table(stage: AnyStage) -> None:
+    """a table that is added to the lists gets its earlier rows"""
+    stage.sql("create table joined (id int primary key); insert into joined values (7)")
+    with stage.following("founder"):
+        stage.story("founder", 1)
+        stage.rest.call("PATCH", "/connectors/founder/config", {"table.include.list": f"{stage.schema}.(founder|joined)"})
+        stage.await_text(stage.rest, "founder", f"founder.{stage.schema}.joined", '"after":{"id":7}')
+        equal(stage.story("founder", 1), "r1", "the events of the first table")
+
+
+def renamed_secret(stage: AnyStage) -> None:
+    """a masked column is not published under a new name"""
+    mask = lambda column: {"column.mask.with.3.chars": f"{stage.schema}.masked.{column}"}
+    with stage.following("masked", mask("item")):
+        stage.story("masked", 1)
+        stage.sql("alter table masked rename column item to pin; insert into masked values (2, 'secret')")
+        stage.rest.await_trace("masked", "FAILED")
+        stage.rest.call("PATCH", "/connectors/masked/config", mask("(item|pin)"))
+        processes.wait_until(lambda: len(stage.events("masked")) > 1, 60, "the new row", pause=0.3)
+        equal([each["after"].get("pin") for each in stage.events("masked")], [None, "***"], "the values")
+
+
+def shared_topic(stage: AnyStage) -> None:
+    """two tables do not share a topic"""
+    stage.sql("create table twin$ (id int primary key); create table twin_ (id int primary key); insert into twin_ values (1)")
+    with stage.following("twins", {"table.include.list": f"{stage.schema}.twin[$_]"}):
+        true("both have the topic" in stage.rest.await_trace("twins", "FAILED"), "the cause")
 
 
 def refusals(stage: AnyStage) -> None:

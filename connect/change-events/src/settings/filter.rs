@@ -46,6 +46,11 @@ impl Patterns {
         Ok(self.position(name)?.is_some())
     }
 
+    /// The list as a setting.
+    pub(crate) fn text(&self) -> String {
+        Vec::from_iter(self.0.iter().map(|(_, text)| text.as_str())).join(",")
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -26,7 +26,7 @@ pub const KEYS: &[Key] = &[
     Key::string("table.include.list", "Patterns of `schema.table`, or of `database.table`, in the order of the snapshot. In all lists, a pattern matches a whole name in either case."),
     Key::string("table.exclude.list", "Patterns of tables to leave out."),
     Key::string("column.include.list", "Patterns of `schema.table.column`. Keys always have all their columns."),
-    Key::string("column.exclude.list", "Patterns of columns to leave out."),
+    Key::string("column.exclude.list", "Patterns of columns to leave out. Such a column in a key fails the task, unless it is in `message.key.columns`."),
     Key::string("column.mask.with.", "`N.chars`: patterns of columns whose strings become N asterisks. A masked column in a key fails the task."),
     Key::string("column.truncate.to.", "`N.chars`: patterns of columns whose strings and bytes are cut, except in keys."),
     Key::string("message.key.columns", "Other keys than the primary keys: `TABLE:COLUMN,COLUMN;…`, with patterns."),

@@ -2,6 +2,7 @@
 
 mod filter;
 mod keys;
+mod known_tables;
 mod pace;
 mod rules;
 pub(crate) mod signals;
@@ -14,9 +15,11 @@ use connect_model::{Schema, Text, Value};
 use connector::{Fault, Notices};
 pub use filter::{Filter, Patterns, entries, first_match};
 pub use keys::{KEYS, joined};
+use known_tables::KnownTables;
 pub use pace::Pace;
 pub use rules::Edit;
 use signals::SignalSettings;
+use types::Mutex;
 
 use crate::TableName;
 
@@ -44,6 +47,7 @@ pub struct EventOptions {
     pub columns: Filter,
     pub edits: Vec<(Patterns, Edit)>,
     pub key_columns: Patterns,
+    known: Mutex<KnownTables>,
     /// `None` until the user has decided what a `TRUNCATE` does.
     skipped: Option<Vec<Text>>,
     pub skips_unchanged: bool,
@@ -90,6 +94,7 @@ impl EventOptions {
             columns: Filter::read(settings, "column")?,
             edits: rules::edits(settings)?,
             key_columns: rules::key_columns(settings)?,
+            known: Mutex::new(KnownTables::default()),
             skipped: settings
                 .text("skipped.operations")
                 .map(|_| settings.get("skipped.operations"))
@@ -131,33 +136,22 @@ impl EventOptions {
         lists.chain(self.edits.iter().map(|(list, _)| list)).filter(|list| !list.is_empty()).collect()
     }
 
-    /// Checks the patterns that hide columns against all `paths` of columns. Without any, the tables are yet to be created.
-    ///
-    /// # Errors
-    /// A pattern matches nothing, so a typo or a new name would publish the column that it was meant for.
-    pub async fn check_hidden_columns(&self, paths: &[String]) -> Result<(), Fault> {
-        let masks = self.edits.iter().filter(|(_, edit)| matches!(edit, Edit::Mask(_))).map(|(list, _)| list);
-        let lists = Vec::from_iter(masks.chain([&self.columns.excluded]));
-        for list in lists {
-            if let Some(pattern) = list.unmatched(paths).await?.first().filter(|_| !paths.is_empty()) {
-                return Err(Fault::lasting(
-                    format!("the pattern {pattern} hides no column"),
-                    "correct or remove it in column.exclude.list or column.mask.with.N.chars; it must match all of schema.table.column",
-                ));
-            }
-        }
-        Ok(())
-    }
-
     /// Checks a column of a key.
     ///
     /// # Errors
-    /// It has a mask. In clear text the key would show it, and masked keys would all be equal.
+    /// It has a mask. In clear text the key would show it, and masked keys would all be equal. Or it is excluded, and
+    /// `message.key.columns` does not request it.
     pub fn check_key_column(&self, path: &str) -> Result<(), Fault> {
         if matches!(first_match(&self.edits, path)?, Some(Edit::Mask(_))) {
             return Err(Fault::lasting(
                 format!("{path} is masked, but the key of its records would show it"),
                 "choose another key with message.key.columns, or remove the column from column.mask.with.N.chars",
+            ));
+        }
+        if self.columns.excluded.matches(path)? && !self.key_columns.matches(path)? {
+            return Err(Fault::lasting(
+                format!("{path} is in column.exclude.list, but the key of its records would show it"),
+                "choose the key with message.key.columns: other columns to hide this one, or the same columns to have it only in the key",
             ));
         }
         Ok(())
@@ -258,13 +252,15 @@ pub(crate) mod tests {
 
     #[tokio::test]
     async fn a_pattern_that_would_not_hide_its_column_fails() {
-        let paths = ["s.t.email".to_owned()];
+        let (tables, paths) = ([TableName::default()], ["s.t.email".to_owned()]);
         for key in ["column.exclude.list", "column.mask.with.3.chars"] {
             let [right, wrong] = ["s.t.email", "s.t.email,t.ssn"].map(|list| options(&[(key, list)]));
-            assert_eq!(right.check_hidden_columns(&paths).await, Ok(()));
-            assert_eq!(wrong.check_hidden_columns(&[]).await, Ok(()));
-            assert!(wrong.check_hidden_columns(&paths).await.unwrap_err().cause.contains("t.ssn"));
-            assert_eq!(right.check_key_column(&paths[0]).is_err(), key.contains("mask"));
+            assert_eq!(right.survey(&tables, &paths).await, Ok(()));
+            assert_eq!(wrong.survey(&[], &[]).await, Ok(()));
+            assert!(wrong.survey(&tables, &paths).await.unwrap_err().cause.contains("t.ssn"));
+            assert!(right.check_key_column(&paths[0]).unwrap_err().cause.contains("would show it"));
+            let requested = options(&[(key, "s.t.email"), ("message.key.columns", "s.t:email")]);
+            assert_eq!(requested.check_key_column(&paths[0]).is_err(), key.contains("mask"));
         }
     }
 

@@ -5,13 +5,14 @@
 //!
 //! *Invariant:* no row of a chunk is older than a record before it. The source reads a chunk only in a view that has all streamed changes.
 
+mod added_tables;
 mod signals;
 #[cfg(test)]
 mod snapshots_test;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use connect_model::{Data, Map, Value};
+use connect_model::{Data, Map, Text, Value};
 use connector::{Fault, Gauge, Notices};
 use serde_json::{Value as Json, json};
 
@@ -21,6 +22,8 @@ use crate::events::{Event, Shape};
 const STATE: &str = "milena_snapshots";
 /// The member in which `milena connector snapshot` leaves an array of signals.
 const REQUESTS: &str = "milena_signals";
+/// The member with the lists of captured tables; empty if they are too long.
+const LISTS: &str = "milena_tables";
 const OF_DEBEZIUM: &str = "incremental_snapshot_collections";
 const CHUNK_BYTES_MAX: usize = 8 << 20;
 
@@ -53,6 +56,7 @@ pub struct Snapshots {
     is_paused: bool,
     /// Where the topic of signals is read next.
     pub(crate) signal_offset: Option<i64>,
+    lists: Option<Text>,
     window: Option<Window>,
 }
 
@@ -113,11 +117,15 @@ impl Snapshots {
             signals,
             is_paused: state["paused"] == true,
             signal_offset: state["signal_offset"].as_i64(),
+            lists: offset.get(LISTS).and_then(Value::as_str).map(Into::into),
             window: None,
         })
     }
 
     pub(crate) fn describe(&self, offset: &mut Map) {
+        if let Some(lists) = &self.lists {
+            *offset.entry(LISTS) = lists.clone().into();
+        }
         if self.jobs.is_empty() && self.signals.is_empty() && self.signal_offset.is_none() {
             return;
         }

@@ -17,7 +17,7 @@ pub enum Temporal {
     ZonedTimestamp {
         digits: usize,
     },
-    /// An interval in microseconds, which cannot hold months or years.
+    /// An interval in microseconds, which cannot hold days, months or years: their lengths vary.
     Duration,
     /// Debezium's approximation of any interval in microseconds.
     AverageDuration,
@@ -108,9 +108,9 @@ impl Temporal {
             Self::ZonedTimestamp { digits } => moment_text(moment_us(text)?, digits),
             Self::Duration => {
                 let [years, months, days, hours, minutes, seconds] = interval(text)?;
-                let minutes = (days as i128 * 24 + hours as i128) * 60 + minutes as i128;
+                let minutes = hours as i128 * 60 + minutes as i128;
                 let micros = minutes * 60 * i128::from(SECOND_US) + (seconds * 1e6).round() as i128;
-                (years == 0.0 && months == 0.0).then_some(Value::Int64(micros.try_into().ok()?))?
+                ([years, months, days] == [0.0; 3]).then_some(Value::Int64(micros.try_into().ok()?))?
             }
             // Debezium calculates with floating point, and with an average month.
             Self::AverageDuration => {

@@ -49,7 +49,7 @@ pub(crate) struct DataType {
     pub(crate) element: Option<Box<DataType>>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Hash)]
 pub(crate) enum Cell<'a> {
     Null,
     /// A value that is stored outside its row (TOAST), and that an update has not changed.

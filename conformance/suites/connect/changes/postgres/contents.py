@@ -80,6 +80,26 @@ def shifted(stage: Stage) -> None:
         stage.sql("update ranks set id = id + 1")
         equal(stage.story("ranks", 5), "r1 r2 d1 c2 c3", "the events")
 
+    stage.sql("""create table seats (id int primary key deferrable, item text not null unique);
+        alter table seats replica identity full; insert into seats values (1, 'a'), (2, 'b')""")
+    move = lambda *steps: "".join(f"update seats set id = {id} where item = '{item}';" for item, id in steps)
+    with case("a row that passes through a key in use fails the task"), stage.following("seats", filtered("seats")):
+        stage.story("seats", 2)
+        stage.sql(f"begin; {move(('a', 9), ('b', 1), ('a', 2))} commit")
+        equal(stage.story("seats", 8), "r1 r2 d1 c9 d2 c1 d9 c2", "the events of a swap")
+        stage.sql(f"begin; set constraints all deferred; {move(('b', 2), ('b', 3))} commit")
+        correct(stage, "seats", "DEFERRABLE key that another row still has", {"message.key.columns": "public.seats:item"})
+        stage.await_text(stage.rest, "seats", "seats.public.seats", '"after":{"id":3')
+
+    stage.sql("create table logins (id int primary key, email text not null); insert into logins values (1, 'a')")
+    hidden = filtered("logins") | {"column.exclude.list": "public.logins.id"}
+    with case("an excluded key fails the task, and so does an update without its old key"), stage.following("logins", hidden):
+        correct(stage, "logins", "the key of its records would show it", {"message.key.columns": "public.logins:email"})
+        stage.await_text(stage.rest, "logins", "logins.public.logins", '"email":"a"')
+        stage.sql("update logins set email = 'b'")
+        correct(stage, "logins", "an update may have changed the key", {"event.processing.failure.handling.mode": "warn"})
+        stage.await_text(stage.rest, "logins", "logins.public.logins", '"email":"b"')
+
 
 def omissions(stage: Stage) -> None:
     stage.sql("create table typos (id int primary key, item text, flags varbit); insert into typos values (1, '', '0010')")

@@ -31,7 +31,8 @@ VARIANTS = {
     "connect": {
         **{"decimal.handling.mode": "double", "time.precision.mode": "connect", "hstore.handling.mode": "map"},
         **{"binary.handling.mode": "base64", "tombstones.on.delete": "false", "skip.messages.without.change": "true"},
-        **{"column.exclude.list": "public.plain.hidden,public.composite.a", "message.key.columns": "public.keyless:b,a"},
+        "column.exclude.list": "public.plain.hidden,public.composite.a",
+        "message.key.columns": "public.keyless:b,a;public.composite:b,a",
         **{"column.mask.with.3.chars": ".*secret", "column.truncate.to.4.chars": ".*note", "schema.exclude.list": "odd.*"},
         **{"snapshot.select.statement.overrides": "public.plain", "extended.headers.enabled": "false"},
         "snapshot.select.statement.overrides.public.plain": "select * from plain where id < 2",

@@ -154,6 +154,24 @@ fn a_partition_that_comes_or_goes_changes_rows_without_events() {
 }
 
 #[test]
+fn ddl_can_delete_rows() {
+    assert_eq!(unlogged("alter ignore table t add unique (a)"), [name("t")]);
+    for (earlier, sql, expected) in [
+        ("drop table t", "create table t (a int)", true),
+        ("drop database d", "create table if not exists t (a int)", true),
+        ("do 1", "create or replace table t (a int)", true),
+        ("do 1", "create table if not exists t (a int)", false),
+        ("drop table if exists u", "create table u (a int)", false),
+    ] {
+        assert_eq!(
+            after(earlier).replaced(&Statement::read(sql, "d", true)).is_some(),
+            expected,
+            "{earlier}; {sql}"
+        );
+    }
+}
+
+#[test]
 fn no_part_of_a_statement_causes_a_panic() {
     let sql = "alter table `d`.t add constraint é unique key k using btree (a(3), (b + 1)), change b c enum('é\\'') default 0x4 first, alter c set default -.5e3";
     for (end, _) in sql.char_indices() {

@@ -23,6 +23,8 @@ use statement::{Content, Kind};
 #[derive(Default)]
 pub(crate) struct Catalog {
     tables: BTreeMap<TableName, Definition>,
+    /// The last definitions of dropped tables, until their names are used again.
+    dropped: BTreeMap<TableName, Definition>,
     /// The character sets of databases.
     databases: BTreeMap<String, String>,
     /// That of the server.
@@ -64,10 +66,18 @@ impl Catalog {
             }
             Kind::Alter { moved, .. } => (
                 moved.iter().filter_map(|name| Some(self.tables.get_key_value(&self.key(name))?.0)).collect(),
-                "a table has gained or lost the rows of a partition or a file, which the binlog lacks",
+                "a table has gained or lost the rows of a partition or a file, or rows at ALTER IGNORE, which the binlog lacks",
             ),
             _ => (Vec::new(), ""),
         }
+    }
+
+    /// The table that a statement creates in the place of an earlier one, whose rows consumers still have; and the earlier definition.
+    pub(crate) fn replaced<'a>(&self, statement: &'a Statement) -> Option<(&'a TableName, &Definition)> {
+        let Kind::Create { table, unless_exists, .. } = &statement.0 else { return None };
+        let earlier =
+            self.get(table).filter(|_| !*unless_exists).or_else(|| self.dropped.get(&self.key(table)));
+        Some((table, earlier?))
     }
 
     pub(crate) fn apply(&mut self, statement: &Statement) {
@@ -97,7 +107,12 @@ impl Catalog {
                     self.put(new, moved);
                 }
             }
-            Kind::Drop(tables) => tables.iter().for_each(|table| drop(self.take(table))),
+            Kind::Drop(tables) => {
+                for table in tables {
+                    let name = self.key(table);
+                    self.dropped.extend(self.tables.remove_entry(&name));
+                }
+            }
             Kind::Database { name, charset, is_new } => {
                 let name = self.folded(name);
                 let is_kept = *is_new == Some(false) && self.databases.contains_key(&name);
@@ -106,7 +121,7 @@ impl Catalog {
             }
             Kind::DropDatabase(name) => {
                 let name = self.folded(name);
-                self.tables.retain(|table, _| table.schema != name);
+                self.dropped.extend(self.tables.extract_if(.., |table, _| table.schema == name));
                 self.databases.remove(&name);
             }
             Kind::Reset(charset) => {
@@ -123,6 +138,7 @@ impl Catalog {
 
     fn put(&mut self, name: &TableName, definition: Option<Definition>) {
         self.take(name);
+        self.dropped.remove(&self.key(name));
         self.tables.extend(definition.map(|definition| (self.key(name), definition)));
     }
 

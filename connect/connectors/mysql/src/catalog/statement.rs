@@ -34,7 +34,7 @@ pub(super) enum Kind {
         table: TableName,
         changes: Option<Changes>,
         new_name: Option<TableName>,
-        /// The tables that gain or lose a whole partition or file of rows.
+        /// The tables that gain or lose a whole partition or file of rows, or lose rows at `ALTER IGNORE`.
         moved: Vec<TableName>,
     },
     Rename(Vec<(TableName, TableName)>),
@@ -147,13 +147,10 @@ impl Reader<'_> {
         let tokens = &mut self.tokens;
         Some(if tokens.eat_any(&["create table", "create or replace table"]) {
             self.create()?
-        } else if tokens.eat_any(&[
-            "alter table",
-            "alter ignore table",
-            "alter online table",
-            "alter online ignore table",
-        ]) {
-            self.alter()?
+        } else if tokens.eat_any(&["alter table", "alter online table"]) {
+            self.alter(false)?
+        } else if tokens.eat_any(&["alter ignore table", "alter online ignore table"]) {
+            self.alter(true)?
         } else if tokens.eat_any(&["rename table", "rename tables"]) {
             tokens.eat("if exists");
             let pair = |tokens| {
@@ -251,7 +248,8 @@ impl Reader<'_> {
         Some(Kind::Create { table, content, unless_exists })
     }
 
-    fn alter(&mut self) -> Option<Kind> {
+    /// With `IGNORE`, the server deletes the rows that violate a constraint.
+    fn alter(&mut self, ignores_errors: bool) -> Option<Kind> {
         self.tokens.eat("if exists");
         let (table, mut changes, mut new_name) = (self.table()?, Some(Changes::default()), None);
         let (mut rest, mut moved) = (self.tokens, Vec::new());
@@ -261,6 +259,8 @@ impl Reader<'_> {
             moved.extend(Reader { tokens: rest, database: self.database }.table());
             // Commas separate partitions here.
             self.tokens.0 = &[];
+        } else if ignores_errors {
+            moved.push(table.clone());
         }
         for mut tokens in self.tokens.parts() {
             if !tokens.is_at(&["rename column", "rename index", "rename key"])

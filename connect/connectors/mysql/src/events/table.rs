@@ -43,13 +43,7 @@ impl Table {
                 "leave the table out",
             ));
         }
-        let topic = options.topic(name);
-        if !topic.ends_with(name.table.as_str()) {
-            notices.warn(
-                &name.to_string(),
-                format_args!("its topic is {topic}, which a table with a similar name can have, too"),
-            );
-        }
+        options.check_table(name, &mut definition.columns.iter().map(|column| column.name.as_str()))?;
         let path = |column: &Column| format!("{name}.{}", column.name);
         let member =
             |at: usize| Member::new(at, &definition.columns[at], path(&definition.columns[at]), options);

@@ -39,7 +39,7 @@ pub(crate) struct Options {
     pub(crate) server_id: Option<u32>,
     pub(crate) query_time: Duration,
 
-    databases: Filter,
+    pub(crate) databases: Filter,
     pub(crate) snapshot_mode: SnapshotMode,
     pub(crate) locks: bool,
     pub(crate) lock_time: Duration,

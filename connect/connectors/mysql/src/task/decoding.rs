@@ -9,7 +9,7 @@ use mysql_connection::{Fields, malformed};
 
 use super::cascades::Cascades;
 use super::unread::Unread;
-use super::{Capture, Site, definitions};
+use super::{Capture, Site, definitions, survey};
 use crate::binlog::{Content, Event, Query, Rows, TableMap};
 use crate::catalog::{Definition, Statement};
 use crate::events::{self, Table};
@@ -244,15 +244,23 @@ impl Decoder {
                 break;
             }
         }
-        if let Some(name) = statement.truncated().map(|name| definitions.catalog.key(name))
+        let replaced = definitions.catalog.replaced(&statement).map(|(name, known)| (name, known.clone()));
+        let emptied = statement.truncated().or(replaced.as_ref().map(|(name, _)| *name));
+        if let Some(name) = emptied.map(|name| definitions.catalog.key(name))
             && options.captures(&name)?
         {
             events.snapshots.discard();
-            let known = match definitions.known(&name, &position.place) {
+            let known = match replaced
+                .map(|(_, known)| known)
+                .or_else(|| definitions.known(&name, &position.place))
+            {
                 None => definitions.look_up(site, side, &name, &place).await?,
                 known => known,
             };
-            match (options.reports_truncation(&name, notices)?, known) {
+            let is_reported = options.reports_truncation(&name, notices).map_err(|fault| {
+                if statement.is_ddl() { fault.about("a table was dropped and created again") } else { fault }
+            })?;
+            match (is_reported, known) {
                 (true, Some(known)) => events.emit(
                     &Table::new(&name, known, options, notices)?.shape,
                     Change { operation: "t", ..Change::default() },
@@ -365,6 +373,9 @@ async fn mapped(capture: &mut Capture<'_>, file: &Text, event: &Event) -> Result
     let name = &map.name;
     if !site.options.captures(name)? {
         return Ok(Mapped::Other);
+    }
+    if !site.options.has_surveyed(name) && std::mem::take(&mut capture.has_new_ddl) {
+        Box::pin(survey::run(site, &mut capture.side)).await?;
     }
     if map.columns.is_none() {
         return Err(Fault::lasting(

@@ -124,6 +124,9 @@ impl Capture<'_> {
     async fn run_from(&mut self, stored: Option<Position>) -> Result<(), Fault> {
         let mode = self.site.options.snapshot_mode;
         Box::pin(survey::run(self.site, &mut self.side)).await?;
+        let wants_rows = matches!(mode, SnapshotMode::Initial | SnapshotMode::WhenNeeded)
+            && stored.as_ref().is_some_and(|stored| stored.snapshot.is_none());
+        self.events.snapshots.follow_lists(self.site.options, &self.site.options.databases, wants_rows)?;
         let view = match stored {
             Some(stored) if mode == SnapshotMode::InitialOnly && stored.snapshot.is_none() => return Ok(()),
             Some(stored) => self.resume(stored).await.map(|()| None)?,

@@ -16,13 +16,14 @@ pub(super) async fn run(
     Site { options, facts, notices, .. }: Site<'_>,
     side: &mut Session,
 ) -> Result<(), Fault> {
-    let (mut names, mut databases) = (Vec::new(), BTreeSet::new());
+    let mut tables = Vec::new();
     for table in side.tables().await? {
         if options.captures(&table.name)? {
-            names.push(table.name.to_string());
-            databases.insert(table.name.schema);
+            tables.push(table.name);
         }
     }
+    let names = Vec::from_iter(tables.iter().map(ToString::to_string));
+    let databases = BTreeSet::from_iter(tables.iter().map(|table| table.schema.clone()));
     let [_, _, only, ignored, _] = side.status(facts).await?;
     let has = |list: &str, database: &str| list.split(',').any(|name| name == database);
     let unlogged =
@@ -36,16 +37,11 @@ pub(super) async fn run(
     let mut texts = options.tables.included.unmatched(&names).await?;
     texts.extend(options.signal_table.as_deref().filter(|table| !names.iter().any(|name| name == table)));
     let lists = options.column_lists();
-    if !lists.is_empty() {
-        let sql =
-            "SELECT CONCAT_WS('.', table_schema, table_name, column_name) FROM information_schema.columns";
-        let paths = Vec::from_iter(side.query(sql).await?.into_iter().map(|[path]| path));
-        if !names.is_empty() {
-            options.check_hidden_columns(&paths).await?;
-        }
-        for list in lists {
-            texts.extend(list.unmatched(&paths).await?);
-        }
+    let sql = "SELECT CONCAT_WS('.', table_schema, table_name, column_name) FROM information_schema.columns";
+    let paths = if lists.is_empty() { Vec::new() } else { side.query::<1>(sql).await?.into_flattened() };
+    options.survey(&tables, &paths).await?;
+    for list in lists {
+        texts.extend(list.unmatched(&paths).await?);
     }
     match some_of(texts.into_iter().chain(names.is_empty().then_some("no table is captured"))) {
         Some(texts) => notices.warn(

@@ -28,6 +28,9 @@ const SESSION: &str = "SELECT set_config(name, '0', false) FROM pg_settings WHER
 pub(crate) const OWN_PATH: &str = "SET search_path = pg_catalog, pg_temp";
 /// For the statements in the settings. [`OWN_PATH`] must follow them.
 pub(crate) const USER_PATH: &str = "RESET search_path";
+/// How far a stream can get.
+pub(crate) const LOG_END: &str =
+    "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END";
 const BEGIN_WRITING: &str = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
 pub(crate) struct Facts {

@@ -76,7 +76,13 @@ impl Watch {
     }
 }
 
-/// A mistake in a pattern, or a new name, would leave a table out or show a secret column.
+/// Only the checks that can fail the task.
+pub(crate) async fn survey(connection: &mut Connection, options: &Options) -> Result<(), Fault> {
+    let tables = catalog::tables(connection, options).await?;
+    unmatched(connection, options, &tables).await.map(drop)
+}
+
+/// A mistake in a pattern, or a new name, would leave a table out or show a secret column. Returns the patterns that match nothing.
 async fn unmatched<'a>(
     connection: &mut Connection,
     options: &'a Options,
@@ -85,12 +91,10 @@ async fn unmatched<'a>(
     let names = Vec::from_iter(tables.iter().map(|table| table.name.to_string()));
     let mut texts = options.tables.included.unmatched(&names).await?;
     let lists = options.column_lists();
-    if !lists.is_empty() {
-        let paths = catalog::column_paths(connection, tables).await?;
-        options.check_hidden_columns(&paths).await?;
-        for list in lists {
-            texts.extend(list.unmatched(&paths).await?);
-        }
+    let paths = if lists.is_empty() { Vec::new() } else { catalog::column_paths(connection, tables).await? };
+    options.survey(&Vec::from_iter(tables.iter().map(|table| table.name.clone())), &paths).await?;
+    for list in lists {
+        texts.extend(list.unmatched(&paths).await?);
     }
     Ok(texts)
 }

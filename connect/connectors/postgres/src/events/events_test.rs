@@ -61,21 +61,33 @@ fn a_bad_value_becomes_null_only_where_that_is_allowed() {
 }
 
 #[test]
-fn an_unchanged_value_is_selected_again_or_fails_unless_a_placeholder_is_set() {
+fn an_unchanged_value_is_selected_again_unless_a_placeholder_is_set() {
     let strings = ("decimal.handling.mode", "string");
-    let (events, table) = orders(&[strings]);
-    let fault = table.value(Some(&[Text("1"), Unchanged]), &events.options).unwrap_err();
-    assert!(
-        events.options.reselected.is_some()
-            && fault.remedy.unwrap().contains("unavailable.value.placeholder")
-    );
+    for (settings, is_selected, placeholder) in [
+        (&[strings][..], true, "__debezium_unavailable_value"),
+        (&[strings, ("unavailable.value.placeholder", "gone")], false, "gone"),
+    ] {
+        let (events, table) = orders(settings);
+        assert_eq!(events.options.reselection.includes(&table.relation.name, "price"), Ok(is_selected));
+        let row = table.value(Some(&[Text("1"), Unchanged]), &events.options);
+        assert_eq!(row, Ok(Value::Struct(vec!["1".into(), placeholder.into()])));
+    }
+}
 
-    let (events, table) = orders(&[strings, ("unavailable.value.placeholder", "gone")]);
-    let row = table.value(Some(&[Text("1"), Unchanged]), &events.options);
-    assert_eq!(
-        (events.options.reselected.is_some(), row),
-        (false, Ok(Value::Struct(vec!["1".into(), "gone".into()])))
-    );
+#[test]
+fn an_update_fails_if_the_replica_identity_lacks_the_key() {
+    let key = ("message.key.columns", ".*:price");
+    for (settings, operation, is_ok) in [
+        (&[key][..], Operation::Update, false),
+        (&[key], Operation::Insert, true),
+        (&[], Operation::Update, true),
+        (&[key, ("skipped.operations", "d")], Operation::Update, true),
+        (&[key, ("event.processing.failure.handling.mode", "warn")], Operation::Update, true),
+    ] {
+        let (events, table) = orders(settings);
+        let checked = table.check_update(operation, &events.options, &Notices::default());
+        assert_eq!(checked.is_ok(), is_ok, "{settings:?}");
+    }
 }
 
 #[test]
@@ -106,7 +118,7 @@ fn a_placeholder_is_whole_and_becomes_null_only_on_request() {
     ] {
         let (events, table) = orders(&[
             ("column.truncate.to.3.chars", ".*price"),
-            ("column.exclude.list", ".*id"),
+            ("column.include.list", ".*price"),
             ("decimal.handling.mode", decimals),
             ("milena.unavailable.as.null", as_null),
         ]);
@@ -197,21 +209,26 @@ fn a_part_of_a_key_is_no_key() {
 
 #[test]
 fn a_row_that_leaves_a_deferrable_key_does_not_delete_its_successor() {
-    // The row at 1 moves to 2, and then a row moves from 2 to 3.
-    for (xid, price, expected, warnings) in [(1, "20", "dcc", 0), (1, "10", "dcdc", 1), (2, "10", "dcdc", 0)]
-    {
-        let notices = Notices::default();
-        let (mut events, mut table) = altered(&[], &notices, |relation| {
+    // The row at `from` moves to 2, and then a row moves from 2 to 3.
+    for (from, xid, price, expected, is_doubtful) in [
+        ("1", 1, "20", "dcc", false),
+        ("1", 1, "10", "dcdc", true),
+        ("1", 2, "10", "dcdc", false),
+        ("2", 1, "10", "udc", false),
+    ] {
+        let (mut events, mut table) = altered(&[], &Notices::default(), |relation| {
             relation.columns[0].is_deferrable = true;
             relation.columns[1].is_outside_identity = false;
         });
-        for (xid, ids, price) in [(1, ["1", "2"], "10"), (xid, ["2", "3"], price)] {
+        let mut doubts = Vec::new();
+        for (xid, ids, price) in [(1_u32, [from, "2"], "10"), (xid, ["2", "3"], price)] {
             let [old, new] = ids.map(|id| [Text(id), Text(price)]);
-            events.source.xid = Some(xid);
+            events.source.xid = Some(xid.into());
+            doubts.push(table.leaves_doubtful_key(xid, Some(&old), Some(&new), &events.options).is_some());
             events.change(&mut table, Operation::Update, Some(&old), Some(&new)).unwrap();
         }
         let found =
             String::from_iter(events.take().iter().filter_map(|record| record.value.field("op")?.as_str()));
-        assert_eq!((found.as_str(), notices.lines().len()), (expected, warnings));
+        assert_eq!((found.as_str(), doubts), (expected, vec![false, is_doubtful]));
     }
 }

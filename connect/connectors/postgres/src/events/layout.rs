@@ -57,9 +57,6 @@ pub(super) fn key(relation: &Relation, options: &Options, notices: &Notices) -> 
             );
             return Ok(Vec::new());
         };
-        if column.is_outside_identity {
-            warn("the replica identity lacks a part of it, so old keys are unknown");
-        }
         let path = path(relation, column);
         options.check_key_column(&path)?;
         members.push(Member::new(at, column, &path, options, notices).ok_or_else(|| {

@@ -5,7 +5,7 @@ use connect_model::{Schema, Value};
 use connector::{Fault, Notices};
 
 use crate::relation::{Cell, Column};
-use crate::settings::{Edit, Options};
+use crate::settings::{AS_IN_DEBEZIUM, Edit, Options};
 use crate::values::{Kind, default_value};
 
 pub(super) struct Member {
@@ -36,7 +36,7 @@ impl Member {
         let absent =
             if column.is_required { default.clone().or_else(|| kind.zero()).into() } else { Value::Null };
         let schema = if column.is_required { schema } else { schema.optional() }.with_default(default);
-        let unchanged = options.placeholder.as_ref().and_then(|bytes| kind.placeholder(&schema, bytes));
+        let unchanged = kind.placeholder(&schema, &options.placeholder);
         Some(Self {
             at,
             schema,
@@ -71,7 +71,7 @@ impl Member {
             None => {
                 let example = match self.kind {
                     Kind::Temporal(Temporal::Duration) => {
-                        "an interval with months, which needs interval.handling.mode=string"
+                        "an interval with days or months, which needs interval.handling.mode=string"
                     }
                     _ => "NaN, which needs decimal.handling.mode=string, or a nested array",
                 };
@@ -83,23 +83,12 @@ impl Member {
     /// Consumers would take null for the new value, and erase their copy.
     #[cold]
     fn without_placeholder(&self, options: &Options) -> Result<Value, Fault> {
-        if options.placeholder.is_none() {
-            return Err(Fault::lasting(
-                format!(
-                    "an update lacks the unchanged value of {}, and its row is no longer in the table",
-                    self.path
-                ),
-                "set REPLICA IDENTITY FULL for later changes; for a placeholder only where the row is gone, set post.processors=again \
-                 and post.processors.again.type=io.debezium.processors.reselect.ReselectColumnsPostProcessor; \
-                 unavailable.value.placeholder gives one in all such updates",
-            ));
-        }
         let remedy = match self.schema.is_optional() {
             true if options.nulls_unavailable => {
                 self.notices.dropped("an unchanged large value became null", 1, &self.path);
                 return Ok(Value::Null);
             }
-            true => "set milena.unavailable.as.null=true or leave the column out",
+            true => "set milena.unavailable.as.null=true, or leave the column out",
             false => "leave the column out",
         };
         Err(Fault::lasting(
@@ -107,7 +96,9 @@ impl Member {
                 "an update lacks the unchanged value of {}, whose type cannot hold the placeholder",
                 self.path
             ),
-            format!("set REPLICA IDENTITY FULL for later changes; to pass the earlier ones, {remedy}"),
+            format!(
+                "set REPLICA IDENTITY FULL for later changes; to pass the earlier ones, {remedy}; for the current value of a row that still exists, {AS_IN_DEBEZIUM}"
+            ),
         ))
     }
 }

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use connector::Notices;
 use md5::{Digest, Md5};
 
 use super::member::Member;
@@ -13,18 +12,18 @@ const KEYS_MAX: usize = 100_000;
 
 type Checksum = [u8; 16];
 
-/// For each key of a table, the row that the present transaction has last written there.
+/// For each key of a table, the row that the present transaction has last written there after a row has arrived.
 pub(super) struct Occupants {
     key_places: Vec<usize>,
     xid: Option<i64>,
     rows: BTreeMap<Checksum, Checksum>,
-    subject: String,
-    notices: Notices,
+    /// Whether `rows` lacks some keys, because there were too many.
+    is_partial: bool,
 }
 
 impl Occupants {
     /// `None` unless the key is deferrable, and the stream has whole old rows.
-    pub(super) fn of(relation: &Relation, key: &[Member], notices: &Notices) -> Option<Self> {
+    pub(super) fn of(relation: &Relation, key: &[Member]) -> Option<Self> {
         let is_needed = !key.is_empty()
             && key.iter().all(|member| relation.columns[member.at].is_deferrable)
             && relation.columns.iter().all(|column| !column.is_outside_identity);
@@ -32,40 +31,39 @@ impl Occupants {
             key_places: key.iter().map(|member| member.at).collect(),
             xid: None,
             rows: BTreeMap::new(),
-            subject: format!("the deferrable key of {}", relation.name),
-            notices: notices.clone(),
+            is_partial: false,
         })
     }
 
-    pub(super) fn enter(&mut self, xid: Option<i64>, row: &[Cell<'_>]) {
+    /// `has_arrived` is false for an update that keeps the key, which cannot cause rows to share it.
+    pub(super) fn enter(&mut self, xid: Option<i64>, row: &[Cell<'_>], has_arrived: bool) {
         if std::mem::replace(&mut self.xid, xid) != xid {
             self.rows.clear();
+            self.is_partial = false;
         }
-        self.rows.insert(self.key(row), checksum(row));
+        let key = self.key(row);
+        if has_arrived || self.rows.contains_key(&key) {
+            self.rows.insert(key, checksum(row));
+        }
         if self.rows.len() > KEYS_MAX {
             self.rows.pop_last();
-            self.warn();
+            self.is_partial = true;
         }
+    }
+
+    /// Whether the stream does not tell if another row remains when `row` leaves its key.
+    pub(super) fn is_in_doubt(&self, xid: Option<i64>, row: &[Cell<'_>]) -> bool {
+        self.xid == xid
+            && self.rows.get(&self.key(row)).map_or(self.is_partial, |last| *last == checksum(row))
     }
 
     /// Returns whether another row is known to keep the key.
     pub(super) fn leave(&mut self, xid: Option<i64>, row: &[Cell<'_>]) -> bool {
-        let Some(last) = self.rows.remove(&self.key(row)).filter(|_| self.xid == xid) else { return false };
-        let is_other = last != checksum(row);
-        if !is_other {
-            // The stream does not tell whether an earlier row is still there.
-            self.warn();
-        }
-        is_other
+        self.rows.remove(&self.key(row)).is_some_and(|last| self.xid == xid && last != checksum(row))
     }
 
     fn key(&self, row: &[Cell<'_>]) -> Checksum {
         checksum(&Vec::from_iter(self.key_places.iter().map(|at| row[*at])))
-    }
-
-    fn warn(&self) {
-        let text = "if rows have shared a key within a transaction, consumers may have deleted both; see message.key.columns";
-        self.notices.warn(&self.subject, text);
     }
 }
 

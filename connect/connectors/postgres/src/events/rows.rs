@@ -43,7 +43,7 @@ impl Events {
             (Operation::Delete, ..) => return self.delete(table, old, None),
         };
         if let (Some(occupants), Some(new)) = (&mut table.occupants, new) {
-            occupants.enter(self.source.xid, new);
+            occupants.enter(self.source.xid, new, event.operation == "c");
         }
         if !self.options.skips_unchanged || event.before != event.after || !table.has_whole_old_rows() {
             self.emit(&table.shape, event);

@@ -7,6 +7,7 @@ use connector::{Fault, Notices};
 use super::layout;
 use super::member::Member;
 use super::occupants::Occupants;
+use crate::pgoutput::Operation;
 use crate::relation::{Cell, Relation};
 use crate::settings::Options;
 
@@ -20,12 +21,14 @@ pub(crate) struct Table {
 
 impl Table {
     pub(crate) fn new(relation: Relation, options: &Options, notices: &Notices) -> Result<Self, Fault> {
+        let columns = relation.columns.iter().chain(&relation.withheld);
+        options.check_table(&relation.name, &mut columns.map(|column| column.name.as_str()))?;
         let value = layout::value(&relation, options, notices)?;
         let key = layout::key(&relation, options, notices)?;
         Ok(Self {
             shape: layout::shape(&relation, &key, &value, options)?,
             // Without its updates, a changed row would pass for another one.
-            occupants: Occupants::of(&relation, &key, notices).filter(|_| !options.skips("u")),
+            occupants: Occupants::of(&relation, &key).filter(|_| !options.skips("u")),
             relation,
             key,
             value,
@@ -68,6 +71,16 @@ impl Table {
         places.into_iter().map(|at| self.relation.columns[at].name.as_str()).collect()
     }
 
+    /// The places in a row of the columns in the key.
+    pub(crate) fn key_places(&self) -> Vec<usize> {
+        self.key.iter().map(|member| member.at).collect()
+    }
+
+    /// The places in a row of the columns in the value.
+    pub(crate) fn value_places(&self) -> Vec<usize> {
+        self.value.iter().map(|member| member.at).collect()
+    }
+
     /// `row` has a cell for each column, here and in [`Self::value`].
     pub(super) fn key(&self, row: &[Cell<'_>], options: &Options) -> Result<Data, Fault> {
         Ok(self.shape.key(convert(&self.key, row, options)?))
@@ -107,6 +120,48 @@ impl Table {
             "name the columns of the identity in message.key.columns, or add d to skipped.operations; \
              REPLICA IDENTITY FULL helps only with later changes",
         ))
+    }
+
+    /// Fails at an update if the stream does not show whether it has changed the key. The old key would get no delete.
+    pub(crate) fn check_update(
+        &self,
+        operation: Operation,
+        options: &Options,
+        notices: &Notices,
+    ) -> Result<(), Fault> {
+        let is_unknown = |member: &Member| self.relation.columns[member.at].is_outside_identity;
+        if operation != Operation::Update || !self.key.iter().any(is_unknown) || options.skips("d") {
+            return Ok(());
+        }
+        options.doubtful_key(
+            &self.relation.name,
+            "an update may have changed the key, which is not in the replica identity, so consumers could keep the old row",
+            "name the columns of the identity in message.key.columns; REPLICA IDENTITY FULL helps only with later changes",
+            notices,
+        )
+    }
+
+    /// The old row, if a change deletes its deferrable key and the stream does not tell whether another row has that key.
+    pub(crate) fn leaves_doubtful_key<'a>(
+        &self,
+        xid: u32,
+        old: Option<&'a [Cell<'a>]>,
+        new: Option<&[Cell<'_>]>,
+        options: &Options,
+    ) -> Option<&'a [Cell<'a>]> {
+        let (occupants, old) = (self.occupants.as_ref()?, old?);
+        let is_deleted = new.is_none_or(|new| self.changes_key(old, new)) && !options.skips("d");
+        (is_deleted && occupants.is_in_doubt(Some(xid.into()), old)).then_some(old)
+    }
+
+    /// For such a change, if the table still has the key.
+    pub(crate) fn report_shared_key(&self, options: &Options, notices: &Notices) -> Result<(), Fault> {
+        options.doubtful_key(
+            &self.relation.name,
+            "a row has left a DEFERRABLE key that another row still has, so consumers could delete the wrong row",
+            "choose columns that are always unique with message.key.columns",
+            notices,
+        )
     }
 
     fn lacks(&self, old: &[Cell<'_>], at: usize) -> bool {

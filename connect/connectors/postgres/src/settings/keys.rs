@@ -51,14 +51,16 @@ const OWN: &[Key] = &[
     Key::string("time.precision.mode", "The form of `date`, `time` and `timestamp`.")
         .default("adaptive")
         .one_of(&["adaptive", "adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds"]),
-    Key::string("interval.handling.mode", "Microseconds with an average month, or ISO 8601. Without a value, exact microseconds, which cannot hold months or years.").one_of(&["numeric", "string"]),
+    Key::string("interval.handling.mode", "Microseconds with an average month, or ISO 8601. Without a value, exact microseconds, which cannot hold days, months or years.").one_of(&["numeric", "string"]),
     Key::string("hstore.handling.mode", "The form of `hstore`.").default("json").one_of(&["json", "map"]),
     Key::boolean("include.unknown.datatypes", "Whether columns of other types appear as the bytes of their text, or are left out with a warning.").default("true"),
-    Key::string("unavailable.value.placeholder", "What replaces a large value that an update has not changed; `hex:` begins bytes. Without a value, the connector selects the value from the table."),
+    Key::string("unavailable.value.placeholder", "What replaces a large value that an update has not changed; `hex:` begins bytes. Without a value, the connector selects the value from the table, and writes `__debezium_unavailable_value` only if the row has changed again."),
     Key::boolean("milena.unavailable.as.null", "Whether such a value becomes null if it cannot be selected and its type cannot hold the placeholder, as in Debezium. Otherwise the task fails.")
         .default("false"),
-    Key::list(super::reselection::PROCESSORS, "An alias for Debezium's `ReselectColumnsPostProcessor`, which selects such a value for the listed columns, and otherwise leaves the placeholder.").default(""),
+    Key::list(super::reselection::PROCESSORS, "An alias for Debezium's `ReselectColumnsPostProcessor`, which selects the current value for the listed columns, and otherwise leaves the placeholder.").default(""),
     Key::string("post.processors.", "`ALIAS.type`, and `ALIAS.reselect.columns.include.list` or `….exclude.list` with patterns of `schema.table:column`."),
-    Key::string("event.processing.failure.handling.mode", "An unreadable change fails the task.").default("fail").one_of(&["fail"]),
+    Key::string("event.processing.failure.handling.mode", "Whether a change whose [old key is uncertain](connect-postgres.md#keys-and-partitions) fails the task, or causes a warning. An unreadable change always fails it.")
+        .default("fail")
+        .one_of(&["fail", "warn", "skip"]),
     Key::original(include_str!("postgres.keys")),
 ];

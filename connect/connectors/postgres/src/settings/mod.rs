@@ -12,10 +12,11 @@ use change_events::choices;
 pub(crate) use change_events::settings::{Edit, Pace, first_match};
 use change_events::settings::{EventOptions, Filter, Patterns, address, duration};
 use connect_model::settings::{Problems, Settings};
-use connector::Fault;
+use connector::{Fault, Notices};
 pub(crate) use identities::Identity;
 pub(crate) use keys::KEYS;
 use postgres_connection::{Login, TlsOptions};
+pub(crate) use reselection::{AS_IN_DEBEZIUM, Reselection};
 
 use crate::relation::TableName;
 use crate::values::Modes;
@@ -42,15 +43,15 @@ pub(crate) struct Options {
     pub(crate) follows_publication: bool,
     pub(crate) identities: Vec<(Patterns, Identity)>,
 
-    schemas: Filter,
+    pub(crate) schemas: Filter,
     pub(crate) messages: Filter,
     pub(crate) snapshot_mode: SnapshotMode,
     pub(crate) modes: Modes,
-    /// Replaces an unchanged value that the stream lacks. Without it, such a value fails the task.
-    pub(crate) placeholder: Option<Vec<u8>>,
+    /// Replaces an unchanged value that the stream lacks.
+    pub(crate) placeholder: Vec<u8>,
     pub(crate) nulls_unavailable: bool,
-    /// The columns whose unchanged values are selected again.
-    pub(crate) reselected: Option<Filter>,
+    pub(crate) reselection: Reselection,
+    accepts_doubtful_keys: bool,
     pub(crate) events: Arc<EventOptions>,
 }
 
@@ -83,9 +84,27 @@ impl Options {
             modes: Modes::read(settings)?,
             placeholder: reselection::placeholder(settings)?,
             nulls_unavailable: settings.get("milena.unavailable.as.null")?,
-            reselected: reselection::read(settings)?,
+            reselection: reselection::read(settings)?,
+            accepts_doubtful_keys: settings.text("event.processing.failure.handling.mode") != Some("fail"),
             events: Arc::new(EventOptions::read(settings)?),
         })
+    }
+
+    /// Fails at a change of `table` after which consumers can have the wrong keys, or warns if the user accepts that.
+    #[cold]
+    pub(crate) fn doubtful_key(
+        &self,
+        table: &TableName,
+        cause: &'static str,
+        remedy: &str,
+        notices: &Notices,
+    ) -> Result<(), Fault> {
+        if !self.accepts_doubtful_keys {
+            let remedy = format!("{remedy}; event.processing.failure.handling.mode=warn accepts the risk");
+            return Err(Fault::lasting(cause, remedy).about(table));
+        }
+        notices.warn(&format!("the key of {table}"), cause);
+        Ok(())
     }
 
     /// Debezium never reports the table of reference systems that PostGIS installs.

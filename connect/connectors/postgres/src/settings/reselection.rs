@@ -3,27 +3,48 @@
 use change_events::settings::{Filter, Patterns};
 use change_events::values::of_hex;
 use connect_model::settings::{FromSetting, Problems, Settings};
+use connector::Fault;
+
+use crate::relation::TableName;
 
 pub(super) const PROCESSORS: &str = "post.processors";
 const PLACEHOLDER: &str = "unavailable.value.placeholder";
 const CLASS: &str = "io.debezium.processors.reselect.ReselectColumnsPostProcessor";
 
-/// `None` unless a setting accepts records that lack a value.
-pub(super) fn placeholder(settings: &Settings) -> Result<Option<Vec<u8>>, Problems> {
-    let is_implied =
-        !settings.get::<Vec<String>>(PROCESSORS)?.is_empty() || settings.get("milena.unavailable.as.null")?;
-    let bytes = |text: &str| {
-        text.strip_prefix("hex:")
-            .map_or(Some(text.into()), of_hex)
-            .ok_or_else(|| Problems::of(PLACEHOLDER, "needs pairs of hexadecimal digits after hex:"))
-    };
-    settings.text(PLACEHOLDER).or(is_implied.then_some("__debezium_unavailable_value")).map(bytes).transpose()
+/// The remedy that selects [`Reselection::Current`].
+pub(crate) const AS_IN_DEBEZIUM: &str = "set post.processors=again and \
+    post.processors.again.type=io.debezium.processors.reselect.ReselectColumnsPostProcessor";
+
+/// Which values are selected from the table. The others become the placeholder.
+pub(crate) enum Reselection {
+    Never,
+    /// All that no later change has replaced.
+    Checked,
+    /// As in Debezium, the current values of these columns, which are `schema.table:column`.
+    Current(Filter),
 }
 
-/// The columns as `schema.table:column`; `None` if nothing is selected again.
-pub(super) fn read(settings: &Settings) -> Result<Option<Filter>, Problems> {
+impl Reselection {
+    pub(crate) fn includes(&self, table: &TableName, column: &str) -> Result<bool, Fault> {
+        match self {
+            Self::Never => Ok(false),
+            Self::Checked => Ok(true),
+            Self::Current(filter) => filter.allows(&format!("{table}:{column}")),
+        }
+    }
+}
+
+pub(super) fn placeholder(settings: &Settings) -> Result<Vec<u8>, Problems> {
+    let text = settings.text(PLACEHOLDER).unwrap_or("__debezium_unavailable_value");
+    text.strip_prefix("hex:")
+        .map_or(Some(text.into()), of_hex)
+        .ok_or_else(|| Problems::of(PLACEHOLDER, "needs pairs of hexadecimal digits after hex:"))
+}
+
+pub(super) fn read(settings: &Settings) -> Result<Reselection, Problems> {
     let alias = match &settings.get::<Vec<String>>(PROCESSORS)?[..] {
-        [] => return Ok(settings.text(PLACEHOLDER).is_none().then(Filter::default)),
+        [] if settings.text(PLACEHOLDER).is_some() => return Ok(Reselection::Never),
+        [] => return Ok(Reselection::Checked),
         [alias] => alias.clone(),
         _ => return Err(Problems::of(PROCESSORS, format!("can have one alias, for {CLASS}"))),
     };
@@ -50,5 +71,5 @@ pub(super) fn read(settings: &Settings) -> Result<Option<Filter>, Problems> {
             _ => return Err(invalid("this key is not supported".into())),
         }
     }
-    Ok(is_wanted.then_some(filter))
+    Ok(if is_wanted { Reselection::Current(filter) } else { Reselection::Never })
 }

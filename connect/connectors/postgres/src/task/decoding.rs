@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 use connector::Fault;
 use postgres_connection::malformed;
 
+use super::Capture;
+use super::feed::Feed;
+use super::reselection::Reselector;
 use super::unread::Unread;
-use super::{Capture, reselection};
-use crate::database::{catalog, partitions};
+use crate::database::{catalog, partitions, watch};
 use crate::events::Table;
 use crate::pgoutput::{Message, Operation};
 use crate::position::{Lsn, Mark};
@@ -19,8 +21,7 @@ pub(super) struct Decoder {
     /// The other partitions of captured tables. The server also describes those whose changes have the name of their parent.
     left_out: BTreeMap<Oid, TableName>,
     xid: Option<u32>,
-    /// The last transaction that queries are known to see.
-    visible: Option<u32>,
+    reselector: Reselector,
     mark: Mark,
     unread: Option<Unread>,
     pub(super) has_reached_view: bool,
@@ -32,7 +33,7 @@ impl Decoder {
             tables: BTreeMap::new(),
             left_out: BTreeMap::new(),
             xid: None,
-            visible: None,
+            reselector: Reselector::default(),
             mark: Mark::default(),
             unread,
             has_reached_view: false,
@@ -51,6 +52,7 @@ impl Decoder {
     pub(super) async fn apply(
         &mut self,
         capture: &mut Capture<'_>,
+        feed: &mut Feed,
         lsn: Lsn,
         message: Message<'_>,
     ) -> Result<(), Fault> {
@@ -67,6 +69,9 @@ impl Decoder {
             Message::Keepalive { .. } | Message::Type => {}
             Message::Origin { lsn, name } => events.source.origin = Some((name.into(), lsn)),
             Message::Relation(relation) if options.captures(&relation.name)? => {
+                if !options.has_surveyed(&relation.name) {
+                    Box::pin(watch::survey(side, options)).await?;
+                }
                 let relation =
                     Box::pin(catalog::complete(side, options, facts.version, notices, relation)).await?;
                 self.tables.insert(relation.oid, Table::new(relation, options, notices)?);
@@ -112,20 +117,12 @@ impl Decoder {
                     if old.iter().chain(&new).any(|row| row.len() != table.relation.columns.len()) {
                         return Err(malformed());
                     }
-                    let selected = match new
-                        .as_deref()
-                        .filter(|row| options.reselected.is_some() && row.contains(&Cell::Unchanged))
-                    {
-                        Some(row) => {
-                            if self.visible != self.xid {
-                                Box::pin(reselection::await_commit(side, self.xid.ok_or_else(malformed)?))
-                                    .await?;
-                                self.visible = self.xid;
-                            }
-                            Box::pin(reselection::values(side, options, &table.relation, row)).await?
-                        }
+                    let xid = self.xid.ok_or_else(malformed)?;
+                    let selected = match new.as_deref().filter(|row| row.contains(&Cell::Unchanged)) {
+                        Some(row) => Box::pin(self.reselector.values(capture, feed, table, xid, row)).await?,
                         None => Vec::new(),
                     };
+                    let Capture { events, position, side, options, notices, .. } = capture;
                     let mut new = new;
                     if let Some(row) = &mut new {
                         for (at, text) in &selected {
@@ -133,6 +130,12 @@ impl Decoder {
                         }
                     }
                     let (old, new) = (old.as_deref(), new.as_deref());
+                    table.check_update(operation, options, notices)?;
+                    if let Some(old) = table.leaves_doubtful_key(xid, old, new, options)
+                        && Box::pin(self.reselector.has_key(side, table, xid, old)).await?
+                    {
+                        table.report_shared_key(options, notices)?;
+                    }
                     let checked = old.filter(|_| options.adapts_to_nulls);
                     if !table.relation.admits(checked, new) {
                         let relation = Box::pin(catalog::with_types(side, table.relation.clone())).await?;

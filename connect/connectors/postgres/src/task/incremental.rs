@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use super::Capture;
 use super::answers::{cells, places};
+use super::feed::SILENCE_TIME;
 use crate::database::order::Order;
 use crate::database::routes::Selection;
 use crate::database::{self, OWN_PATH, USER_PATH, catalog};
@@ -19,8 +20,6 @@ use crate::position::Lsn;
 /// So many streamed transactions can be waiting for a standby, and so be invisible.
 const RECENT_MAX: usize = 4096;
 const RETRY_TIME: Duration = Duration::from_millis(50);
-/// The flushed log can end within a record, which the stream then does not reach. An earlier chunk is still never too old.
-const SILENCE_TIME: Duration = Duration::from_secs(1);
 /// The stream stands still meanwhile.
 const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL lock_timeout = 2000; SET LOCAL enable_sort = off";
 
@@ -69,6 +68,7 @@ impl Incremental {
             Ok(None) => {}
             Ok(Some((shape, order, chunk))) => {
                 capture.events.snapshots.open(shape, order, chunk, capture.options.chunk_rows);
+                // A chunk that the stream does not reach is still never too old.
                 (self.connection, self.due_at) = (Some(connection), Instant::now() + SILENCE_TIME);
             }
             // The table is locked.

@@ -5,7 +5,9 @@
 
 mod answers;
 mod decoding;
+mod feed;
 mod incremental;
+mod lineage;
 mod reselection;
 mod snapshot;
 mod stream;
@@ -19,7 +21,7 @@ use connector::{Batch, Commit, Fault, Notices, Offsets, Outlet};
 use postgres_connection::{Connection, Purpose, Server};
 
 use crate::database::slot::{Slot, View, gap};
-use crate::database::watch::Watch;
+use crate::database::watch::{self, Watch};
 use crate::database::{self, Facts, publication};
 use crate::events::Events;
 use crate::position::{History, Lsn, Position, Progress};
@@ -103,6 +105,7 @@ impl Capture<'_> {
         if stored.is_some_and(|stored| stored.snapshot.is_none()) {
             return Ok(());
         }
+        Box::pin(watch::survey(&mut self.side, self.options)).await?;
         self.position = Position { commit: lsn, snapshot: Some(Progress::default()), ..Position::default() };
         let view = View::without_slot(self.server, lsn).await?;
         Box::pin(snapshot::run(&mut self, view)).await
@@ -119,6 +122,10 @@ impl Capture<'_> {
         let slot = Slot::find(&mut self.side, &self.options.slot, None).await?;
         publication::prepare(&mut self.side, self.options, self.facts.version, self.notices).await?;
         self.watch().await?;
+        let wants_rows =
+            matches!(self.options.snapshot_mode, SnapshotMode::Initial | SnapshotMode::WhenNeeded)
+                && stored.as_ref().is_some_and(|stored| stored.snapshot.is_none());
+        self.events.snapshots.follow_lists(self.options, &self.options.schemas, wants_rows)?;
         let mut connection = database::connect(self.server, Purpose::Replication).await?;
         self.history = database::history(&mut connection).await?;
         if self.facts.is_standby {

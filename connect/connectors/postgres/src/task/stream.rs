@@ -7,20 +7,21 @@ use std::time::Duration;
 
 use change_events::progress;
 use connector::{Commit, Fault};
-use postgres_connection::{Connection, Frame, Purpose, identifier, malformed, number};
+use postgres_connection::{Frame, Purpose, identifier, malformed, number};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, sleep_until};
 
 use super::decoding::Decoder;
+use super::feed::{Feed, no_publication};
 use super::incremental::Incremental;
 use super::unread::Unread;
 use super::{Capture, partition};
-use crate::database::{self, slot::Slot};
+use crate::database::{self, LOG_END, slot::Slot};
 use crate::pgoutput::{self, Message};
 use crate::position::{Lsn, Position};
 
 struct Stream<'a, 'b> {
     capture: &'a mut Capture<'b>,
-    connection: Connection,
+    feed: Feed,
     decoder: Decoder,
     incremental: Incremental,
     ticks: Interval,
@@ -60,7 +61,7 @@ pub(super) async fn run(capture: &mut Capture<'_>, unread: Option<Unread>) -> Re
     let sent = (capture.position.clone(), Instant::now());
     let mut stream = Stream {
         capture,
-        connection,
+        feed: Feed::new(connection),
         decoder: Decoder::new(unread),
         incremental: Incremental::new(),
         ticks,
@@ -71,7 +72,7 @@ pub(super) async fn run(capture: &mut Capture<'_>, unread: Option<Unread>) -> Re
     };
     stream.follow().await?;
     stream.send().await?;
-    stream.connection.close().await;
+    stream.feed.connection.close().await;
     Ok(())
 }
 
@@ -122,10 +123,10 @@ impl Stream<'_, '_> {
                     self.is_due = true;
                     self.finish_chunk(false).await?;
                 }
-                frame = self.connection.next() => {
+                frame = self.feed.next() => {
                     silence = Duration::ZERO;
-                    self.handle(frame.map_err(explained)?).await?;
-                    while !self.decoder.has_reached_view && let Some(frame) = self.connection.buffered().map_err(explained)? {
+                    self.handle(frame?).await?;
+                    while !self.decoder.has_reached_view && let Some(frame) = self.feed.buffered()? {
                         self.handle(frame).await?;
                     }
                 }
@@ -159,7 +160,7 @@ impl Stream<'_, '_> {
         if let Message::Begin { xid, .. } = message {
             self.incremental.streamed(xid);
         }
-        self.decoder.apply(self.capture, lsn, message).await?;
+        self.decoder.apply(self.capture, &mut self.feed, lsn, message).await?;
         // With `transaction.boundary=connector`, the earlier parts of a divided transaction wait for this boundary.
         // A batch that is half full ends here, too, so that small transactions are not divided.
         if is_commit && (self.sent.0.partial.is_some() || self.capture.events.is_half_full()) {
@@ -179,10 +180,8 @@ impl Stream<'_, '_> {
 
     async fn measure(&mut self) -> Result<(), Fault> {
         let Capture { options, side, position, notices, .. } = &mut *self.capture;
-        let end =
-            "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END";
         let sizes = format!(
-            "SELECT {end} - '{}', coalesce({end} - restart_lsn, 0) FROM pg_replication_slots",
+            "SELECT {LOG_END} - '{}', coalesce({LOG_END} - restart_lsn, 0) FROM pg_replication_slots",
             position.start()
         );
         for [unread, retained] in side.query(&format!("{sizes} WHERE slot_name = '{}'", options.slot)).await?
@@ -225,16 +224,9 @@ impl Stream<'_, '_> {
     }
 
     async fn report(&mut self, received: Lsn, confirmed: Option<Lsn>) -> Result<(), Fault> {
-        self.connection.send_data(&pgoutput::status(received, confirmed, io::Clock::System.now_ms())).await
+        self.feed
+            .connection
+            .send_data(&pgoutput::status(received, confirmed, io::Clock::System.now_ms()))
+            .await
     }
-}
-
-/// The only undefined object that a stream can report is its publication.
-fn explained(fault: Fault) -> Fault {
-    if fault.has_code("42704") { no_publication() } else { fault }
-}
-
-fn no_publication() -> Fault {
-    let remedy = "name the earlier publication, or stop the connector, drop its slot, delete its offsets and resume it";
-    Fault::lasting("the publication did not exist at the time of the next change", remedy)
 }

@@ -21,10 +21,11 @@ const CASES: &[(&str, i32, &str, &str)] = &[
     ("timestamptz", 2, "0044-03-15 12:00:00.5+00 BC", r#""-0043-03-15T12:00:00.50Z""#),
     ("timetz", -1, "01:00:00+05:30", r#""19:30:00Z""#),
     ("date", -1, "0001-01-01", "-719162"),
-    ("interval", -1, "P-1DT1M", "-86340000000"),
+    ("interval", -1, "PT-23H-59M", "-86340000000"),
     ("interval", -1, "P300000Y", ""),
     ("interval", -1, "P1M", ""),
-    ("interval", -1, "P200000DT0.000001S", "17280000000000001"),
+    ("interval", -1, "P2D", ""),
+    ("interval", -1, "PT4800000H0.000001S", "17280000000000001"),
     ("_text", -1, r#"[0:2]={"a\",",NULL,"NULL"}"#, r#"["a\",",null,"NULL"]"#),
     ("_text", -1, "{{a},{b}}", ""),
     ("_bit", 2, "{10,NULL}", r#"["Ag==",null]"#),
@@ -99,4 +100,5 @@ fn only_debeziums_keys_round_money_and_average_months() {
     let value = |name: &str, text: &str| modes.mapping(&data_type(name, 3)).unwrap().0.value(text);
     assert_eq!(value("money", "KD 0.125"), Some(Decimal::new(13, 2).into()));
     assert_eq!(value("interval", "P1M"), Some(Value::Int64(2_629_800_000_000)));
+    assert_eq!(value("interval", "P2D"), Some(Value::Int64(172_800_000_000)));
 }
