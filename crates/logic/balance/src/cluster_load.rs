@@ -52,6 +52,8 @@ pub struct Partition {
     pub is_tiered: bool,
     /// Whether the topic is diskless: the leader sends its followers only pointers.
     pub is_diskless: bool,
+    /// Whether the number of replicas follows that of the brokers, so that a drain may lower it.
+    pub may_shrink: bool,
     /// The size of the largest replica, in bytes.
     pub bytes: u64,
     /// The bytes per second that are written to the partition and read from it. `bytes_in` is the highest rate among the replicas, and
@@ -91,6 +93,7 @@ impl Partition {
             health,
             is_tiered: false,
             is_diskless: false,
+            may_shrink: false,
             bytes: 0,
             rates: Rates::default(),
             cpu: 0.0,

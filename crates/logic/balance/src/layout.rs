@@ -175,6 +175,17 @@ impl<'a> Layout<'a> {
         self.brokers[to].room -= self.cluster.partitions[partition].bytes;
     }
 
+    /// Removes one of several replicas of a partition.
+    pub(crate) fn remove(&mut self, partition: usize, position: usize) {
+        if position == 0 {
+            self.promote(partition, 1);
+        }
+        let position = position.max(1);
+        let from = self.replicas[partition].remove(position);
+        self.shift(weight(self.cluster, partition, position), from, None);
+        self.topics.shift(partition, replica_at(position), from, None);
+    }
+
     /// Makes the replica at index `position` of the partition's replica list the preferred leader.
     pub(crate) fn promote(&mut self, partition: usize, position: usize) {
         let replicas = &mut self.replicas[partition];

@@ -10,15 +10,18 @@
 //! | `disks` | which data directory gets a replica |
 //! | `continuous` | the state machine that decides when the active controller moves partitions |
 //! | `throttles` | the settings that limit the rate of moves |
+//! | [`chosen`] | whether a topic's number of replicas follows that of the brokers |
 //! | [`placement`] | which brokers get the replicas of new partitions |
 //!
 //! The controller, `milena balance`, `milena node drain` and `kafka-reassign-partitions` make their plans here. The crate
 //! `controller` turns a plan into records.
 //!
-//! *Invariants:* a plan keeps the number of replicas of each partition. [`even_out`] never raises the largest number of replicas that a
+//! *Invariants:* a plan keeps the number of replicas of each partition, unless [`drain`] leaves too few brokers for one that
+//! [may shrink](Partition::may_shrink). [`even_out`] never raises the largest number of replicas that a
 //! partition has in one rack. Each step of [`even_out`] either spreads a partition more evenly over the racks or lowers the cost of the
 //! whole cluster, so planning always terminates. Running [`even_out`] again on the balanced cluster gives an empty plan.
 
+pub mod chosen;
 mod cluster_load;
 mod continuous;
 mod disks;

@@ -48,6 +48,8 @@ pub struct Move {
 pub enum Obstacle {
     /// Too few brokers can take replicas. The value is the partition's replication factor.
     TooFewBrokers(usize),
+    /// The partition would lose a replica while this broker, which stays, is down.
+    Down(NodeId),
     /// The partition has no leader from which a broker could copy the records.
     Offline,
     /// The partition is being reassigned, and its target replicas include the broker that is to be drained.
@@ -170,7 +172,8 @@ pub fn even_out(cluster: &ClusterLoad) -> Plan {
 }
 
 /// Moves all replicas from the `leaving` brokers to the least loaded brokers. A replica goes to a rack without other replicas of its
-/// partition, if there is such a rack. No other replica moves.
+/// partition, if there is such a rack. No other replica moves. A partition that [may shrink](crate::Partition::may_shrink) loses the
+/// replicas for which no broker is left.
 ///
 /// # Errors
 /// Each partition that cannot be moved off the `leaving` brokers, with the reason.
@@ -212,16 +215,26 @@ fn leave(layout: &mut Layout<'_>, at: usize, leaving: &[NodeId]) -> Result<(), O
     let positions: Vec<usize> =
         (0..partition.replicas.len()).filter(|it| leaving.contains(&partition.replicas[*it])).collect();
     let free = || (0..brokers.len()).filter(|broker| layout.is_free(*broker, at));
-    if free().count() < positions.len() {
-        return Err(Obstacle::TooFewBrokers(partition.replicas.len()));
+    let (moved, removed) = positions.split_at(free().count().min(positions.len()));
+    if !removed.is_empty() {
+        // A broker that is down would take a replica, or has to be in sync before another replica is removed.
+        let staying = || brokers.iter().filter(|it| !leaving.contains(&it.id));
+        if let Some(down) = staying().find(|it| partition.may_shrink && it.availability == Availability::Down)
+        {
+            return Err(Obstacle::Down(down.id));
+        }
+        if !partition.may_shrink || removed.len() == partition.replicas.len() {
+            return Err(Obstacle::TooFewBrokers(partition.replicas.len()));
+        }
     }
-    if free().filter(|broker| layout.can_serve(*broker, at)).count() < positions.len() {
+    if free().filter(|broker| layout.can_serve(*broker, at)).count() < moved.len() {
         return Err(Obstacle::NoStore);
     }
-    for position in positions {
-        let to = layout.best_broker(at, position).ok_or(Obstacle::NoRoom)?;
-        layout.relocate(at, position, to.broker);
+    for position in moved {
+        let to = layout.best_broker(at, *position).ok_or(Obstacle::NoRoom)?;
+        layout.relocate(at, *position, to.broker);
     }
+    removed.iter().rev().for_each(|position| layout.remove(at, *position));
     Ok(())
 }
 

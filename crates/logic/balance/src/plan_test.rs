@@ -258,3 +258,22 @@ fn the_leader_of_a_diskless_partition_sends_records_only_to_consumers() {
     };
     assert_eq!([false, true].map(sent), [207, 7]);
 }
+
+#[test]
+fn a_drain_removes_replicas_only_if_they_follow_the_brokers_and_too_few_of_these_stay() {
+    let drained = |cluster: &ClusterLoad, leaving: &[i32]| {
+        let plan =
+            drain(cluster, &Vec::from_iter(leaving.iter().copied().map(NodeId))).map_err(|all| all[0].1)?;
+        let brokers = |it: &Move| Vec::from_iter(types::SortedSet::from_iter(it.to.iter().map(|id| id.0)));
+        Ok(Vec::from_iter(plan.moves.iter().map(brokers)))
+    };
+    let mut cluster = cluster(3, 0, &[&[0, 1, 2], &[2, 0, 1], &[2, 1]]);
+    assert_eq!(drained(&cluster, &[2]), Err(Obstacle::TooFewBrokers(3)));
+    cluster.partitions.iter_mut().for_each(|it| it.may_shrink = true);
+    assert_eq!(drained(&cluster, &[2]), Ok(vec![vec![0, 1]; 3]));
+    assert_eq!(drained(&cluster, &[1, 2]), Ok(vec![vec![0]; 3]));
+    assert_eq!(drained(&cluster, &[0, 1, 2]), Err(Obstacle::TooFewBrokers(3)));
+    cluster.brokers[0].availability = Availability::Down;
+    assert_eq!(drained(&cluster, &[2]), Err(Obstacle::Down(NodeId(0))));
+    assert_eq!(drained(&cluster, &[0]), Ok(vec![vec![1, 2]; 2]));
+}

@@ -56,11 +56,12 @@ impl Controller {
         let loaded = loader.latest().provenance.offset;
         let registered_at = loader.latest().cluster.brokers().map(|broker| (broker.id, loaded)).collect();
         let token_index = TokenIndex::of(loader.latest(), &settings.properties);
+        let departures = Departures::of(loader.latest());
         Self {
             settings,
             loader,
             sessions: BrokerSessions::default(),
-            departures: Departures::default(),
+            departures,
             registered_at,
             token_index,
             unclean_elections: 0,
@@ -93,8 +94,8 @@ impl Controller {
     /// If the record contradicts earlier ones; then the controller must be loaded again.
     pub fn replay(&mut self, record: &MetadataRecord, offset: Offset) -> Result<(), ReplayError> {
         self.sessions.replay(self.loader.latest(), record, offset);
-        self.departures.replay(self.loader.latest(), record, offset);
         self.loader.replay(record, offset)?;
+        self.departures.replay(self.loader.latest(), record, offset);
         self.token_index.replay(record, &self.settings.properties);
         match record {
             MetadataRecord::RegisterBroker(record) => {
@@ -112,11 +113,6 @@ impl Controller {
             _ => {}
         }
         Ok(())
-    }
-
-    /// See [`Departures::confirm`].
-    pub(crate) fn confirm_departures(&mut self, broker: NodeId, applied: Offset) {
-        self.departures.confirm(self.loader.latest(), broker, applied);
     }
 
     /// This controller after it has appended these records.

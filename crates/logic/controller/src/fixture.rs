@@ -104,7 +104,6 @@ impl Cluster {
     pub(crate) fn register_with(&mut self, id: NodeId, edit: impl FnOnce(&mut NewBroker)) {
         let mut new = new_broker(id.0);
         edit(&mut new);
-        self.controller.note_registration(&new);
         let decided = self.controller.decide_register_broker(&new, self.next_offset, self.now);
         self.append(&decided.expect("the broker is fine").records);
     }

@@ -37,7 +37,7 @@ fn leader(cluster: &Cluster) -> Option<i32> {
 }
 
 #[test]
-fn an_intact_replica_leads_in_whatever_order_sessions_end_and_brokers_return() {
+fn an_intact_replica_leads_in_whatever_order_sessions_end_brokers_return_and_controllers_fail() {
     for seed in 0..1_000 {
         let mut cluster = cluster(["1", "2", "3"][seed as usize % 3]);
         cluster.reseed(seed);
@@ -54,7 +54,7 @@ fn an_intact_replica_leads_in_whatever_order_sessions_end_and_brokers_return() {
                 down.retain(|it| *it != id);
             }
             unfenced.retain(|it| *it != id);
-            if unfenced.is_empty() && draw(&cluster, 3) == 0 {
+            if draw(&cluster, 3) == 0 {
                 cluster.fail_over();
             }
             assert_eq!(breaches(cluster.controller.image()), Vec::<String>::new(), "seed {seed}");
@@ -77,7 +77,9 @@ fn the_last_leader_leads_if_no_replica_is_intact() {
 fn a_replica_without_which_the_leader_went_on_is_not_preferred() {
     let mut cluster = cluster("2");
     expire(&mut cluster, 1);
+    cluster.fail_over();
     cluster.heartbeat(NodeId(2));
+    cluster.fail_over();
     expire(&mut cluster, 2);
     expire(&mut cluster, 3);
     start(&mut cluster, 1, true);
@@ -103,4 +105,38 @@ fn an_operator_ends_the_wait_for_a_replica_that_does_not_return() {
     let decided = cluster.controller.decide_elect_leaders(ElectionKind::Unclean, None);
     cluster.append(&decided.records);
     assert_eq!(leader(&cluster), Some(2));
+}
+
+#[test]
+fn only_a_leader_that_knows_of_a_departure_ends_it() {
+    let listed = |cluster: &Cluster| cluster.partition("t", 0).last_known_eligible;
+    let mut cluster = cluster("1");
+    let earlier = cluster.heartbeat_of(NodeId(1));
+    expire(&mut cluster, 3);
+    cluster.send(&earlier);
+    cluster.heartbeat(NodeId(2));
+    assert_eq!(listed(&cluster), [NodeId(3), NodeId(1)]);
+    let shrink = cluster.alteration("t", 0, &[NodeId(1)]);
+    cluster.alter_partition(NodeId(1), shrink).expect("it leads");
+    assert_eq!(listed(&cluster), []);
+}
+
+#[test]
+fn no_partition_waits_for_a_broker_that_was_unregistered_in_sync() {
+    let mut cluster = cluster("1");
+    expire(&mut cluster, 2);
+    cluster.unregister(NodeId(3));
+    expire(&mut cluster, 1);
+    start(&mut cluster, 1, false);
+    start(&mut cluster, 2, true);
+    assert_eq!(leader(&cluster), Some(2));
+}
+
+#[test]
+fn no_partition_waits_for_a_replica_that_it_has_given_up() {
+    let mut cluster = cluster("2");
+    cluster.reassign("t", 0, &[1]);
+    expire(&mut cluster, 1);
+    start(&mut cluster, 1, false);
+    assert_eq!(leader(&cluster), Some(1));
 }

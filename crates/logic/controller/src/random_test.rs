@@ -176,7 +176,6 @@ impl Run {
         };
         let incarnation_id = Uuid::from_halves(9, self.draw(1 << 40));
         let new = NewBroker { incarnation_id, previous_epoch, ..new_broker(id.0) };
-        self.cluster.controller.note_registration(&new);
         let (end, now) = (self.cluster.next_offset, self.cluster.now);
         if let Ok(decided) = self.cluster.controller.decide_register_broker(&new, end, now) {
             self.append(decided.records);

@@ -22,7 +22,6 @@ use bytes::Bytes;
 use controller::Controller;
 use controller::brokers::heartbeat::Heartbeat;
 use controller::brokers::liveness::BrokerStart;
-use controller::brokers::register::NewBroker;
 use controller::invariants::breaches_of_decision;
 use io::{Clock, Entropy};
 use metadata::{MetadataImage, MetadataRecord};
@@ -127,11 +126,6 @@ impl ControllerContext {
     pub(crate) fn note_heartbeat(&mut self, heartbeat: Heartbeat) {
         self.controller.note_heartbeat(&heartbeat, self.now());
         self.heartbeats.push(heartbeat);
-    }
-
-    /// Records a registration that is about to be decided.
-    pub(crate) fn note_registration(&mut self, broker: &NewBroker) {
-        self.controller.note_registration(broker);
     }
 
     /// Randomness for ids and placement.

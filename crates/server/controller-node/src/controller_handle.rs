@@ -398,7 +398,6 @@ impl ControllerHandle {
     pub async fn register_broker(&self, broker: NewBroker) -> Result<BrokerEpoch, CallError> {
         self.decide(move |context| {
             let (next_offset, now) = (context.next_offset(), context.now());
-            context.note_registration(&broker);
             context.controller().decide_register_broker(&broker, next_offset, now)
         })
         .await

@@ -139,13 +139,21 @@ impl Work {
             (count, true) => format!("{} would move", words::counted(count, "partition")),
             (count, false) => format!("moving {}", words::counted(count, "partition")),
         };
-        let in_words = match (self.elections.len(), arguments.change.dry_run) {
+        let mut in_words = match (self.elections.len(), arguments.change.dry_run) {
             (0, _) => outcome.clone(),
             (count, true) => {
                 format!("{outcome}; {} would be elected", words::counted(count, "preferred leader"))
             }
             (count, false) => format!("{outcome}; electing {}", words::counted(count, "preferred leader")),
         };
+        let shrinking = plan.iter().flat_map(|plan| &plan.moves).filter(|it| it.to.len() < it.from.len());
+        let mut shrinking = Vec::from_iter(shrinking.map(|it| it.partition.topic.to_string()));
+        shrinking.dedup();
+        if !shrinking.is_empty() {
+            let loses = if arguments.change.dry_run { "would lose" } else { "lose" };
+            let topics = super::some_of(shrinking);
+            in_words += &format!("; too few brokers stay, so these topics {loses} a replica: {topics}");
+        }
         let without_rates = look.reports.iter().filter(|(_, report)| plan.is_some() && report.cpu.is_none());
         let without_rates: Vec<NodeId> = without_rates.map(|(node, _)| *node).collect();
         let facts = if without_rates.is_empty() { FACTS } else { FACTS_OF_MIXED };

@@ -9,6 +9,7 @@ use terminal::failure::Failure;
 use terminal::output::words;
 use types::{NodeId, TopicPartition};
 
+use super::default_factor;
 use crate::caller::{Caller, Progress};
 use crate::completion;
 use crate::moves::look::Look;
@@ -107,10 +108,15 @@ fn leaving(look: &Look, nodes: &[NodeId]) -> Work {
 }
 
 async fn plan(admin: &Admin, look: &Look, nodes: &[NodeId]) -> Result<Plan, Failure> {
-    let load = look.load_for_plan(admin).await?;
+    let mut load = look.load_for_plan(admin).await?;
     // One that was unregistered too early may still be named by partitions.
     let is_named = |node: &&NodeId| load.partitions.iter().any(|partition| partition.replicas.contains(node));
     nodes.iter().filter(|node| !is_named(node)).try_for_each(|node| look.expect_broker(*node))?;
+    if let Ok(plan) = balance::drain(&load, nodes) {
+        return Ok(plan);
+    }
+    let shrinking = default_factor::topics(admin, look).await?;
+    load.partitions.iter_mut().for_each(|it| it.may_shrink = shrinking.contains(&*it.name.topic));
     balance::drain(&load, nodes).map_err(|obstacles| refusal(cannot_leave(&obstacles)))
 }
 
@@ -127,6 +133,7 @@ fn cannot_leave(obstacles: &[(TopicPartition, Obstacle)]) -> String {
                 "{replicas} replicas need {replicas} other brokers; add one, or milena topic alter TOPIC --replication-factor {}",
                 replicas - 1
             ),
+            Obstacle::Down(node) => format!("would lose a replica while node {node} is down; start it, or milena node unregister {node}"),
             Obstacle::Offline => "no leader to copy from; milena partition list --troubled".to_owned(),
             Obstacle::Moving => "another move is under way; milena balance --wait".to_owned(),
             Obstacle::Unassignable(node) => format!("node {node} has a replica, and is cordoned or unregistered; drain it, too"),

@@ -1,5 +1,6 @@
 //! `milena node`: the brokers of a cluster.
 
+mod default_factor;
 mod describe;
 mod disks;
 mod drain;

@@ -142,6 +142,54 @@ fn a_drained_broker_stays_empty_and_can_leave() {
 }
 
 #[test]
+fn topics_without_a_chosen_factor_shrink_with_the_cluster_and_stay_writable() {
+    let first = Node::start();
+    first.done(&["topic", "create", "t", "-p", "2"]);
+    first.done(&["topic", "create", "strict", "--config", "min.insync.replicas=2"]);
+    let write = || {
+        for topic in ["t", "strict"] {
+            let sent = first.ask_with_input(&["produce", topic], b"record\n");
+            assert_eq!(sent.code, Some(0), "{}", sent.err);
+        }
+    };
+    write();
+    first.done(&["consume", "t", "--group", "g", "--from-beginning", "--exit-at-end"]);
+    let await_replicas = |node: &Node, count: usize| {
+        let has_all = |it: &Value| {
+            ["replicas", "in_sync_replicas"]
+                .iter()
+                .all(|field| it[field].as_array().expect("a list").len() == count)
+        };
+        while !node.answer(&["partition", "list"]).as_array().expect("a list").iter().all(has_all) {
+            pause();
+        }
+    };
+    let (second, third) = (first.joined_by_another(), first.joined_by_another());
+    first.done(&["balance", "--wait"]);
+    [&first, &second, &third].into_iter().for_each(|node| await_replicas(node, 3));
+
+    let preview = first.done(&["node", "drain", "3", "--dry-run"]);
+    assert!(preview.contains("would lose a replica: __consumer_offsets, strict, t"), "{preview}");
+    first.done(&["node", "drain", "3"]);
+    await_replicas(&first, 2);
+    write();
+    first.done(&["node", "drain", "3", "--stop"]);
+    await_replicas(&first, 3);
+    first.done(&["balance", "--wait"]);
+    for (id, node, left) in [("3", third, 2), ("2", second, 1)] {
+        first.done(&["node", "drain", id]);
+        await_replicas(&first, left);
+        node.stop();
+        write();
+        while first.ask(&["node", "unregister", id]).code != Some(0) {
+            pause();
+        }
+    }
+    assert_eq!(["t", "strict"].map(|topic| records(&first, topic).len()), [4, 4]);
+    first.done(&["consume", "t", "--group", "g", "--exit-at-end"]);
+}
+
+#[test]
 fn balancing_elects_the_leaders_of_its_plan_and_is_not_undone_without_leaders() {
     let first = Node::start();
     first.done(&["topic", "create", "t", "-p", "2", "--replication-factor", "1"]);

@@ -58,7 +58,6 @@ impl Controller {
         if self.check_broker_epoch(heartbeat.id, heartbeat.epoch).is_ok() {
             self.sessions.note(heartbeat.id, heartbeat.epoch, now);
             self.sessions.note_metadata_offset(heartbeat.id, heartbeat.metadata_offset);
-            self.confirm_departures(heartbeat.id, heartbeat.metadata_offset);
         }
     }
 
@@ -71,6 +70,13 @@ impl Controller {
         heartbeat: &Heartbeat,
     ) -> Result<Decision<HeartbeatReply>, ControllerError> {
         self.check_broker_epoch(heartbeat.id, heartbeat.epoch)?;
+        let confirmations =
+            self.departures.confirmations(self.image(), heartbeat.id, heartbeat.metadata_offset);
+        if !confirmations.is_empty() {
+            let mut decision = self.after(&confirmations).decide_heartbeat(heartbeat)?;
+            decision.records.splice(0..0, confirmations);
+            return Ok(decision);
+        }
         let unknown = ControllerError::UnknownBroker { id: heartbeat.id };
         let broker = self.image().cluster.broker(heartbeat.id).ok_or(unknown)?;
         let is_caught_up =
@@ -89,8 +95,15 @@ impl Controller {
         }
         if let Some(cordoned) = &heartbeat.cordoned_directories
             && self.metadata_version().has_cordoned_log_dirs()
+            && let Some(record) = cordoned_record(broker, cordoned)
         {
-            records.extend(cordoned_record(broker, cordoned));
+            records.push(record);
+            if !broker.has_uncordoned_directories() {
+                // The cordon ends last: if the controller fails after a part of many records, the next one adds the rest.
+                let (growth, last) =
+                    (self.after(&records).added_replicas(broker.id, |_| true), records.len() - 1);
+                records.splice(last..last, growth);
+            }
         }
         let reply = HeartbeatReply {
             is_caught_up,

@@ -34,14 +34,6 @@ pub struct NewBroker {
 }
 
 impl Controller {
-    /// Records whether a broker vouches for its logs. Must be called before each [`Self::decide_register_broker`].
-    pub fn note_registration(&mut self, new: &NewBroker) {
-        let known = self.image().cluster.broker(new.id);
-        let is_amended = known.is_some_and(|known| known.incarnation_id == new.incarnation_id);
-        let is_intact = is_amended || self.has_kept_its_records(new);
-        self.departures.note_registration(new.id, is_intact);
-    }
-
     /// Registers a broker and answers with its epoch. A new incarnation starts fenced; its epoch is `next_offset`, the
     /// offset at which the log ends.
     ///
@@ -82,6 +74,10 @@ impl Controller {
             broker_epoch: epoch.0,
             fenced: same_incarnation.is_none_or(|known| known.fenced),
             in_controlled_shutdown: same_incarnation.is_some_and(|known| known.in_controlled_shutdown),
+            // A heartbeat ends the cordon, and topics grow then.
+            cordoned_log_dirs: existing
+                .filter(|known| !known.has_uncordoned_directories())
+                .and_then(|known| known.cordoned_directories.clone()),
             ..self.registration(new)
         };
         records.push(record.into());
@@ -89,8 +85,10 @@ impl Controller {
             && !new.features.contains_key(metadata::NO_REMOTE_STORAGE);
         if existing.is_none() || gains_store {
             let after = self.after(&records);
-            let growth =
-                if gains_store { after.tiered_growth_records(new.id) } else { after.growth_records(new.id) };
+            let growth = match gains_store {
+                true => after.added_replicas(new.id, |topic| after.topic_config(topic).remote_storage_enable),
+                false => after.growth_records(new.id),
+            };
             // The registration comes last: if the controller fails after a part of many records, the broker registers again, and
             // the next controller adds the rest.
             let last = records.len() - 1;

@@ -3,6 +3,7 @@
 use protocol::records::unregister_broker_record::UnregisterBrokerRecord;
 use types::NodeId;
 
+use crate::partitions::BrokerEvent;
 use crate::{Controller, ControllerError, Decision};
 
 impl Controller {
@@ -12,7 +13,7 @@ impl Controller {
     /// [`ControllerError::UnknownBroker`].
     pub fn decide_unregister_broker(&self, id: NodeId) -> Result<Decision<()>, ControllerError> {
         let broker = self.image().cluster.broker(id).ok_or(ControllerError::UnknownBroker { id })?;
-        let mut records = self.leave_isrs(id);
+        let mut records = self.partition_changes(BrokerEvent::IsRemoved(id), |it| it.isr.contains(&id));
         records.extend(self.end_candidacies(id));
         let record =
             UnregisterBrokerRecord { broker_id: id.0, broker_epoch: broker.epoch.0, ..Default::default() };

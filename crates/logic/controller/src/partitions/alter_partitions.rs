@@ -101,6 +101,7 @@ impl Controller {
         let record = self.changed(topic, index, partition, self.topic_rules(topic), &may_lead, |change| {
             change.isr = asked.isr.iter().map(|replica| replica.broker).collect();
             change.leader_recovery_state = asked.leader_recovery_state;
+            change.is_from_leader = true;
         });
         let after = match &record {
             Some(MetadataRecord::PartitionChange(change)) => partition.changed(change),

@@ -11,10 +11,21 @@ use crate::Controller;
 pub(crate) enum BrokerEvent {
     /// It leaves ISRs and loses its leaderships.
     Leaves(NodeId),
+    /// As `Leaves`, for good: no partition waits for it as a stand-in.
+    IsRemoved(NodeId),
     /// It may become leader.
     Comes(NodeId),
     /// It lost records that were not synced: it leaves the ISRs and the eligible leader replicas.
     LostItsTail(NodeId),
+}
+
+impl BrokerEvent {
+    fn leaver(self) -> Option<NodeId> {
+        match self {
+            Self::Leaves(broker) | Self::IsRemoved(broker) | Self::LostItsTail(broker) => Some(broker),
+            Self::Comes(_) => None,
+        }
+    }
 }
 
 impl Controller {
@@ -66,11 +77,13 @@ impl Controller {
     ) -> Option<MetadataRecord> {
         let may_lead = |broker| self.may_lead(partition, broker, event);
         self.changed(topic, index, partition, rules, &may_lead, |change| {
-            if let BrokerEvent::Leaves(broker) | BrokerEvent::LostItsTail(broker) = event {
-                change.isr.retain(|member| *member != broker);
-            }
-            if let BrokerEvent::LostItsTail(broker) = event {
-                change.lost_its_tail = Some(broker);
+            change.isr.retain(|member| Some(*member) != event.leaver());
+            match event {
+                BrokerEvent::Leaves(broker) if partition.isr.contains(&broker) => {
+                    change.departed = Some(broker)
+                }
+                BrokerEvent::LostItsTail(broker) => change.lost_its_tail = Some(broker),
+                _ => {}
             }
         })
     }
@@ -82,7 +95,7 @@ impl Controller {
                 let registration = self.image().cluster.broker(broker);
                 registration.is_some_and(|registration| !registration.in_controlled_shutdown)
             }
-            BrokerEvent::Leaves(leaver) | BrokerEvent::LostItsTail(leaver) if leaver == broker => false,
+            _ if event.leaver() == Some(broker) => false,
             _ => self.is_active(broker),
         };
         is_active && self.has_replica_online(partition, broker)

@@ -40,8 +40,10 @@ pub(crate) struct PartitionChange<'a> {
     pub(crate) lost_its_tail: Option<NodeId>,
     /// The last known leader has lost its log.
     pub(crate) forgets_last_leader: bool,
-    /// The replicas that left the ISR in the current outage, the last one first ([`super::departures`]).
-    pub(crate) departed: Vec<NodeId>,
+    /// This replica leaves the ISR without the leader's knowledge ([`super::departures`]).
+    pub(crate) departed: Option<NodeId>,
+    /// The leader requests the change, so it knows of all departures.
+    pub(crate) is_from_leader: bool,
     /// This replica is in this directory.
     pub(crate) placed: Option<(NodeId, Uuid)>,
     pub(crate) replicas: Vec<NodeId>,
@@ -75,7 +77,8 @@ impl<'a> PartitionChange<'a> {
             isr: before.isr.clone(),
             lost_its_tail: None,
             forgets_last_leader: false,
-            departed: Vec::new(),
+            departed: None,
+            is_from_leader: false,
             placed: None,
             replicas: before.replicas.clone(),
             removing: before.removing_replicas.clone(),
@@ -198,7 +201,8 @@ impl<'a> PartitionChange<'a> {
 
     /// The best replica of a partition that has lost all in-sync and eligible ones, if it is back.
     fn last_known_leader(&self) -> Option<NodeId> {
-        let has_others = !self.eligible.is_empty() || !self.isr.is_empty();
+        // A replica that a reassignment has removed may still be listed, and will not return.
+        let has_others = self.eligible.iter().any(|id| self.replicas.contains(id)) || !self.isr.is_empty();
         if !self.with_eligible_leader_replicas || has_others {
             return None;
         }
@@ -252,29 +256,45 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// The last leader is stored while there is none, after its stand-ins.
+    /// The last leader is stored after its stand-ins: while there is no leader, or there are stand-ins.
     fn write_last_known_leader(&self, record: &mut PartitionChangeRecord) {
         if !self.with_eligible_leader_replicas {
             return;
         }
-        let is_remembered = !self.before.last_known_eligible.is_empty();
-        if record.leader == NodeId::NONE.0 && !is_remembered {
-            let mut known = self.remaining(&self.departed);
-            known.retain(|id| !self.eligible.contains(id));
-            known.extend(self.before.leader);
-            record.last_known_elr = Some(ids(&known));
-        } else if is_remembered {
-            let known = if record.leader >= 0 { Vec::new() } else { self.last_known() };
-            record.last_known_elr = (known != self.before.last_known_eligible).then(|| ids(&known));
-        } else if !self.forgets_last_leader && self.loses_its_last_member(record) {
-            record.last_known_elr = Some(ids(&self.before.isr));
-        }
+        let leader = match record.leader {
+            NO_LEADER_CHANGE => self.before.leader,
+            id => Some(NodeId(id)).filter(|id| *id != NodeId::NONE),
+        };
+        let known = match (self.before.leader, leader) {
+            (Some(last), _) => {
+                let mut known = self.next_stand_ins();
+                known.retain(|id| Some(*id) != leader);
+                if leader.is_none() || !known.is_empty() {
+                    known.push(leader.unwrap_or(last));
+                }
+                known
+            }
+            (None, Some(_)) => Vec::new(),
+            (None, None) if !self.before.last_known_eligible.is_empty() => self.last_known(),
+            (None, None) if !self.forgets_last_leader && self.loses_its_last_member() => {
+                self.before.isr.clone()
+            }
+            (None, None) => Vec::new(),
+        };
+        record.last_known_elr = (known != self.before.last_known_eligible).then(|| ids(&known));
+    }
+
+    /// The stand-ins of a partition that has had a leader until this change.
+    fn next_stand_ins(&self) -> Vec<NodeId> {
+        let earlier = if self.is_from_leader { &[] } else { stand_ins(self.before) };
+        let mut all = self.remaining(&[self.departed.as_slice(), earlier].concat());
+        all.retain(|id| !self.eligible.contains(id) && !self.isr.contains(id));
+        all
     }
 
     /// Before a cluster has eligible leader replicas, the last in-sync replica stays in the ISR without leading.
-    fn loses_its_last_member(&self, record: &PartitionChangeRecord) -> bool {
-        let has_no_leader = self.before.leader.is_none() && record.leader < 0;
-        has_no_leader && self.isr.is_empty() && self.eligible.is_empty() && self.before.isr.len() == 1
+    fn loses_its_last_member(&self) -> bool {
+        self.isr.is_empty() && self.eligible.is_empty() && self.before.isr.len() == 1
     }
 
     fn write_assignment(&self, record: &mut PartitionChangeRecord) {
@@ -298,7 +318,7 @@ impl<'a> PartitionChange<'a> {
 }
 
 /// The replicas that lead instead of the last leader if it and all eligible replicas have lost records, best first. They were in sync
-/// when the outage began. Apache Kafka lists only the last leader, and waits for an operator if the list is longer.
+/// when the outage began. Apache Kafka lists only the last leader, only while there is none, and waits for an operator if the list is longer.
 pub(crate) fn stand_ins(partition: &PartitionImage) -> &[NodeId] {
     partition.last_known_eligible.split_last().map_or(&[], |(_, others)| others)
 }

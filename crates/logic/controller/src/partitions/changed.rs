@@ -1,7 +1,7 @@
 //! A partition's change under the rules of its topic.
 
 use metadata::{MetadataRecord, PartitionImage, TopicImage};
-use types::{NodeId, PartitionIndex, TopicIdPartition};
+use types::{NodeId, PartitionIndex};
 
 use super::{Election, PartitionChange};
 use crate::Controller;
@@ -44,7 +44,6 @@ impl Controller {
         change.election = rules.election;
         change.min_isr = rules.min_isr;
         change.with_eligible_leader_replicas = self.image().features.has_eligible_leader_replicas();
-        change.departed = self.departures.of(TopicIdPartition { topic_id: topic.id, partition: index });
         edit(&mut change);
         change.record().map(MetadataRecord::from)
     }

@@ -5,86 +5,84 @@
 //! removal, it can only have done so for one heartbeat interval. If the rest then return with corrupt logs, such a replica is the best
 //! leader.
 //!
-//! Only the active controller hears the leaders, so this state is not in the log. When an ISR becomes empty, its departures are written to
-//! the partition's last known eligible leader replicas.
+//! So the record that removes a replica also lists it as a [stand-in](super::stand_ins), where the next controller finds it. The list ends
+//! when the leader shows that it has applied that record, by a heartbeat or by AlterPartition.
 
-use metadata::{MetadataImage, MetadataRecord};
+use metadata::{MetadataImage, MetadataRecord, PartitionImage};
 use protocol::records::partition_change_record::PartitionChangeRecord;
-use types::{NodeId, Offset, PartitionIndex, SortedMap, SortedSet, TopicIdPartition};
+use types::{NodeId, Offset, PartitionIndex, SortedMap, TopicIdPartition};
 
-/// A replica that was removed from an ISR by the record at `offset`.
-#[derive(Clone, Copy, Debug)]
-struct Departure {
-    replica: NodeId,
-    offset: Offset,
-}
-
-/// The removals from ISRs that no leader is known to have seen.
+/// The partitions that have both a leader and stand-ins.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Departures {
-    /// In the order of the log.
-    unconfirmed: SortedMap<TopicIdPartition, Vec<Departure>>,
-    /// Brokers whose latest registration request does not vouch for their logs.
-    damaged: SortedSet<NodeId>,
+    /// The offset that the leader has to reach.
+    unconfirmed: SortedMap<TopicIdPartition, Offset>,
 }
 
 impl Departures {
-    /// The replicas of a partition, the last to leave first.
-    pub(crate) fn of(&self, id: TopicIdPartition) -> Vec<NodeId> {
-        self.unconfirmed.get(&id).into_iter().flatten().rev().map(|it| it.replica).collect()
-    }
-
-    /// A broker requests a registration. This takes effect only if the registration is written.
-    pub(crate) fn note_registration(&mut self, broker: NodeId, is_intact: bool) {
-        match is_intact {
-            true => self.damaged.remove(&broker),
-            false => self.damaged.insert(broker),
-        };
+    /// Those of an image that was loaded.
+    pub(crate) fn of(image: &MetadataImage) -> Self {
+        let mut unconfirmed = SortedMap::new();
+        for topic in image.topics.iter() {
+            for (index, _) in topic.partitions.iter().filter(|(_, it)| confirmer(it).is_some()) {
+                unconfirmed.insert(
+                    TopicIdPartition { topic_id: topic.id, partition: *index },
+                    image.provenance.offset,
+                );
+            }
+        }
+        Self { unconfirmed }
     }
 
     /// A broker has applied the log up to `applied`, so the partitions that it leads go on without the replicas removed until then.
-    pub(crate) fn confirm(&mut self, image: &MetadataImage, broker: NodeId, applied: Offset) {
-        self.retain(|id, departure| {
-            let partition = image.topics.partition(id.topic_id, id.partition);
-            partition.is_some_and(|it| it.leader != Some(broker) || departure.offset > applied)
-        });
-    }
-
-    /// Follows the log: `before` is the image without the record.
-    pub(crate) fn replay(&mut self, before: &MetadataImage, record: &MetadataRecord, offset: Offset) {
-        let lost = match record {
-            MetadataRecord::PartitionChange(change) => return self.replay_change(before, change, offset),
-            MetadataRecord::RegisterBroker(it) if self.damaged.contains(&NodeId(it.broker_id)) => {
-                it.broker_id
-            }
-            MetadataRecord::UnregisterBroker(it) => it.broker_id,
-            _ => return,
+    pub(crate) fn confirmations(
+        &self,
+        image: &MetadataImage,
+        broker: NodeId,
+        applied: Offset,
+    ) -> Vec<MetadataRecord> {
+        if !image.features.has_eligible_leader_replicas() {
+            return Vec::new();
+        }
+        let seen = self
+            .unconfirmed
+            .iter()
+            .filter(|(id, at)| **at <= applied && confirmer_of(image, id) == Some(broker));
+        let record = |id: &TopicIdPartition| PartitionChangeRecord {
+            topic_id: id.topic_id,
+            partition_id: id.partition.0,
+            last_known_elr: Some(Vec::new()),
+            ..Default::default()
         };
-        self.retain(|_, departure| departure.replica != NodeId(lost));
+        seen.map(|(id, _)| record(id).into()).collect()
     }
 
-    fn replay_change(&mut self, before: &MetadataImage, change: &PartitionChangeRecord, offset: Offset) {
-        let (topic_id, partition) = (change.topic_id, PartitionIndex(change.partition_id));
-        let Some(was) = before.topics.partition(topic_id, partition) else { return };
-        let id = TopicIdPartition { topic_id, partition };
-        let mut departures = self.unconfirmed.remove(&id).unwrap_or_default();
-        if let Some(isr) = &change.isr {
-            let left = was.isr.iter().map(|replica| Departure { replica: *replica, offset });
-            departures.extend(left);
-            departures.retain(|it| !isr.is_empty() && !isr.contains(&it.replica.0));
-        }
-        if let Some(replicas) = &change.replicas {
-            departures.retain(|it| replicas.contains(&it.replica.0));
-        }
-        if !departures.is_empty() {
-            self.unconfirmed.insert(id, departures);
+    /// Follows the log: `after` is the image with the record.
+    pub(crate) fn replay(&mut self, after: &MetadataImage, record: &MetadataRecord, offset: Offset) {
+        match record {
+            MetadataRecord::PartitionChange(change) => {
+                let id = TopicIdPartition {
+                    topic_id: change.topic_id,
+                    partition: PartitionIndex(change.partition_id),
+                };
+                match confirmer_of(after, &id) {
+                    Some(_) => self.unconfirmed.insert(id, offset),
+                    None => self.unconfirmed.remove(&id),
+                };
+            }
+            MetadataRecord::RemoveTopic(_) | MetadataRecord::ClearElr(_) => {
+                self.unconfirmed.retain(|id, _| confirmer_of(after, id).is_some());
+            }
+            _ => {}
         }
     }
+}
 
-    fn retain(&mut self, stays: impl Fn(&TopicIdPartition, &Departure) -> bool) {
-        self.unconfirmed.retain(|id, departures| {
-            departures.retain(|departure| stays(id, departure));
-            !departures.is_empty()
-        });
-    }
+/// The leader of a partition, if it has departures to confirm.
+fn confirmer(partition: &PartitionImage) -> Option<NodeId> {
+    partition.leader.filter(|_| !partition.last_known_eligible.is_empty())
+}
+
+fn confirmer_of(image: &MetadataImage, id: &TopicIdPartition) -> Option<NodeId> {
+    confirmer(image.topics.partition(id.topic_id, id.partition)?)
 }

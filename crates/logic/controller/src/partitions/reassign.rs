@@ -83,13 +83,38 @@ impl Controller {
         partition: &PartitionImage,
         target: &[NodeId],
     ) -> Option<MetadataRecord> {
+        self.reassignment(topic, index, partition, target, &partition.replicas)
+    }
+
+    /// As [`Self::begin_reassignment`], but replicas that are still being added remain so: writes do not wait for their copies.
+    pub(crate) fn extend_reassignment(
+        &self,
+        topic: &TopicImage,
+        index: PartitionIndex,
+        partition: &PartitionImage,
+        target: &[NodeId],
+    ) -> Option<MetadataRecord> {
+        let mut settled = partition.replicas.clone();
+        settled.retain(|id| !partition.adding_replicas.contains(id));
+        self.reassignment(topic, index, partition, target, &settled)
+    }
+
+    /// The replicas of `target` that are not `settled` count as added.
+    fn reassignment(
+        &self,
+        topic: &TopicImage,
+        index: PartitionIndex,
+        partition: &PartitionImage,
+        target: &[NodeId],
+        settled: &[NodeId],
+    ) -> Option<MetadataRecord> {
         let without = |these: &[NodeId], those: &[NodeId]| {
             let mut rest: Vec<_> = these.iter().copied().filter(|node| !those.contains(node)).collect();
             rest.cold_sort();
             rest
         };
         let removing = without(&partition.replicas, target);
-        let adding = without(target, &partition.replicas);
+        let adding = without(target, settled);
         let may_lead = |broker| self.can_lead(partition, broker);
         self.changed(topic, index, partition, self.topic_rules(topic), &may_lead, |change| {
             change.election = Election::Clean;

@@ -1,13 +1,14 @@
-//! What changes when a broker registers that the cluster did not have.
+//! What changes when a broker can take replicas that could not before: it is new, its cordon ends, or it gets remote storage.
 //!
-//! The third broker raises the cluster's settings. Until there are three, the topics whose number of replicas nobody has
-//! chosen get a replica on each broker. Any new broker takes the place of one that was unregistered, in all partitions that other brokers lead.
+//! The third broker raises the cluster's settings. The topics whose number of replicas nobody has chosen get a replica on each such
+//! broker, up to three. Any such broker takes the place of one that was unregistered, in all partitions that other brokers lead.
 
 use config::SET_BY_CONTROLLER;
-use metadata::{ConfigResource, MetadataRecord, PartitionImage, TopicImage};
+use metadata::{BrokerRegistration, ConfigResource, MetadataRecord, PartitionImage, TopicImage};
 use protocol::records::config_record::ConfigRecord;
 use types::{NodeId, PartitionIndex};
 
+use super::pairs::own_minimum_of;
 use super::{BROKERS, FACTOR, MINIMUM, cluster_setting, setting};
 use crate::Controller;
 use crate::bootstrap::MIN_INSYNC_REPLICAS;
@@ -16,61 +17,93 @@ impl Controller {
     /// The changes for a broker that was not registered before, and is in this image. If only the first of them are applied, the
     /// next call returns the rest.
     pub(crate) fn growth_records(&self, new: NodeId) -> Vec<MetadataRecord> {
-        if !self.may_protect() {
-            return Vec::new();
-        }
-        let brokers: Vec<_> = self.image().cluster.brokers().map(|broker| broker.id).collect();
-        let mut records = if brokers.len() == BROKERS { self.raised_settings() } else { Vec::new() };
-        for topic in self.image().topics.iter() {
-            let is_of_brokers = self.is_of_brokers(&topic.name);
-            let is_tiered = self.topic_config(topic).remote_storage_enable;
-            let fit = if is_tiered { self.brokers_with_store() } else { brokers.len() };
-            let grows = fit <= BROKERS && self.grows(topic);
-            for (index, partition) in &topic.partitions {
-                let managed = || replicas_with(new, &brokers, is_of_brokers, *index, partition);
-                let added = || self.one_more_replica(new, fit, topic, partition);
-                let replicas = self.manages_replicas().then(managed).flatten();
-                let replicas = replicas.or_else(|| grows.then(added).flatten());
-                records
-                    .extend(replicas.and_then(|it| self.begin_reassignment(topic, *index, partition, &it)));
-            }
-        }
+        let is_third = self.may_protect() && self.image().cluster.brokers().count() == BROKERS;
+        let mut records = if is_third { self.raised_settings() } else { Vec::new() };
+        records.extend(self.after(&records).added_replicas(new, |_| true));
         records
     }
 
-    /// The changes for a known broker that has got remote storage, and has it in this image: tiered topics can grow now.
-    pub(crate) fn tiered_growth_records(&self, new: NodeId) -> Vec<MetadataRecord> {
-        let (fit, mut records) = (self.brokers_with_store(), Vec::new());
-        if !self.may_protect() || fit > BROKERS {
-            return records;
-        }
-        let topics = self.image().topics.iter();
-        for topic in topics.filter(|it| self.grows(it) && self.topic_config(it).remote_storage_enable) {
+    /// Gives `new` its replicas of the topics that `concerns` picks, if it can take them in this image.
+    pub(crate) fn added_replicas(
+        &self,
+        new: NodeId,
+        concerns: impl Fn(&TopicImage) -> bool,
+    ) -> Vec<MetadataRecord> {
+        let mut records = Vec::new();
+        for topic in self.image().topics.iter().filter(|it| self.may_protect() && concerns(it)) {
+            let is_tiered = self.topic_config(topic).remote_storage_enable;
+            let fits = |it: &BrokerRegistration| {
+                it.has_uncordoned_directories() && !(is_tiered && it.lacks_remote_storage())
+            };
+            let fit: Vec<_> = self.image().cluster.brokers().filter(|it| fits(it)).map(|it| it.id).collect();
+            if !fit.contains(&new) {
+                continue;
+            }
+            let (manages, grows) = (self.manages_replicas(), self.grows(topic));
+            let is_of_brokers = self.is_of_brokers(&topic.name);
             for (index, partition) in &topic.partitions {
-                let replicas = self.one_more_replica(new, fit, topic, partition);
+                let managed = || self.replicas_with(new, &fit, is_of_brokers, *index, partition);
+                let added = || self.one_more_replica(new, &fit, topic, partition);
+                let replicas = manages.then(managed).flatten().or_else(|| grows.then(added).flatten());
                 records
-                    .extend(replicas.and_then(|it| self.begin_reassignment(topic, *index, partition, &it)));
+                    .extend(replicas.and_then(|it| self.extend_reassignment(topic, *index, partition, &it)));
             }
         }
         records.extend(self.reassigned_pairs(&records));
         records
     }
 
-    /// The replicas of a partition with `new`, the last of so many `brokers`; `None` unless it had as many as there were brokers. With
-    /// another number, somebody has reassigned it.
+    /// The replicas of a partition with `new`; `None` unless it is on all other brokers that `fit`. Otherwise somebody has reassigned it.
     fn one_more_replica(
         &self,
         new: NodeId,
-        brokers: usize,
+        fit: &[NodeId],
         topic: &TopicImage,
         partition: &PartitionImage,
     ) -> Option<Vec<NodeId>> {
-        let was_everywhere = partition.replicas.len() + 1 == brokers && !partition.replicas.contains(&new);
-        if !was_everywhere || !partition.removing_replicas.is_empty() {
+        let may_grow = partition.replicas.len() < BROKERS
+            && partition.removing_replicas.is_empty()
+            && !partition.replicas.iter().any(|id| self.is_lost(*id))
+            && fit.iter().all(|id| (*id == new) != partition.replicas.contains(id));
+        let replicas = may_grow.then(|| [&partition.replicas[..], &[new]].concat())?;
+        self.check_tiered_move(topic, partition, &replicas).is_ok().then_some(replicas)
+    }
+
+    /// The replicas of a partition after `new` has become one of the brokers that `fit`; `None` if they stay as they are.
+    fn replicas_with(
+        &self,
+        new: NodeId,
+        fit: &[NodeId],
+        is_of_brokers: bool,
+        index: PartitionIndex,
+        partition: &PartitionImage,
+    ) -> Option<Vec<NodeId>> {
+        if !partition.removing_replicas.iter().all(|id| self.is_lost(*id)) {
+            // Somebody reassigns the partition, which decides.
             return None;
         }
-        let replicas = [&partition.replicas[..], &[new]].concat();
-        self.check_tiered_move(topic, partition, &replicas).is_ok().then_some(replicas)
+        let stays = |replica: &NodeId| !partition.removing_replicas.contains(replica);
+        let mut replicas: Vec<_> = partition.replicas.iter().copied().filter(stays).collect();
+        if is_of_brokers {
+            let registered = self.image().cluster.brokers().map(|it| it.id);
+            let mut all: Vec<_> = registered.filter(|id| fit.contains(id) || replicas.contains(id)).collect();
+            if all.len() <= BROKERS {
+                // A different preferred leader for each partition.
+                let first = index.0.unsigned_abs() as usize % all.len();
+                all.rotate_left(first);
+                return all.iter().any(|id| !replicas.contains(id)).then_some(all);
+            }
+        }
+        // Without a leader, the only records may be on the broker that was unregistered.
+        if partition.leader.is_none() || replicas.contains(&new) {
+            return None;
+        }
+        *replicas.iter_mut().find(|replica| self.is_lost(**replica))? = new;
+        Some(replicas)
+    }
+
+    fn is_lost(&self, broker: NodeId) -> bool {
+        self.image().cluster.broker(broker).is_none()
     }
 
     /// The cluster's values come last, because the others depend on what they were.
@@ -99,9 +132,7 @@ impl Controller {
             let replicas = topic.partitions.values().map(|partition| partition.replicas.len()).max();
             match self.is_managed_internal(&topic.name) {
                 true if has_its_own => records.push(setting(resource, MIN_INSYNC_REPLICAS, None)),
-                false if !has_its_own && replicas == Some(2) => {
-                    records.push(setting(resource, MIN_INSYNC_REPLICAS, Some(self.cluster_minimum())));
-                }
+                false if !has_its_own && replicas == Some(2) => records.push(own_minimum_of(resource)),
                 _ => {}
             }
         }
@@ -118,40 +149,11 @@ impl Controller {
     }
 }
 
-/// The replicas of a partition after `new` has become one of the `brokers`; `None` if they stay as they are.
-fn replicas_with(
-    new: NodeId,
-    brokers: &[NodeId],
-    is_of_brokers: bool,
-    index: PartitionIndex,
-    partition: &PartitionImage,
-) -> Option<Vec<NodeId>> {
-    let is_lost = |replica: &NodeId| !brokers.contains(replica);
-    if !partition.removing_replicas.iter().all(is_lost) {
-        // Somebody reassigns the partition, which decides.
-        return None;
-    }
-    let stays = |replica: &NodeId| !partition.removing_replicas.contains(replica);
-    let mut replicas: Vec<_> = partition.replicas.iter().copied().filter(stays).collect();
-    if is_of_brokers && brokers.len() <= BROKERS {
-        let is_missing = brokers.iter().any(|broker| !replicas.contains(broker));
-        replicas = brokers.to_vec();
-        // A different preferred leader for each partition.
-        replicas.rotate_left(index.0.unsigned_abs() as usize % brokers.len());
-        return is_missing.then_some(replicas);
-    }
-    // Without a leader, the only records may be on the broker that was unregistered.
-    if partition.leader.is_none() || replicas.contains(&new) {
-        return None;
-    }
-    *replicas.iter_mut().find(|replica| is_lost(replica))? = new;
-    Some(replicas)
-}
-
 #[cfg(test)]
 mod tests {
     use super::super::tests::{factor, grown, join, minimum};
     use super::*;
+    use crate::brokers::heartbeat::Heartbeat;
     use crate::fixture::{Cluster, new_broker, new_topic};
     use crate::topics::create::NewTopic;
 
@@ -209,6 +211,64 @@ mod tests {
         cluster.join_isr("t", 0, NodeId(2));
         cluster.join_isr("t", 0, NodeId(3));
         assert_eq!((cluster.partition("t", 0).isr.len(), minimum(&cluster, "t")), (3, 2));
+    }
+
+    #[test]
+    fn the_second_replica_is_still_being_added_when_the_third_broker_joins() {
+        let mut cluster = grown(1);
+        cluster.create("t", 1, -1);
+        join(&mut cluster, 2);
+        join(&mut cluster, 3);
+        assert_eq!(cluster.partition("t", 0).adding_replicas, nodes(&[2, 3]));
+    }
+
+    fn cordon(cluster: &mut Cluster, id: i32, is_cordoned: bool) {
+        let cordoned_directories = Some(if is_cordoned { new_broker(id).directories } else { Vec::new() });
+        cluster.send(&Heartbeat { cordoned_directories, ..cluster.heartbeat_of(NodeId(id)) });
+    }
+
+    #[test]
+    fn a_topic_that_missed_a_broker_grows_when_its_cordon_ends() {
+        for restarts in [false, true] {
+            let mut cluster = grown(2);
+            cluster.fence(NodeId(2));
+            cluster.create("fenced", 1, -1);
+            cordon(&mut cluster, 2, true);
+            cluster.create("default", 1, -1);
+            cluster.create("__consumer_offsets", 1, 1);
+            cluster.create("one", 1, 1);
+            let factors = |cluster: &Cluster| {
+                ["fenced", "default", "__consumer_offsets", "one"].map(|it| factor(cluster, it))
+            };
+            if restarts {
+                cluster.restart(NodeId(2));
+            }
+            assert_eq!(factors(&cluster), [2, 1, 1, 1]);
+            cordon(&mut cluster, 2, false);
+            assert_eq!(factors(&cluster), [2, 2, 2, 1]);
+        }
+    }
+
+    #[test]
+    fn a_new_broker_replaces_one_that_was_drained_and_is_still_registered() {
+        for brokers in [2, 3] {
+            let (mut cluster, topics) = (grown(brokers), ["t", "__consumer_offsets"]);
+            cluster.create("t", 1, -1);
+            cluster.create("__consumer_offsets", 1, 1);
+            cordon(&mut cluster, brokers, true);
+            let mut wanted = Vec::from_iter(1..brokers);
+            topics.iter().for_each(|topic| cluster.reassign(topic, 0, &wanted));
+            assert_eq!(topics.map(|topic| minimum(&cluster, topic)), [1, 1]);
+            join(&mut cluster, 4);
+            wanted.push(4);
+            for topic in topics {
+                cluster.join_isr(topic, 0, NodeId(4));
+                assert_eq!(
+                    (cluster.partition(topic, 0).replicas, minimum(&cluster, topic)),
+                    (nodes(&wanted), brokers - 1)
+                );
+            }
+        }
     }
 
     #[test]

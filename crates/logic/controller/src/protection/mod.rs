@@ -11,12 +11,12 @@
 //! file for Apache Kafka has neither beneath it. It says that nobody has chosen that factor, so these topics grow, too. It also
 //! lets the controller replace the replicas of unregistered brokers ([`moving`]).
 
-pub(crate) mod chosen;
 mod growth;
 mod moving;
 mod pairs;
 mod shrinking;
 
+use balance::chosen;
 use config::SET_BY_CONTROLLER;
 use metadata::{ConfigResource, MetadataRecord, TopicImage};
 use protocol::records::config_record::ConfigRecord;
@@ -88,9 +88,9 @@ impl Controller {
             && self.brokers_without_remote_storage().is_empty()
         {
             topic.replication_factor = factor;
-            topic
-                .configs
-                .retain(|(name, value)| name != MIN_INSYNC_REPLICAS || value.as_deref() != Some("1"));
+            topic.configs.retain(|(name, value)| {
+                name != MIN_INSYNC_REPLICAS || value.as_deref() != Some(pairs::OWN_MINIMUM)
+            });
         }
         topic
     }

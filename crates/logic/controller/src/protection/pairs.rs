@@ -10,11 +10,20 @@ use super::{MINIMUM, setting};
 use crate::Controller;
 use crate::bootstrap::MIN_INSYNC_REPLICAS;
 
+/// The minimum that the controller gives a topic. Both Milena and Apache Kafka parse it and show it as 1, and the zero tells it from a 1
+/// that somebody has set.
+pub(super) const OWN_MINIMUM: &str = "01";
+
+/// Sets [`OWN_MINIMUM`].
+pub(super) fn own_minimum_of(topic: ConfigResource) -> ConfigRecord {
+    ConfigRecord { value: Some(OWN_MINIMUM.to_owned()), ..setting(topic, MIN_INSYNC_REPLICAS, None) }
+}
+
 impl Controller {
     /// Gives a new topic with so many replicas its `min.insync.replicas`.
     pub(crate) fn keep_pair_writable(&self, replicas: usize, overrides: &mut TopicOverrides) {
         if replicas == 2 && self.has_raised_minimum() {
-            overrides.entry(MIN_INSYNC_REPLICAS.to_owned()).or_insert_with(|| "1".to_owned());
+            overrides.entry(MIN_INSYNC_REPLICAS.to_owned()).or_insert_with(|| OWN_MINIMUM.to_owned());
         }
     }
 
@@ -37,11 +46,9 @@ impl Controller {
         let configs = topics.filter_map(|topic| {
             let resource = ConfigResource::topic(&*topic.name);
             let own = after.image().configs.of(&resource).get(MIN_INSYNC_REPLICAS).cloned();
-            let was_pair = || self.image().topics.by_id(topic.id).is_some_and(|it| fewest_replicas(it) <= 2);
             match own.as_deref() {
-                None if is_pair(topic) => Some(setting(resource, MIN_INSYNC_REPLICAS, Some(1))),
-                // Nobody can tell who has chosen it. The cluster's value is the safe one.
-                Some("1") if fewest_replicas(topic) > 2 && was_pair() => {
+                None if is_pair(topic) => Some(own_minimum_of(resource)),
+                Some(OWN_MINIMUM) if fewest_replicas(topic) > 2 => {
                     Some(setting(resource, MIN_INSYNC_REPLICAS, None))
                 }
                 _ => None,
@@ -127,6 +134,22 @@ mod tests {
         cluster.set_topic_config("t", MIN_INSYNC_REPLICAS, "1");
         cluster.reassign("t", 0, &[3, 2, 1]);
         assert_eq!(minimum(&cluster, "t"), 1, "somebody has chosen it for three replicas");
+    }
+
+    #[test]
+    fn an_explicit_minimum_of_one_survives_the_third_replica() {
+        let mut cluster = grown(1);
+        cluster.create("early", 1, -1);
+        cluster.create("late", 1, -1);
+        cluster.set_topic_config("early", MIN_INSYNC_REPLICAS, "1");
+        join(&mut cluster, 2);
+        join(&mut cluster, 3);
+        cluster.set_topic_config("late", MIN_INSYNC_REPLICAS, "1");
+        for topic in ["early", "late"] {
+            cluster.join_isr(topic, 0, NodeId(2));
+            cluster.join_isr(topic, 0, NodeId(3));
+            assert_eq!((cluster.partition(topic, 0).isr.len(), minimum(&cluster, topic)), (3, 1));
+        }
     }
 
     #[test]

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use metadata::{ConfigResource, LeaderRecoveryState, MetadataRecord, MetadataVersion, VersionRange};
+use metadata::{
+    ConfigResource, LeaderRecoveryState, MetadataImage, MetadataRecord, MetadataVersion, VersionRange,
+};
 use protocol::records::feature_level_record::FeatureLevelRecord;
 use types::{BrokerEpoch, LeaderEpoch, NodeId, PartitionIndex, SortedMap, Uuid};
 
@@ -138,11 +140,11 @@ impl Scenario {
     ) {
         match decided {
             Err(_) => self.lines.push(texts::code(&decided)),
-            Ok(decided) => {
+            Ok(mut decided) => {
                 self.lines.extend(text(&decided.response));
+                let image = self.cluster().controller.image();
+                decided.records.iter_mut().for_each(|record| forget_stand_ins(image, record));
                 self.cluster().append(&decided.records);
-                // A deliberate difference: Kafka's controller forgets the replicas that have left an ISR.
-                self.cluster().controller.departures = Default::default();
                 let image = self.cluster().controller.image();
                 let records = texts::records(image, &decided.records);
                 self.lines.extend(records);
@@ -382,4 +384,13 @@ fn directory(number: u64) -> Uuid {
 fn partition(name: &str) -> (&str, PartitionIndex) {
     let (topic, index) = name.rsplit_once('-').expect("it is a topic and a partition");
     (topic, PartitionIndex(index.parse().expect("it is the number of a partition")))
+}
+
+/// A deliberate difference: Kafka's controller forgets the replicas that have left the ISR of a partition with a leader.
+fn forget_stand_ins(before: &MetadataImage, record: &mut MetadataRecord) {
+    let MetadataRecord::PartitionChange(change) = record else { return };
+    let partition = before.topics.partition(change.topic_id, PartitionIndex(change.partition_id));
+    if partition.is_some_and(|it| it.leader.is_some()) && change.leader != NodeId::NONE.0 {
+        change.last_known_elr = None;
+    }
 }

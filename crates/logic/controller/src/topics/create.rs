@@ -3,6 +3,7 @@
 //! Each topic succeeds or fails by itself; the records of the successful ones are one batch. A topic's settings are
 //! between its TopicRecord and its PartitionRecords, so that every reader of the partitions already has the settings.
 
+use balance::chosen::with_chosen_factor;
 use balance::placement::{PlacementError, place};
 use config::{ConfigEntry, TopicOverrides};
 use metadata::{ConfigResource, MetadataRecord, PartitionImage};
@@ -15,7 +16,6 @@ use super::partition_budget::PartitionBudget;
 use super::{PARTITIONS_PER_REQUEST_MAX, counts};
 use crate::batch_records::BatchRecords;
 use crate::error::AssignmentError;
-use crate::protection::chosen::with_chosen_factor;
 use crate::{Charge, Controller, ControllerError, Decision, Random};
 
 /// A topic to create.

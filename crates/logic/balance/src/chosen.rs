@@ -12,13 +12,13 @@ const VERSION_AT: usize = 6;
 const CUSTOM_VERSION: u8 = 8;
 
 /// Turns a random id into that of a topic whose number of replicas was chosen.
-pub(crate) fn with_chosen_factor(id: Uuid) -> Uuid {
+pub fn with_chosen_factor(id: Uuid) -> Uuid {
     let mut bytes = *id.as_bytes();
     bytes[VERSION_AT] = (bytes[VERSION_AT] & 0x0f) | (CUSTOM_VERSION << 4);
     Uuid::from_bytes(bytes)
 }
 
-/// Whether the topic with this id keeps its number of replicas when the cluster grows.
-pub(super) fn has_chosen_factor(id: Uuid) -> bool {
+/// Whether the topic with this id keeps its number of replicas when the cluster grows or shrinks.
+pub fn has_chosen_factor(id: Uuid) -> bool {
     id.as_bytes()[VERSION_AT] >> 4 == CUSTOM_VERSION
 }
