@@ -133,12 +133,15 @@ impl TopicReplicas {
 
     /// The replicas of a partition of the topic in numbers.
     pub(crate) fn counts(&self, partition: &PartitionDescription) -> ReplicaCounts {
+        let all = partition.replicas.len();
+        let adding = self.adding.get(&partition.index).copied().unwrap_or_default();
         ReplicaCounts {
             is_led: partition.leader.is_some(),
-            all: partition.replicas.len(),
-            adding: self.adding.get(&partition.index).copied().unwrap_or_default(),
+            all,
+            adding,
             in_sync: partition.in_sync_replicas.len(),
-            min_in_sync: self.min_in_sync,
+            // Writes do not wait for replicas that are being added.
+            min_in_sync: self.min_in_sync.min(all.saturating_sub(adding)),
         }
     }
 

@@ -6,9 +6,9 @@ use super::{BrokerState, Conditions, LeaderLog, Leadership};
 
 impl Leadership {
     /// The replicas that have to be in sync before anything is acknowledged: `min.insync.replicas`, or all if there are
-    /// fewer.
+    /// fewer. Replicas that are being added do not count, so that a partition stays writable while it grows.
     pub fn needed_in_sync(&self, min_insync_replicas: usize) -> usize {
-        min_insync_replicas.min(self.replicas.len())
+        min_insync_replicas.min(self.replicas.len().saturating_sub(self.adding.into()))
     }
 
     /// Whether what is replicated may be acknowledged to acks=all: enough replicas have it, counting one that is about to

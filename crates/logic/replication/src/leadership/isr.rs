@@ -133,7 +133,8 @@ impl Leadership {
                 let is_current = leader_epoch == self.leader_epoch && partition_epoch >= self.partition_epoch;
                 let is_taken = is_current && isr.contains(&self.local);
                 if is_taken {
-                    (self.partition_epoch, self.isr) = (partition_epoch, isr);
+                    // The change may have ended a reassignment, or made a replica eligible.
+                    (self.partition_epoch, self.isr, self.adding) = (partition_epoch, isr, 0);
                 }
                 is_taken
             }

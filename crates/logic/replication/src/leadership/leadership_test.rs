@@ -68,6 +68,7 @@ impl Stage {
                     partition_epoch: number("version") as i32,
                     replicas: nodes("replicas").collect(),
                     isr: nodes("isr").collect(),
+                    adding: arguments.get("adding").map_or(0, |it| it.parse().expect("a number")),
                 };
                 if !self.leadership.apply(change, log.log_end, self.now) {
                     out.push_str("ignored\n");
@@ -455,6 +456,7 @@ fn a_leader_that_is_not_in_sync_does_not_lead() {
             partition_epoch: leadership.partition_epoch() + 1,
             replicas: vec![NodeId(1), NodeId(2)],
             isr: vec![NodeId(isr)],
+            adding: 0,
         };
         assert!(leadership.apply(change, Offset(0), Duration::ZERO));
         assert_eq!((leadership.leader(), leadership.leads()), (known, known == NodeId(1)));
@@ -489,8 +491,28 @@ fn a_leader_has_an_epoch_and_keeps_the_last_one() {
             partition_epoch: leadership.partition_epoch() + 1,
             replicas: vec![NodeId(1), NodeId(2)],
             isr: vec![NodeId(1)],
+            adding: 0,
         };
         assert!(leadership.apply(change, Offset(0), Duration::ZERO));
         assert_eq!(leadership.leads(), leads, "{epoch}");
+    }
+}
+
+#[test]
+fn a_replica_that_is_being_added_is_not_needed_in_sync() {
+    let mut leadership = Leadership::new(NodeId(1));
+    // The second change only repeats the version, as after the controller's answer.
+    for (partition_epoch, adding, needed) in [(1, 1, 1), (1, 0, 2), (0, 1, 2)] {
+        let (replicas, isr) = (vec![NodeId(1), NodeId(2)], vec![NodeId(1)]);
+        let change = LeadershipChange {
+            leader: NodeId(1),
+            leader_epoch: LeaderEpoch(0),
+            partition_epoch,
+            replicas,
+            isr,
+            adding,
+        };
+        leadership.apply(change, Offset(0), Duration::ZERO);
+        assert_eq!((leadership.needed_in_sync(2), leadership.has_enough_in_sync(2)), (needed, needed == 1));
     }
 }

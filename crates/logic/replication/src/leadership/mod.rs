@@ -45,6 +45,8 @@ pub struct Leadership {
     partition_epoch: i32,
     replicas: Vec<NodeId>,
     isr: Vec<NodeId>,
+    /// See [`LeadershipChange::adding`].
+    adding: u16,
     epoch_start_offset: Offset,
     /// There is no replica here any more.
     is_retired: bool,
@@ -73,6 +75,9 @@ pub struct LeadershipChange {
     pub replicas: Vec<NodeId>,
     /// The replicas in sync.
     pub isr: Vec<NodeId>,
+    /// How many of the replicas a reassignment adds. Writes do not wait for them. Must be 0 while a replica is eligible (KIP-966): the
+    /// controller then relies on a high watermark that stands still.
+    pub adding: u16,
 }
 
 impl Leadership {
@@ -85,6 +90,7 @@ impl Leadership {
             partition_epoch: -1,
             replicas: Vec::new(),
             isr: Vec::new(),
+            adding: 0,
             epoch_start_offset: Offset(0),
             is_retired: false,
             followers: None,
@@ -99,7 +105,12 @@ impl Leadership {
     pub fn apply(&mut self, change: LeadershipChange, log_end: Offset, now: Duration) -> bool {
         let (known, new) =
             ((self.leader_epoch, self.partition_epoch), (change.leader_epoch, change.partition_epoch));
-        if self.is_retired || new.0 < known.0 || new.1 < known.1 || new == known {
+        if self.is_retired || new.0 < known.0 || new.1 < known.1 {
+            return false;
+        }
+        // The controller's answer does not have it.
+        self.adding = change.adding;
+        if new == known {
             return false;
         }
         let has_epoch = change.leader_epoch > LeaderEpoch::NONE;

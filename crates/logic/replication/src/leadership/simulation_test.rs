@@ -142,6 +142,7 @@ impl Cluster {
             partition_epoch: 0,
             replicas: all.clone(),
             isr: all,
+            adding: 0,
         };
         Self {
             rules,

@@ -142,6 +142,10 @@ fn change(metadata: &MetadataImage, topic: &TopicImage, image: &PartitionImage) 
         partition_epoch: image.partition_epoch,
         replicas: image.replicas.clone(),
         isr: image.isr.clone(),
+        adding: match image.eligible_leader_replicas.iter().any(|id| image.replicas.contains(id)) {
+            true => 0,
+            false => u16::try_from(image.adding_replicas.len()).unwrap_or(0),
+        },
     }
 }
 

@@ -72,12 +72,13 @@ fn counts(partition: &Partition, state: &PartitionImage, node: NodeId) -> Replic
     if state.leader != Some(node) {
         return ReplicaCounts::default();
     }
+    let minimum = usize::try_from(partition.log().config().min_insync_replicas).unwrap_or(1);
     ReplicaCounts {
         is_led: true,
         all: state.replicas.len(),
         adding: state.adding_replicas.len(),
         in_sync: state.isr.len(),
-        min_in_sync: usize::try_from(partition.log().config().min_insync_replicas).unwrap_or(1),
+        min_in_sync: partition.leadership().needed_in_sync(minimum),
     }
 }
 

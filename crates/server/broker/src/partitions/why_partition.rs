@@ -265,12 +265,13 @@ impl Partitions {
         }
         let unread = self.listeners.coordinators().unread_log(partition);
         waits.extend(unread.map(PartitionWait::CoordinatorLogNotRead));
+        let minimum = usize::try_from(config.min_insync_replicas).unwrap_or(1);
         let counts = ReplicaCounts {
             is_led: true,
             all: replicas,
             adding: 0,
             in_sync,
-            min_in_sync: usize::try_from(config.min_insync_replicas).unwrap_or(1),
+            min_in_sync: partition.leadership().needed_in_sync(minimum),
         };
         if counts.is_under_min_in_sync() {
             waits.push(PartitionWait::TooFewInSync { in_sync, needed: counts.needed_in_sync() });
