@@ -65,11 +65,15 @@ def producer_ids(source: Any, link: Link) -> None:
     link.create(source).do("promote")
     target = link.target
     for producer, offset in ((1, 3), (2, 4), (3, 5)):
-        guaranteed(by_hand_at(target, "t").produce(first(producer)), [(0, offset)], f"the offset of producer {producer}")
+        batch = first(producer)
+        guaranteed(by_hand_at(target, "t").produce(batch), [(0, offset)], f"the offset of producer {producer}")
         with target.away(target.kill):
             for snapshot in (target.data / "t-0").glob("*.snapshot") if producer == 2 else ():
                 snapshot.unlink()
-        guaranteed(by_hand_at(target, "t").produce(first(producer)), [(0, offset)], "the offset of its retry")
+        guaranteed(by_hand_at(target, "t").produce(batch), [(0, offset)], "the offset of its retry")
+        guaranteed(
+            by_hand_at(target, "t").produce(first(producer)), [(45, -1)], "the error for another producer with the same id"
+        )
 
 
 def transactions(source: Any, link: Link) -> None:

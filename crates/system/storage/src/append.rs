@@ -214,6 +214,10 @@ impl Log {
 
     /// Whether a producer's batch is committed, and too old for [`Log::is_duplicate`].
     pub fn is_old_duplicate(&self, batch: &[u8]) -> bool {
+        if self.config.load().origin.own_epoch().is_some() {
+            // It may be the batch of another cluster's producer with the same id.
+            return false;
+        }
         let Some(batch) = parse(batch).ok().and_then(|header| producer_batch(&header, || None)) else {
             return false;
         };
@@ -354,6 +358,11 @@ impl Log {
         };
         let prepared = state.producers.prepare(&ready.producers, rules)?;
         if let Some(duplicate) = prepared.duplicate {
+            if config.origin.own_epoch().is_some()
+                && config.message_timestamp_type == TimestampType::CreateTime
+            {
+                ready.producers.iter().try_for_each(|batch| duplicate.check_retry(batch))?;
+            }
             return Ok(self.repeated(&duplicate));
         }
         if context.origin == AppendOrigin::Client {

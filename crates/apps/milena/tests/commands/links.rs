@@ -47,3 +47,26 @@ fn a_cluster_without_an_authorizer_mirrors_protected_topics_only_on_request() {
     assert_eq!(new.done(&["topic", "list", "-o", "name"]), "");
     assert!(new.done(&[&create[..], &["-c", "acls.include="]].concat()).contains("1 topic"));
 }
+
+#[test]
+fn a_share_group_keeps_its_settings_and_its_waiting_jobs() {
+    let (old, new) = (Node::start(), Node::start());
+    old.done(&["topic", "create", "orders", "-p", "1"]);
+    old.done(&[
+        "config",
+        "set",
+        "group",
+        "idle",
+        "share.auto.offset.reset=earliest",
+        "share.delivery.count.limit=9",
+    ]);
+    new.done(&["config", "set", "group", "idle", "share.delivery.count.limit=3"]);
+    assert_eq!(produce(&old, "job\n"), Some(0));
+    let created = new.ask(&["link", "create", "old", "--from", &old.bootstrap]);
+    assert!(
+        format!("{created:?}").contains("share.delivery.count.limit=9 of idle (it is 3 here)"),
+        "{created:?}"
+    );
+    new.done(&["link", "promote", "old"]);
+    assert_eq!(new.done(&["consume", "orders", "--share", "idle", "--exit-at-end"]), "job\n");
+}

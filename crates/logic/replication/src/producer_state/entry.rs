@@ -4,10 +4,12 @@ use std::collections::VecDeque;
 
 use types::{Offset, ProducerEpoch, ProducerId};
 
-use super::ProducerBatch;
+use super::{ProducerBatch, ProducerStateError};
 
 /// Batches remembered of each producer: as many as a client may have in flight with idempotence.
 const BATCHES_RETAINED: usize = 5;
+/// Higher producer ids were allocated after the random jump of a link, so no other cluster has them.
+const SHARED_IDS: i64 = 1 << 32;
 
 /// One batch, as remembered for telling a retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,6 +28,23 @@ impl BatchMetadata {
     /// Offset of its first record.
     pub fn first_offset(&self) -> Offset {
         self.last_offset.plus(-i64::from(self.offset_delta))
+    }
+
+    /// Checks that `batch`, which has the sequences of this one, is its retry. For a topic that producers of two clusters write to, with
+    /// their own timestamps. Both clusters have allocated ids from 0, so two producers can have the same id and the same sequences.
+    ///
+    /// # Errors
+    /// If it is another producer's batch. That producer then starts a new epoch, or reports the error.
+    pub fn check_retry(&self, batch: &ProducerBatch) -> Result<(), ProducerStateError> {
+        if batch.producer_id.0 >= SHARED_IDS || batch.max_timestamp_ms == self.timestamp_ms {
+            return Ok(());
+        }
+        let (producer_id, sequence) = (batch.producer_id, batch.base_sequence);
+        Err(ProducerStateError::OutOfOrderSequence {
+            producer_id,
+            sequence,
+            last_sequence: self.last_sequence,
+        })
     }
 
     /// Sequence of its first record; sequences wrap from `i32::MAX` to 0.

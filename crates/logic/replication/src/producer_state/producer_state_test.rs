@@ -225,3 +225,15 @@ fn an_old_batch_counts_as_written_only_if_it_was_seen_and_is_committed() {
     assert_eq!([(0, 2, 18), (0, 6, 8)].map(has), [true; 2]);
     assert_eq!([(0, 0, 18), (0, 6, 7), (0, 20, 18), (1, 2, 18)].map(has), [false; 4]);
 }
+
+#[test]
+fn the_timestamp_tells_a_retry_from_the_batch_of_another_producer_with_the_same_id() {
+    for (producer, is_shared) in [(0, true), (1 << 40, false)] {
+        let (mut state, first) = (ProducerState::default(), data(producer, 0, 0, 1, 0));
+        append(&mut state, first).expect("the first batch");
+        let known = append(&mut state, first).expect("a retry").duplicate.expect("it is remembered");
+        assert_eq!(known.check_retry(&first), Ok(()));
+        let other = known.check_retry(&ProducerBatch { max_timestamp_ms: 7, ..first });
+        assert_eq!(matches!(other, Err(ProducerStateError::OutOfOrderSequence { .. })), is_shared);
+    }
+}

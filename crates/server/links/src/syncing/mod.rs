@@ -1,9 +1,10 @@
 //! Copies everything but records, in rounds. A dry round changes nothing, and is `milena link check`.
 //!
 //! A round reads the source's topics, then copies `acls`, so that no topic is readable without them, then `topics` with their settings,
-//! and then the offsets of `groups`. What goes wrong for one topic or group becomes a finding, and holds up no other.
+//! and then `group_settings` and the offsets of `groups`. What goes wrong for one topic or group becomes a finding, and holds up no other.
 
 mod acls;
+mod group_settings;
 pub(crate) mod groups;
 mod late;
 mod readable;
@@ -145,6 +146,7 @@ impl<'a> Round<'a> {
             let groups = source.groups().await;
             let are_acls_copied = round.sync_acls(&chosen, groups.as_deref().unwrap_or_default()).await;
             round.sync_topics(&chosen, are_acls_copied).await;
+            round.sync_group_settings(groups.as_deref().unwrap_or_default()).await;
             round.sync_groups(groups, &chosen).await;
             if purpose == Purpose::Check {
                 round.check_readable(&chosen).await;
