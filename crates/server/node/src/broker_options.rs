@@ -15,6 +15,7 @@ use group_coordinator::assignors::ServerAssignor;
 use group_coordinator::consumer::{ConsumerSettings, MigrationPolicy};
 use metadata::Endpoint;
 use net::client::{ApiConnectionSettings, ConnectionSettings};
+use remote_storage::settings::Place;
 use remote_storage::{RemoteSegments, SettingError, StoreSettings};
 use share_coordinator::ShareSettings;
 use storage::{Expiration, FlushedBytes, LogSettings, OpenFiles, Switch};
@@ -61,6 +62,11 @@ pub(crate) fn remote_segments(
         tracing::warn!(key, "this setting of the plug-in for tiered storage has no effect");
     }
     let Environment { disk, blocking, clock, remote_store, .. } = environment;
+    if let (Place::Directory(root), None) = (&settings.place, remote_store) {
+        let (disk, root, prefix) = (disk.clone(), root.clone(), settings.prefix.clone());
+        // The directory may be a network file system that hangs.
+        drop(blocking.spawn(move || crate::local_bucket::close_to_others(&disk, &root, &prefix)));
+    }
     let open = |settings: &StoreSettings| {
         let store = remote_store
             .clone()

@@ -67,6 +67,7 @@ pub mod holder;
 mod idempotence_test;
 mod listener_shares;
 mod listeners;
+mod local_bucket;
 #[cfg(test)]
 mod log_maintenance_test;
 mod lone_controller;

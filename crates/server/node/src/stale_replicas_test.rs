@@ -57,6 +57,21 @@ async fn a_broker_that_starts_from_a_backup_is_not_eligible() {
     assert!(!is_eligible_after_crash(true).await);
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_crash_during_the_start_after_a_clean_stop_is_no_start_from_a_backup() {
+    let simulated = SimulatedDisk::default();
+    let leader = leader_alone(&simulated, &[]).await;
+    leader.node.stop().await.expect("it stops cleanly");
+    // A start removes this marker before it registers.
+    Disk::Simulated(simulated.clone())
+        .remove_file(Path::new("/data/.kafka_cleanshutdown"))
+        .expect("the stop was clean");
+    let node = start(&simulated.hand_over()).await;
+    let image = node.controller().expect("its controller is here").image();
+    let state = image.topics.by_name("t").and_then(|it| it.partition(PartitionIndex(0)));
+    assert!(state.expect("the topic stays").eligible_leader_replicas.contains(&NodeId(1)));
+}
+
 fn tombstones(log: &Log) -> usize {
     let (mut from, mut count) = (log.log_start_offset(), 0);
     loop {

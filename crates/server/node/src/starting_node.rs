@@ -211,7 +211,8 @@ fn previous_epoch(image: &MetadataImage, id: NodeId, log_dirs: &LogDirs) -> Brok
 fn lost_replica(image: &MetadataImage, id: NodeId, log_dirs: &LogDirs) -> Option<TopicPartition> {
     image.topics.iter().find_map(|topic| {
         let eligible = topic.partitions.iter().filter(|(_, it)| {
-            it.replicas.len() > 1 && (it.isr.contains(&id) || it.eligible_leader_replicas.contains(&id))
+            let candidates = [&it.isr, &it.eligible_leader_replicas, &it.last_known_eligible];
+            it.replicas.len() > 1 && candidates.iter().any(|nodes| nodes.contains(&id))
         });
         let mut names =
             eligible.map(|(index, _)| TopicPartition { topic: topic.name.clone(), partition: *index });

@@ -35,7 +35,7 @@ impl Directories {
             }));
         }
         let metadata_only = self.separate_metadata(config);
-        metadata_only.iter().for_each(DataDirectory::close_logs_to_others);
+        metadata_only.iter().for_each(DataDirectory::close_to_others);
         let (disk, entropy) = (environment.disk.clone(), environment.entropy.clone());
         let mut log_dirs = LogDirs::begin(disk, entropy, settings, self.locked)?;
         log_dirs.keep_metadata_log(config.metadata_log_dir.join(METADATA_LOG_DIRECTORY), metadata_only);
@@ -56,6 +56,7 @@ impl Directories {
         let mut offline = self.take_in_fresh(config, environment, image);
         offline.extend(self.unusable.into_iter().map(unusable));
         tell(&offline);
+        self.locked.iter().for_each(DataDirectory::close_to_others);
         self.locked
     }
 

@@ -42,9 +42,6 @@ impl LogDirs {
                 unmarked.push(directory.path().to_owned());
             }
         }
-        if unmarked.is_empty() {
-            self.remove_progress();
-        }
         unmarked
     }
 }

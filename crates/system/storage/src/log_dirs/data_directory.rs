@@ -243,7 +243,7 @@ impl DataDirectory {
     /// # Errors
     /// When the marker cannot be removed.
     pub fn begin(&self) -> Result<DirectoryState, DataDirectoryError> {
-        self.close_logs_to_others();
+        self.close_to_others();
         let marker = CleanShutdownFile::new(self.disk.clone(), &self.path);
         let (had_clean_shutdown, clean_shutdown_epoch) = (marker.exists(), marker.read());
         // Durably: if a power failure restored the marker, a damaged log would be treated as clean.
@@ -256,13 +256,22 @@ impl DataDirectory {
         })
     }
 
-    /// Kafka and earlier releases let every account read their logs. The data directory itself keeps its mode: it may have other uses.
-    pub fn close_logs_to_others(&self) {
+    /// Kafka and earlier releases let every account read their files. The data directory itself and foreign files in it keep their modes:
+    /// it may have other uses.
+    pub fn close_to_others(&self) {
         let entries = self.disk.read_directory(&self.path).into_iter().flatten();
-        for log in entries.filter(|it| it.is_directory && DirectoryName::parse(&it.name).is_some()) {
-            let path = self.path.join(log.name);
+        let is_own = |name: &str, is_directory: bool| match is_directory {
+            true => DirectoryName::parse(name).is_some(),
+            false => {
+                ["meta.properties", "server.properties", "bootstrap.checkpoint", LOCK].contains(&name)
+                    || name.starts_with("milena-journal-")
+                    || name.ends_with("-offset-checkpoint")
+            }
+        };
+        for entry in entries.filter(|it| is_own(&it.name, it.is_directory)) {
+            let path = self.path.join(entry.name);
             if let Err(error) = self.disk.close_to_others(&path) {
-                tracing::warn!(path = %path.display(), %error, "other accounts may be able to read this log");
+                tracing::warn!(path = %path.display(), %error, "other accounts may be able to read this");
             }
         }
     }

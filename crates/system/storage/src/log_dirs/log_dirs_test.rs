@@ -816,6 +816,12 @@ fn other_accounts_can_read_neither_new_logs_nor_those_of_earlier_releases() {
     assert_eq!(mode(""), 0o700);
     assert_eq!(["meta.properties", "t-0", "t-0/00000000000000000000.log"].map(|it| mode(it) & 0o007), [0; 3]);
     std::fs::set_permissions(data.join("t-0"), PermissionsExt::from_mode(0o755)).expect("set");
+    let files = ["server.properties", "bootstrap.checkpoint", "cleaner-offset-checkpoint", "notes.txt"];
+    for file in files {
+        std::fs::write(data.join(file), "").expect("written");
+        std::fs::set_permissions(data.join(file), PermissionsExt::from_mode(0o644)).expect("set");
+    }
     start();
     assert_eq!(mode("t-0"), 0o750);
+    assert_eq!(files.map(mode), [0o640, 0o640, 0o640, 0o644]);
 }

@@ -1,6 +1,7 @@
 //! `milena-progress`: the number by which a start tells a data directory from an earlier copy of it.
 //!
-//! A running broker writes each new number here first, and then reports it to the controller. A clean stop removes the file.
+//! A running broker writes each new number here first, and then reports it to the controller. The file outlives a clean stop: the
+//! next start removes the marker of that stop, and may crash before it registers.
 
 use std::io;
 
@@ -24,14 +25,6 @@ impl LogDirs {
         self.directories
             .iter()
             .try_for_each(|it| it.disk().write_atomically(&it.path().join(FILE_NAME), text.as_bytes()))
-    }
-
-    /// Removes the marks after a clean stop, which tells more than they do.
-    pub(super) fn remove_progress(&self) {
-        for directory in &self.directories {
-            // Most brokers have none, and one that stays belongs to an epoch that has ended.
-            let _ = directory.disk().remove_file(&directory.path().join(FILE_NAME));
-        }
     }
 
     /// Whether every directory has one of these progress marks.
