@@ -24,7 +24,7 @@ pub(super) async fn check(
     let mut findings = vec![time];
     match quorum {
         Ok(quorum) => {
-            findings.push(voters(&quorum));
+            findings.push(voters(&quorum, cluster.nodes.len()));
             findings.extend(or_unanswered("reassignment", moves::check(admin, &cluster.nodes).await));
             // A controller that is not a broker has a file of its own, which clients cannot see.
             if let Some(leader) =
@@ -46,8 +46,17 @@ fn missing(quorum: &QuorumDescription) -> Vec<String> {
     missing.map(|voter| voter.node.to_string()).collect()
 }
 
-fn voters(quorum: &QuorumDescription) -> Finding {
+fn voters(quorum: &QuorumDescription, brokers: usize) -> Finding {
     let (all, missing) = (quorum.voters.len(), missing(quorum));
+    if all == 1 && brokers > 1 {
+        let text = format!(
+            "node {} is the only controller of {brokers} brokers: while it is down, partitions get no new leaders, \
+             and the loss of its disk stops the cluster",
+            quorum.leader
+        );
+        let help = "add two controllers, as \"Adding and removing controllers\" in the manual describes";
+        return Finding::new("controller", State::Warning, text).help(help);
+    }
     let Some(first) = missing.first() else {
         let text = format!(
             "{} of {all} answer, and node {} leads them",
@@ -125,14 +134,18 @@ mod tests {
                 .collect(),
             observers: Vec::new(),
         };
-        assert_eq!(voters(&quorum(&[50_000, 49_900, 49_500])).state, State::Fine);
-        let found = voters(&quorum(&[50_000, 49_900, 9_000]));
+        assert_eq!(voters(&quorum(&[50_000, 49_900, 49_500]), 3).state, State::Fine);
+        assert_eq!(
+            [1, 2].map(|brokers| voters(&quorum(&[50_000]), brokers).state),
+            [State::Fine, State::Warning]
+        );
+        let found = voters(&quorum(&[50_000, 49_900, 9_000]), 3);
         assert!(found.text.starts_with("controller 3 does not answer: without another one"), "{found:?}");
         assert_eq!(
             (found.state, found.evidence),
             (State::Problem, vec!["2 of 3 controllers are left, and 2 are needed".to_owned()])
         );
-        let found = voters(&quorum(&[50_000, 49_900, 49_900, 49_900, 9_000]));
+        let found = voters(&quorum(&[50_000, 49_900, 49_900, 49_900, 9_000]), 3);
         assert_eq!(found.text, "controller 5 does not answer");
     }
 
