@@ -55,8 +55,8 @@ pub struct RestoreArguments {
     #[arg(long = "as", value_name = "NAME", requires = "topic")]
     pub new_name: Option<String>,
 
-    /// Restore the state of this time from the archive, such as 2026-11-21T15:00:00Z, or 2h for two hours ago.
-    #[arg(long, value_name = "TIME", value_parser = past_time::parse)]
+    /// Restore the state of this time from the archive, such as 2026-11-21T15:00:00Z, or 2h for two hours ago. A date needs its time zone.
+    #[arg(long, value_name = "TIME", value_parser = past_time::parse_exact)]
     pub until: Option<i64>,
 
     /// Which cluster is restored, if the store has the catalogs of several. The error lists their ids.

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `save`, `check` | has the brokers save records and the catalog; looks whether the store has them |
 //! | `seen`, `report` | the state of a partition; the report and the exit code |
+//! | `tails` | saves a topic's newest records before its deletion |
 //! | `verify` | `--verify` |
 //! | `change` | `--erase` and `--take-over` |
 
@@ -12,6 +13,7 @@ mod check;
 mod report;
 mod save;
 mod seen;
+mod tails;
 mod verify;
 
 use std::time::Duration;
@@ -25,6 +27,8 @@ use types::{ErrorCode, Mutex, Uuid};
 
 use crate::arguments::AskArguments;
 use crate::caller::Caller;
+
+pub(crate) use tails::save_tails;
 
 const PAUSE: Duration = Duration::from_millis(250);
 

@@ -74,7 +74,10 @@ pub(crate) async fn delete_records(
     }
     let effect = change.effect();
     let mut outcomes = match effect {
-        Effect::Apply => admin.delete_records(cuts).await?,
+        Effect::Apply => {
+            crate::backup::save_tails(admin, caller, &allowed).await;
+            admin.delete_records(cuts).await?
+        }
         Effect::ValidateOnly => within_logs(admin, cuts).await?,
     };
     for (partition, outcome) in &mut outcomes {

@@ -7,7 +7,7 @@ use types::{ColdCollect, ErrorCode, REMOTE_LOG_METADATA_TOPIC};
 
 use crate::arguments::ChangeArguments;
 use crate::caller::Caller;
-use crate::{completion, loss, missing, patterns, refusals};
+use crate::{backup, completion, loss, missing, patterns, refusals};
 
 #[derive(Args, Clone, Debug)]
 pub struct DeleteArguments {
@@ -59,7 +59,10 @@ pub(crate) fn delete(arguments: &DeleteArguments, caller: &Caller<'_>) -> Result
             loss::confirm(admin, caller, &arguments.change, arguments.yes, &what)?;
         }
         let outcomes = match arguments.change.dry_run {
-            false => admin.delete_topics(&topics).await?,
+            false => {
+                backup::save_tails(admin, caller, &found).await;
+                admin.delete_topics(&topics).await?
+            }
             true => expected.into_iter().map(|(name, topic)| (name, topic.map(drop))).cold_collect(),
         };
         Ok(missing::settle(admin, outcomes).await)

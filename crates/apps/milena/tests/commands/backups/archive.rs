@@ -84,6 +84,18 @@ fn a_topic_comes_back_as_it_was_before_its_records_were_deleted() {
 }
 
 #[test]
+fn the_newest_records_are_saved_before_their_topic_is_deleted() {
+    let site = Site::new();
+    let node = site.start("old", &[ARCHIVE_ALL, "milena.backup.archive.interval.ms=3600000"]);
+    all_done(&node, &[LOCAL, BACKUP]);
+    put(&node, "t", 0..3);
+    node.done(&words(BACKUP));
+    put(&node, "t", 3..5);
+    all_done(&node, &["topic delete t --yes", &site.restore("--topic t")]);
+    assert_eq!(read(&node, "t"), lines(0..5));
+}
+
+#[test]
 fn a_live_cluster_keeps_its_acls_and_settings_when_it_restores_an_earlier_time() {
     let site = Site::new();
     let authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";

@@ -187,7 +187,11 @@ fn a_restore_shows_the_way_to_deleted_records_and_topics() {
     all_done(&node, &["partition delete-records t-0=2", BACKUP]);
     assert_warns("--topic t", "t exists already, and stays as it is; --as NAME");
     assert_warns("--topic t --as rest", "the first records of t are deleted; --until");
-    assert_warns("--topic t --as late --until 2100-01-01T00:00:00Z", "is in the future");
+    node.refused(
+        &words(&site.restore("--topic t --as late --until 2100-01-01T00:00:00Z")),
+        2,
+        "is in the future",
+    );
     node.refused(&words(&site.restore("--topic t --as early --until 24h")), 1, "the earliest time is");
 
     let id = node.answer(&words("topic describe t"))[0]["id"].take();

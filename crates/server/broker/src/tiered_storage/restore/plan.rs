@@ -59,6 +59,30 @@ impl Restore<'_> {
         self.tier.config.1.borrow().as_ref().is_some_and(|node| backup::audit_topic(&node.properties) == name)
     }
 
+    /// Lists all topics that are in the way of the restore of a whole cluster.
+    pub(super) fn check_names_are_free(
+        &self,
+        image: &MetadataImage,
+        selected: &[(CatalogTopic, FoundTopic)],
+    ) -> Result<(), Failed> {
+        let taken = selected.iter().filter(|(source, found)| {
+            let name = &source.name;
+            image.topics.id_of(name).is_some_and(|id| !is_same_or_copy(source.topic_id, id))
+                && restore_of(image, name).is_none()
+                && !found.partitions.is_empty()
+                && !self.is_audit_topic(name)
+        });
+        let taken = Vec::from_iter(taken.map(|(source, _)| source.name.as_str()));
+        if taken.is_empty() || self.request.topic.is_some() {
+            return Ok(());
+        }
+        Err(format!(
+            "this cluster has other topics with these names: {}; stop what has created them, such as a registry or Connect, and delete them, or use --topic TOPIC --as NAME",
+            taken.join(", ")
+        )
+        .into())
+    }
+
     /// `None` for a topic that stays as it is in `image`.
     #[io::boxed]
     pub(super) async fn plan(
@@ -123,16 +147,9 @@ impl Restore<'_> {
                     self.report.lock().left_out.push(name);
                     return Ok(None);
                 }
-                (None, _) if self.request.topic.is_some() => {
-                    return Err(format!(
-                        "this cluster has another topic {name}; choose a free name with --as"
-                    )
-                    .into());
-                }
                 (None, _) => {
                     return Err(format!(
-                        "this cluster has another topic {name}; stop what has created it, such as a registry or Connect, and delete it, or use --topic {} --as NAME",
-                        source.name
+                        "this cluster has another topic {name}; choose a free name with --as"
                     )
                     .into());
                 }

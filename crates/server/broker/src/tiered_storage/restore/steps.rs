@@ -57,6 +57,7 @@ impl Restore<'_> {
                 .is_some_and(|id| backup::is_same_or_copy(topic.topic_id, id))
         });
         let open = self.find_finished(&image, &selected).await?;
+        self.check_names_are_free(&image, &selected)?;
         let plans = selected.into_iter().map(|(topic, found)| self.plan(&image, topic, found)).collect();
         let topics: Vec<_> = all(plans, AT_ONCE).await?.into_iter().flatten().collect();
         let features = self.missing_features(&topics)?;
