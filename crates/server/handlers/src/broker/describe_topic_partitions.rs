@@ -119,7 +119,10 @@ fn partitions(
             replica_nodes: view.replicas(),
             isr_nodes: view.isr(),
             eligible_leader_replicas: Some(ids(&partition.eligible_leader_replicas)),
-            last_known_elr: Some(ids(&partition.last_known_eligible)),
+            // As in Kafka, only a partition without a leader shows any.
+            last_known_elr: Some(
+                partition.leader.map_or_else(|| ids(&partition.last_known_eligible), |_| Vec::new()),
+            ),
             offline_replicas: view.offline_replicas(),
             ..Default::default()
         }
