@@ -39,6 +39,27 @@ impl Log {
         if offset.min(self.log_end_offset()) <= self.recovery_point() { Ok(()) } else { self.make_durable() }
     }
 
+    /// Moves [`Log::durable_end`] to the end of a log that was just opened. Unlike a flush, it leaves the recovery point and the new
+    /// producer snapshot alone, so it usually syncs only files that the disk already has.
+    ///
+    /// # Errors
+    /// As [`Log::flush`].
+    pub fn sync_recovered(&self) -> Result<(), LogError> {
+        let (_turn, view) = (self.flush_turn.lock(), self.view());
+        if view.end.offset <= view.recovery_point {
+            return Ok(());
+        }
+        let segments = view.range(view.recovery_point, view.end.offset);
+        let synced = segments.iter().try_for_each(|segment| segment.sync(view.recovery_point));
+        synced.inspect_err(|error| self.lock().has_failed |= !error.is_no_descriptor())?;
+        if segments.iter().any(|segment| segment.base_offset >= view.recovery_point) {
+            self.sync_names()?;
+        }
+        self.check_not_failed(&self.lock())?;
+        self.member.note_synced(view.end.offset);
+        Ok(())
+    }
+
     /// The caller holds `flush_turn`.
     pub(crate) fn make_durable(&self) -> Result<(), LogError> {
         let (view, covered_bytes, unsynced, completed, unflushed_since_ms) = {

@@ -4,8 +4,9 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use metadata::MetadataImage;
+use storage::Log;
 use storage::log_dirs::{DirectoryKind, FoundLog};
-use types::{Mutex, NodeId, SortedSet, TopicIdPartition, TopicPartition};
+use types::{Mutex, NodeId, ReplicaDurability, SortedSet, TopicIdPartition, TopicPartition};
 
 use super::hosting::{host, serve};
 use super::{settings, unopened};
@@ -196,6 +197,7 @@ pub(super) fn open(broker: &Arc<Broker>, found: &FoundLog) -> bool {
             return false;
         }
     };
+    sync_if_alone(broker, name, &log);
     // The metadata may have moved on while the log was recovered.
     let _hosting = broker.partitions().hosting();
     let image = broker.metadata().image();
@@ -231,6 +233,18 @@ pub(super) fn open(broker: &Arc<Broker>, found: &FoundLog) -> bool {
         }
     }
     true
+}
+
+/// The only replica serves all that it has acknowledged from its first response on.
+fn sync_if_alone(broker: &Broker, name: &TopicPartition, log: &Log) {
+    let image = broker.metadata().image();
+    let partition = image.topics.by_name(&name.topic).and_then(|topic| topic.partition(name.partition));
+    if partition.is_some_and(|partition| partition.replicas.len() == 1)
+        && broker.partitions().context().durability_of(log) == ReplicaDurability::Synced
+        && let Err(error) = log.sync_recovered()
+    {
+        tracing::error!(code = "disk-error", partition = %name, %error, "the recovered records cannot be synced");
+    }
 }
 
 /// Makes the logs of partitions that should be here and are not.

@@ -9,6 +9,7 @@ use ::replication::ReplicaDurability;
 use ::replication::leadership::BrokerState;
 use arc_swap::ArcSwap;
 use metadata::MetadataImage;
+use storage::Log;
 use storage::log_dirs::LogDirs;
 use tokio::time::Instant;
 use types::NodeId;
@@ -61,7 +62,7 @@ pub struct PartitionContext {
     /// `replica.lag.time.max.ms`.
     pub(super) replica_lag_max: Duration,
     /// `milena.replica.durability`.
-    pub(super) durability: ReplicaDurability,
+    durability: ReplicaDurability,
     started_at: Instant,
     image: Arc<ArcSwap<MetadataImage>>,
     /// Receives the partitions that this broker leads while its disk is full.
@@ -94,6 +95,14 @@ impl PartitionContext {
             syncs,
             isr_changes,
             bucket: BucketGate::default(),
+        }
+    }
+
+    /// If every append is flushed, only what is durable counts, whatever the node's setting is.
+    pub(crate) fn durability_of(&self, log: &Log) -> ReplicaDurability {
+        match self.durability {
+            ReplicaDurability::PageCache if log.config().flush_messages != 1 => ReplicaDurability::PageCache,
+            _ => ReplicaDurability::Synced,
         }
     }
 

@@ -32,8 +32,8 @@ use std::hint::spin_loop;
 use std::sync::atomic::{AtomicBool, AtomicI32, AtomicI64, AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock, RwLockReadGuard, RwLockWriteGuard, Weak};
 
+use ::replication::Leadership;
 use ::replication::leadership::{BrokerState, Conditions, LeaderLog};
-use ::replication::{Leadership, ReplicaDurability};
 use config::{StorageMode, TopicConfig};
 use storage::{Log, LogOffsets};
 use types::{LeaderEpoch, NodeId, Offset, RwLock, TopicIdPartition, TopicPartition};
@@ -205,13 +205,6 @@ impl Partition {
         }
         let is_to_lead = new.leader == self.context.local;
         let leads_anew = alone.is_some() && is_to_lead;
-        // The only replica serves all that it has acknowledged from its first response on.
-        if leads_anew && new.replicas.len() == 1 && self.durability() == ReplicaDurability::Synced {
-            let end = self.log.log_end_offset();
-            if let Err(error) = self.log.flush_up_to(end) {
-                tracing::error!(code = "disk-error", partition = %self.name, %error, "what was recovered cannot be flushed");
-            }
-        }
         if leads_anew {
             self.log.begin_to_lead(new.leader_epoch);
         }

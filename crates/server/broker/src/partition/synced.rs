@@ -2,7 +2,6 @@
 
 use std::sync::atomic::Ordering;
 
-use ::replication::ReplicaDurability;
 use storage::LogError;
 use types::Offset;
 
@@ -11,17 +10,7 @@ use super::Partition;
 impl Partition {
     /// Up to where this replica has the records.
     pub(super) fn replicated_end(&self, log_end: Offset) -> Offset {
-        self.durability().replicated_end(self.log.durable_end(), log_end)
-    }
-
-    /// If every append is flushed, only what is durable counts, whatever the node's setting is.
-    pub(super) fn durability(&self) -> ReplicaDurability {
-        match self.context.durability {
-            ReplicaDurability::PageCache if self.log.config().flush_messages != 1 => {
-                ReplicaDurability::PageCache
-            }
-            _ => ReplicaDurability::Synced,
-        }
+        self.context.durability_of(&self.log).replicated_end(self.log.durable_end(), log_end)
     }
 
     /// Whether the log of this leader has records that are not committed because it does not have them synced itself.

@@ -16,7 +16,7 @@ use crate::{Log, LogError};
 pub(crate) struct Member {
     /// Held from the reading of an entry until that is durable, and while bytes of the log are removed or replaced.
     pub(super) entered: Mutex<Option<Entered>>,
-    /// The offset after the last durable entry; 0 without one.
+    /// The offset after the last durable entry, or after the batches of [`Log::sync_recovered`]; 0 without either.
     end: AtomicI64,
 }
 
@@ -41,7 +41,11 @@ pub(super) struct Tail {
 impl Member {
     pub(super) fn note_durable(&self, entered: &mut Entered, end: LogEnd) {
         entered.end = Some(end);
-        self.end.store(end.offset.0, Ordering::Release);
+        self.note_synced(end.offset);
+    }
+
+    pub(crate) fn note_synced(&self, end: Offset) {
+        self.end.store(end.0, Ordering::Release);
     }
 }
 
@@ -72,10 +76,10 @@ impl Log {
     /// If the disk fails; then the log must not be changed.
     pub(crate) fn leave_journal(&self) -> Result<MutexGuard<'_, Option<Entered>>, LogError> {
         let mut entered = self.member.entered.lock();
+        if self.recovery_point() < self.durable_end() {
+            self.make_durable()?;
+        }
         if let Some(Entered { journal, name, .. }) = &*entered {
-            if self.recovery_point() < self.durable_end() {
-                self.make_durable()?;
-            }
             journal.upgrade().map_or(Ok(()), |journal| journal.cancel(name))?;
         }
         *entered = None;

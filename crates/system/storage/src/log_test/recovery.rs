@@ -250,3 +250,25 @@ fn all_five_batches_in_flight_are_deduplicated_after_restarts() {
         }
     }
 }
+
+#[test]
+fn recovered_batches_survive_a_power_cut_once_they_count_as_durable() {
+    for seed in 0..50 {
+        let place = simulated();
+        let (disk, log) = (simulated_disk(&place), place.open());
+        plain(&log, &[("a", None)]);
+        log.flush().expect("flushed");
+        plain(&log, &[("b", None)]);
+        log.roll(NOW_MS).expect("rolled");
+        plain(&log, &[("c", None)]);
+        for directory in ["/", "/data"] {
+            place.disk.sync_directory(Path::new(directory)).expect("synced");
+        }
+        let log = place.recover(Offset(1));
+        assert_eq!(log.durable_end(), Offset(1));
+        log.sync_recovered().expect("synced");
+        assert_eq!((log.recovery_point(), log.durable_end()), (Offset(1), Offset(3)));
+        disk.crash(&Entropy::from_seed(seed));
+        assert_eq!(offsets_from(&place.recover(Offset(1)), 0), [0, 1, 2], "seed {seed}");
+    }
+}
