@@ -1,10 +1,26 @@
 //! Up to where a partition is replicated.
 
+use std::time::Duration;
+
 use types::{NodeId, Offset};
 
 use super::{BrokerState, Conditions, LeaderLog, Leadership};
 
+/// How long the only replica may wait for its sync if a request allows less. In Kafka such a request succeeds even with a timeout of 0.
+const SYNC_WAIT_MIN: Duration = Duration::from_secs(5);
+
 impl Leadership {
+    /// Whether the response to a Produce request waits for the high watermark. As in Kafka, consumers can read what the only replica has
+    /// acknowledged, so it treats acks=1 like acks=all.
+    pub fn awaits_high_watermark(&self, acks: i16) -> bool {
+        acks == -1 || acks == 1 && self.followers().is_empty()
+    }
+
+    /// How long a Produce request with this timeout may wait.
+    pub fn produce_timeout(&self, requested: Duration) -> Duration {
+        if self.followers().is_empty() { requested.max(SYNC_WAIT_MIN) } else { requested }
+    }
+
     /// The replicas that have to be in sync before anything is acknowledged: `min.insync.replicas`, or all if there are
     /// fewer. Replicas that are being added do not count, so that a partition stays writable while it grows.
     pub fn needed_in_sync(&self, min_insync_replicas: usize) -> usize {

@@ -516,3 +516,13 @@ fn a_replica_that_is_being_added_is_not_needed_in_sync() {
         assert_eq!((leadership.needed_in_sync(2), leadership.has_enough_in_sync(2)), (needed, needed == 1));
     }
 }
+
+#[test]
+fn only_the_sole_replica_makes_acks_1_wait_and_outlasts_a_short_timeout() {
+    for (replicas, awaited, timeout) in [("1", [true, false, true], 5), ("1,2", [true, false, false], 0)] {
+        let mut stage = Stage::new();
+        stage.play(&format!("metadata leader=1 epoch=0 version=0 replicas={replicas} isr={replicas}"));
+        assert_eq!([-1, 0, 1].map(|acks| stage.leadership.awaits_high_watermark(acks)), awaited);
+        assert_eq!(stage.leadership.produce_timeout(Duration::ZERO), Duration::from_secs(timeout));
+    }
+}

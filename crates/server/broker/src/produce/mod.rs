@@ -25,9 +25,6 @@ use crate::schema_validation::SchemaValidator;
 use appending::LongAppends;
 pub use appending::{Appending, Appends};
 
-/// How long the only replica may wait for its sync if a request allows less. In Kafka such a request succeeds even with a timeout of 0.
-const SYNC_WAIT_MIN: Duration = Duration::from_secs(5);
-
 /// Appends to partitions, and acknowledges.
 #[derive(Debug)]
 pub struct ProduceService {
@@ -85,7 +82,7 @@ pub struct Unacknowledged {
     /// With acks=all the high watermark has to reach this.
     end: Offset,
     leader_epoch: LeaderEpoch,
-    acks: i16,
+    awaits_high_watermark: bool,
     /// The log has to be flushed to `end`.
     is_flush_due: bool,
 }
@@ -120,9 +117,8 @@ impl Unacknowledged {
         acks: i16,
         is_acknowledged: bool,
     ) -> Option<Self> {
-        // As in Kafka, the only replica treats acks=1 like acks=all: consumers can read what it has acknowledged.
-        let acks = if acks == 1 && !is_acknowledged && !partition.has_followers() { -1 } else { acks };
-        let is_pending = acks == -1
+        let awaits_high_watermark = partition.leadership().awaits_high_watermark(acks);
+        let is_pending = awaits_high_watermark
             && !is_acknowledged
             && partition.acknowledgement(end, leader_epoch) != Ok(Acknowledgement::Given);
         let is_flush_due = partition.is_flush_due(end);
@@ -131,7 +127,7 @@ impl Unacknowledged {
             partition,
             end,
             leader_epoch,
-            acks,
+            awaits_high_watermark,
             is_flush_due,
         })
     }
@@ -251,8 +247,7 @@ impl ProduceService {
     ) -> impl Future<Output = Vec<(usize, Result<(), AcknowledgementError>)>> + Send + use<> {
         let (client, since) = (Arc::new(client), Instant::now());
         let begin = |entry: Unacknowledged| {
-            let is_alone = timeout < SYNC_WAIT_MIN && !entry.partition.has_followers();
-            let deadline = since + if is_alone { SYNC_WAIT_MIN } else { timeout };
+            let deadline = since + entry.partition.leadership().produce_timeout(timeout);
             let note = DelayedProduce {
                 client: client.clone(),
                 end: entry.end,
@@ -262,16 +257,16 @@ impl ProduceService {
             };
             let (keys, check) = ([entry.partition.id()], check_acknowledged(&entry));
             let committed = self.delayed.wait_noted(keys, deadline, note, check);
-            let (index, acks) = (entry.index, entry.acks);
-            (index, acks, deadline, self.begin_flush(entry), committed)
+            let (index, awaits_high_watermark) = (entry.index, entry.awaits_high_watermark);
+            (index, awaits_high_watermark, deadline, self.begin_flush(entry), committed)
         };
         let waits: Vec<_> = unacknowledged.into_iter().map(begin).collect();
         async move {
             let mut results = Vec::with_capacity(waits.len());
-            for (index, acks, deadline, flush, committed) in waits {
+            for (index, awaits_high_watermark, deadline, flush, committed) in waits {
                 let flushed = await_flush(flush, deadline).await;
                 let result = match flushed {
-                    Ok(Flushed::Yes) if acks != -1 => Ok(()),
+                    Ok(Flushed::Yes) if !awaits_high_watermark => Ok(()),
                     Ok(_) => committed.await.unwrap_or(Err(AcknowledgementError::TimedOut)),
                     Err(error) => Err(error),
                 };
