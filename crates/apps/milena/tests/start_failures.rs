@@ -291,6 +291,9 @@ fn every_failure_says_what_which_value_and_what_helps() {
     std::os::unix::fs::symlink(&one, path("link")).expect("made");
     let twice = format!("log.dirs={one},{}", path("link"));
     check(provoked, "directory-twice", &["--port", "0", "--override", &twice], &[&one, "log.dirs"]);
+    std::os::unix::fs::symlink(&one, path("donnÃ©es")).expect("made");
+    let options = ["--port", "0", "--data-dir", &path("données")];
+    check(provoked, "directory-name-garbled", &options, &["rename", "donnÃ©es"]);
     for name in ["used/orders-0", "three/orders-0"] {
         std::fs::create_dir_all(path(name)).expect("made");
     }

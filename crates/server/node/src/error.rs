@@ -255,6 +255,7 @@ impl NodeError {
         "meta-properties-missing",
         "two-logs",
         "directory-twice",
+        "directory-name-garbled",
         "metadata-damaged",
         "metadata-unused",
         "partitions-unknown",

@@ -71,6 +71,14 @@ pub enum SurveyError {
         /// The other.
         second: PathBuf,
     },
+    /// The data is where Kafka puts it, which reads a file in UTF-8 as ISO 8859-1.
+    #[error("{} has no data, but {} has: that is its name in another encoding", configured.display(), found.display())]
+    GarbledName {
+        /// The name in the settings.
+        configured: PathBuf,
+        /// The directory with the data.
+        found: PathBuf,
+    },
 }
 
 fn logs(count: usize) -> String {
@@ -94,6 +102,7 @@ impl SurveyError {
             Self::NoMetaProperties { .. } => "meta-properties-missing",
             Self::TwoLogs { .. } => "two-logs",
             Self::OneDirectoryTwice { .. } => "directory-twice",
+            Self::GarbledName { .. } => "directory-name-garbled",
         }
     }
 
@@ -138,6 +147,9 @@ impl SurveyError {
             Self::OneDirectoryTwice { second, .. } => {
                 format!("remove {} from log.dirs", second.display())
             }
+            Self::GarbledName { configured, found } => {
+                format!("rename {} to {}", found.display(), configured.display())
+            }
         }
     }
 }
@@ -152,6 +164,7 @@ pub(super) fn check(
     found: &[SurveyedDirectory],
 ) -> Result<(), SurveyError> {
     check_names(found)?;
+    found.iter().filter(|it| it.meta.is_none()).try_for_each(|it| check_encoding(disk, &it.path))?;
     check_metadata_log(config, disk, found)?;
     let with_meta = || found.iter().find(|directory| directory.meta.is_some());
     if let Some(nameless) = found.iter().find(|directory| directory.meta.is_none() && directory.is_in_use()) {
@@ -170,6 +183,16 @@ fn check_names(found: &[SurveyedDirectory]) -> Result<(), SurveyError> {
         }
     }
     Ok(())
+}
+
+fn check_encoding(disk: &Disk, empty: &Path) -> Result<(), SurveyError> {
+    let bytes = empty.as_os_str().as_encoded_bytes();
+    let spellings = [encoding_rs::mem::decode_latin1(bytes), encoding_rs::WINDOWS_1252.decode(bytes).0];
+    let mut others = spellings.iter().map(|name| PathBuf::from(&**name)).filter(|path| path != empty);
+    match others.find(|path| disk.exists(&path.join("meta.properties"))) {
+        Some(found) => Err(SurveyError::GarbledName { configured: empty.to_owned(), found }),
+        None => Ok(()),
+    }
 }
 
 /// Checks that there is one metadata log, in the configured directory. It must have records if there are logs of

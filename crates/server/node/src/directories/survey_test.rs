@@ -76,6 +76,17 @@ async fn a_new_disk_that_is_named_first_is_refused_with_the_line_that_helps() {
 }
 
 #[tokio::test]
+async fn no_new_cluster_starts_beside_data_whose_directory_was_named_in_another_encoding() {
+    for (garbled, configured) in
+        [("/donnÃ©es", "/données"), ("/grÃ¶ÃŸe", "/größe"), ("/grÃ¶Ã\u{9f}e", "/größe")]
+    {
+        let disk = used_with(&[("log.dirs", garbled)]).await;
+        let error = refused(&disk, &[("log.dirs", configured)]).await;
+        check(&error, "directory-name-garbled", &format!("rename {garbled} to {configured}"));
+    }
+}
+
+#[tokio::test]
 async fn logs_without_their_metadata_log_are_not_set_aside() {
     let disk = used_with(&[("log.dirs", "/one"), ("metadata.log.dir", "/meta")]).await;
     // The line with metadata.log.dir was lost.
