@@ -66,6 +66,7 @@ SUITES = [
     "services_secured",
     "languages",
     "released",
+    "released_data",
     "packages",
     "java_tools",
     "admin_tools",

@@ -18,7 +18,7 @@ from harness import processes
 from harness.nodes import brokers, kafka
 
 # The commits that were released.
-COMMITS = ["53bd3a0", "71c85848", "7240ed5a", "dd95feba"]
+COMMITS = ["53bd3a0", "71c85848", "7240ed5a", "dd95feba", "b47cef9f"]
 WAYS = ["path", "git"]
 # The packages that the manual has named.
 LIBRARIES = ["client", "embedded", "milena-client", "milena-embedded", "milena-streams", "redis-connectors", "registry-client"]

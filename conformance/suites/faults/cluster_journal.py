@@ -15,10 +15,10 @@ REMEDY = "milena storage replay"
 
 
 def run(world):
-    with case("a single node has no journal"), Cluster(("milena",), ()) as single:
+    with case("a single node has a journal"), Cluster(("milena",), ()) as single:
         single.create_topic(TOPIC, [[1]])
         write(single, [])
-        equal(journal_files(single.broker(1)), [], "files")
+        equal(len(journal_files(single.broker(1))), 2, "files")
     with case("the cluster starts, and all was tried"), Cluster(("milena", "milena", "oracle"), ()) as cluster:
         _, node, from_kafka = cluster.brokers
         cluster.create_topic(TOPIC, [[2, 1, 3]])

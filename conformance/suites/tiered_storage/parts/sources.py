@@ -1,8 +1,6 @@
 """What an earlier release has written, and a bucket in another region."""
 
 import contextlib
-import os
-from unittest import mock
 
 from harness.checks import equal, true
 from harness.faults.store_proxy import StoreProxy
@@ -13,11 +11,6 @@ from harness.nodes.tiers import Bucket, await_value
 # The last release without archives and owners.
 COMMIT = "dd95feba"
 TOPICS = ("tiered", "diskless")
-
-
-def earlier_release() -> contextlib.AbstractContextManager[object]:
-    """Nodes and commands that start in the block are those of `COMMIT`."""
-    return mock.patch.dict(os.environ, MILENA_BINARY=earlier.binary(COMMIT))
 
 
 def fill(site: Site) -> None:
@@ -41,7 +34,7 @@ def state(site: Site) -> list[object]:
 
 def earlier_bucket(store: Bucket) -> None:
     """the segments, tails and catalogs of an earlier release are restored"""
-    with earlier_release(), Site(2, store) as old:
+    with earlier.programs(COMMIT), Site(2, store) as old:
         fill(old)
         expected = state(old)
         old.erase()
@@ -55,7 +48,7 @@ def earlier_bucket(store: Bucket) -> None:
 def earlier_disks(store: Bucket) -> None:
     """nodes of an earlier release are upgraded one by one, keep their bucket, and archive the records that they had"""
     with contextlib.ExitStack() as ending:
-        with earlier_release():
+        with earlier.programs(COMMIT):
             fill(old := ending.enter_context(Site(2, store)))
             old.create_topic("local", [[1, 2]])
             old.write("local", 0, 3)
