@@ -60,9 +60,6 @@ until [ -s SCRATCH/bootstrap ]; do sleep 0.02; done
 exec BINARY "$@" --bootstrap-server "$(cat SCRATCH/bootstrap)"
 "#;
 
-/// The `cargo` of a page: the program is built already.
-const CARGO: &str = "#!/bin/sh\n[ \"$*\" = 'run --release' ] && exec milena\n";
-
 /// The state of a page.
 pub struct Session {
     page: String,
@@ -114,7 +111,6 @@ impl Session {
             background: Vec::new(),
         };
         session.provide("milena", &wrapper);
-        session.provide("cargo", CARGO);
         session
     }
 
