@@ -103,9 +103,11 @@ def metadata(world, node, programs):
 def schemas(world, node, programs):
     """schemas keep their ids and versions, and decode their records"""
     registry = ("--registry", f"http://{node.overrides['milena.registry.listener']}")
-    (table := node.scratch / "table.csv").write_text("id,item\n1,bell\n")
+    fields = [{"name": "id", "type": "long"}, {"name": "item", "type": "string"}]
+    (schema := node.scratch / "item.avsc").write_text(json.dumps({"type": "record", "name": "Item", "fields": fields}))
     processes.wait_until(lambda: attempt(node, "schema", "list", *registry)[0] == 0, SECONDS, "the registry", pause=0.1)
-    milena(node, "produce", "items", table, "--csv", "--infer-schema", *registry)
+    milena(node, "schema", "register", "items-value", schema, *registry)
+    milena(node, "produce", "items", "--schema", *registry, stdin=b'{"id":1,"item":"bell"}\n')
     before = answer(node, "schema", "get", "items-value", *registry)
     yield
     processes.wait_until(lambda: attempt(node, "schema", "list", *registry)[0] == 0, SECONDS, "the registry", pause=0.1)
