@@ -73,6 +73,8 @@ class Pair:
 
     def output(self, node, tool, *arguments, mask=masked):
         text, code = self.tools[node].run(tool, "--bootstrap-server", node.bootstrap, *arguments)
+        # This default is a listed difference.
+        text = text.replace("share.isolation.level=read_uncommitted", "share.isolation.level=read_committed")
         # Quotas stand in the order of a hash map.
         in_order = lambda found: ", ".join(sorted(found.group().split(", ")))
         return mask(re.sub(r"(?<= are )\S+=\S+(, \S+=\S+)+", in_order, f"{text}exit {code}"), node)
@@ -167,11 +169,9 @@ def groups(both):
     # The command asks for the groups there are before it describes one.
     with case("kafka-configs: a group's settings are described"):
         both.same("kafka-configs", "--describe", *GROUP)
-        # The default of share.isolation.level is a listed difference.
-        committed = lambda text: text.replace("read_uncommitted", "read_committed")
-        both.same("kafka-configs", "--describe", "--all", *GROUP, but=committed)
+        both.same("kafka-configs", "--describe", "--all", *GROUP)
         alter(both, GROUP, added="consumer.session.timeout.ms=50000,share.isolation.level=read_committed")
-        both.same("kafka-configs", "--describe", "--all", *GROUP, but=committed)
+        both.same("kafka-configs", "--describe", "--all", *GROUP)
         both.same("kafka-configs", "--describe", "--entity-type", "groups")
         alter(both, GROUP, deleted="consumer.session.timeout.ms")
         alter(both, GROUP, deleted="share.isolation.level")
