@@ -113,8 +113,9 @@ def long_away(store: Bucket) -> None:
         with (node := cluster.broker(2)).away():
             true(any(b"deleted" in it.read_bytes() for it in node.log_of("keys", 0).glob("*.log")), "the broker has the value")
             write(b"deleted:")
-            await_value(keys, {b"kept"}, "the keys when the tombstone is gone")
+            # The tombstone stays while the broker has a replica.
             cluster.move("keys", [[1, 3]])
+            await_value(keys, {b"kept"}, "the keys when the tombstone is gone")
         cluster.move("keys", [[2, 1]])
         equal(keys(), {b"kept"}, "the keys when the broker leads")
 
