@@ -7,6 +7,7 @@
 
 use std::io::{self, IoSlice};
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, RwLockReadGuard, RwLockWriteGuard};
 
 use ::io::DiskFile;
@@ -31,6 +32,8 @@ const WALK: usize = 4096;
 pub(super) struct EntryFile<const N: usize> {
     file: Arc<SegmentFile>,
     state: RwLock<State<N>>,
+    /// Whether the disk may lack some of the file: it was written or truncated since it was opened, or a recovery has checked it.
+    has_changed: AtomicBool,
 }
 
 #[derive(Debug)]
@@ -56,7 +59,7 @@ impl<const N: usize> State<N> {
 impl<const N: usize> EntryFile<N> {
     pub(super) fn new(directory: LogDirectory, base_offset: Offset, kind: FileKind) -> Self {
         let file = SegmentFile::new(directory, base_offset, kind);
-        Self { file, state: RwLock::new(State::UNKNOWN) }
+        Self { file, state: RwLock::new(State::UNKNOWN), has_changed: AtomicBool::new(false) }
     }
 
     pub(super) fn file(&self) -> &SegmentFile {
@@ -125,6 +128,8 @@ impl<const N: usize> EntryFile<N> {
     /// Keeps the first `length` entries, in the file too.
     pub(super) fn truncate(&self, length: usize) -> Result<(), LogError> {
         let mut state = self.write()?;
+        // Even if all entries stay: a recovery keeps entries that an earlier process has not synced.
+        self.has_changed.store(true, Ordering::Relaxed);
         if length >= state.len() {
             return Ok(());
         }
@@ -165,6 +170,12 @@ impl<const N: usize> EntryFile<N> {
         drop(file);
         self.file.close();
         Ok(())
+    }
+
+    /// As [`Self::sync`], unless the file is unchanged: a stop must not wait for thousands of idle logs.
+    pub(super) fn sync_changes(&self) -> Result<(), LogError> {
+        self.write_out()?;
+        if self.has_changed.load(Ordering::Relaxed) { self.sync() } else { Ok(()) }
     }
 
     /// Removes all entries from the first one that does not `follow` the previous one: after a power failure, entries
@@ -270,6 +281,7 @@ impl<const N: usize> EntryFile<N> {
         if state.written < state.len() {
             let unwritten = state.cached[state.written - state.cached_from..].as_flattened();
             let file = self.file.get(IoMode::Blocking)?;
+            self.has_changed.store(true, Ordering::Relaxed);
             let appended = file.append(&mut [IoSlice::new(unwritten)], (state.written * N) as u64);
             // If this failed, some entries may have been written anyway.
             state.file_bytes = state.file_bytes.max((state.len() * N) as u64);
@@ -289,6 +301,7 @@ impl<const N: usize> EntryFile<N> {
         let length = (state.written * N) as u64;
         if state.file_bytes > length {
             let file = self.file.get(IoMode::Blocking)?;
+            self.has_changed.store(true, Ordering::Relaxed);
             file.set_len(length).map_err(LogError::io(self.path()))?;
             state.file_bytes = length;
         }

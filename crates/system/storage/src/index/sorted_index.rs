@@ -114,6 +114,10 @@ impl<E: SortedEntry<N>, const N: usize> SortedIndex<E, N> {
         self.entries.sync()
     }
 
+    pub(crate) fn sync_changes(&self) -> Result<(), LogError> {
+        self.entries.sync_changes()
+    }
+
     pub(super) fn decode(&self, bytes: &[u8; N]) -> E {
         E::decode(bytes, self.base_offset)
     }

@@ -32,6 +32,45 @@ fn a_clean_stop_needs_no_check() {
 }
 
 #[test]
+fn the_indexes_of_a_clean_stop_outlast_a_power_cut() {
+    for seed in 0..16 {
+        let place = simulated();
+        let mut log = place.open();
+        place.disk.sync_directory(Path::new("/")).expect("synced");
+        place.disk.sync_directory(Path::new("/data")).expect("synced");
+        for _ in 0..20 {
+            append(&log, 2);
+        }
+        if seed % 2 == 1 {
+            // The entries are those of a process that died.
+            log.flush().expect("flushed");
+            drop(log);
+            log = place.recover(Offset(40));
+        }
+        log.close().expect("closed");
+        drop(log);
+        let before = contents(&place.disk, &place.path, &["index"]);
+        simulated_disk(&place).crash(&Entropy::from_seed(seed));
+        assert_eq!(contents(&place.disk, &place.path, &["index"]), before, "seed {seed}");
+        assert_eq!(offsets_from(&place.open(), 0), (0..40).collect::<Vec<_>>());
+    }
+}
+
+#[test]
+fn a_log_that_was_only_read_closes_without_a_sync() {
+    let place = simulated();
+    let log = place.open();
+    for _ in 0..20 {
+        append(&log, 2);
+    }
+    log.close().expect("closed");
+    let again = place.open();
+    assert_eq!(offsets_from(&again, 0).len(), 40);
+    simulated_disk(&place).set_syncs_left(Some(0));
+    again.close().expect("nothing has changed");
+}
+
+#[test]
 fn the_death_of_the_process_loses_nothing() {
     on_both(|place| {
         place.configure(|config| config.segment_bytes = 1500);

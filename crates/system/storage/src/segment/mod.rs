@@ -268,14 +268,14 @@ impl Segment {
         self.offset_index.release()
     }
 
-    /// Completes the indexes of the segment that the log ends with, for a clean stop.
+    /// Completes the indexes of the segment that the log ends with and makes them durable: the start after a clean stop trusts them.
     pub(crate) fn close(&self) -> Result<(), LogError> {
         let max_timestamp = self.progress().max_timestamp;
         if let Some(max_timestamp) = max_timestamp {
             self.time_index.maybe_append(max_timestamp)?;
         }
-        self.time_index.write_out()?;
-        self.offset_index.write_out()
+        self.time_index.sync_changes()?;
+        self.offset_index.sync_changes()
     }
 
     /// Makes batches and aborted transactions durable; their names need the directory to be synced. The offset and the
