@@ -31,7 +31,11 @@ const TRY_AGAIN_MS: i64 = 1_000;
 pub struct GroupShard {
     groups: Groups,
     offsets: Offsets,
+    /// For the next check of the retention, or earlier for offsets of deleted topics.
     retention_alarm: Alarm,
+    /// The uptime of the next check of the retention. It deletes empty groups, so an earlier one would take the generation from a group
+    /// whose members are about to return.
+    retention_check_at_ms: i64,
 }
 
 impl GroupShard {
@@ -46,6 +50,7 @@ impl GroupShard {
             groups: Groups::new(settings, cluster),
             offsets: Offsets::default(),
             retention_alarm: Alarm::default(),
+            retention_check_at_ms: 0,
         }
     }
 
@@ -92,18 +97,25 @@ impl GroupShard {
         self.groups.timers.set(&mut self.retention_alarm, at_ms, || TimerKey::OffsetRetention);
     }
 
-    /// Deletes offsets of deleted topics, expired offsets, and groups that are empty afterwards. What does not fit into
-    /// this step is deleted in the next.
+    fn schedule_retention_check(&mut self, now: Now) {
+        let interval_ms = self.groups.settings.offsets_retention_check_interval_ms;
+        self.retention_check_at_ms = now.uptime_ms.saturating_add(interval_ms);
+    }
+
+    /// Deletes offsets of deleted topics; if the check of the retention is due, also expired offsets, and groups that are empty
+    /// afterwards. What does not fit into this step is deleted in the next.
     fn expire(&mut self, now: Now, step: &mut GroupStep) {
         let is_done = self.expire_as_many_as_fit(now, step);
-        let interval_ms = self.groups.settings.offsets_retention_check_interval_ms;
-        self.set_retention_alarm(if is_done { interval_ms } else { 0 }, now);
+        self.set_retention_alarm(if is_done { self.retention_check_at_ms - now.uptime_ms } else { 0 }, now);
     }
 
     fn expire_as_many_as_fit(&mut self, now: Now, step: &mut GroupStep) -> bool {
         let mut budget = DeletionBudget::beside(step);
         if !self.offsets.delete_of_topics(&mut budget, step) {
             return false;
+        }
+        if now.uptime_ms < self.retention_check_at_ms {
+            return true;
         }
         for group_id in self.groups.ids() {
             if !self.groups.group(&group_id).is_some_and(|group| group.has_offsets()) {
@@ -119,6 +131,7 @@ impl GroupShard {
             }
         }
         self.offsets.expired();
+        self.schedule_retention_check(now);
         true
     }
 
@@ -159,8 +172,11 @@ impl Shard for GroupShard {
         self.groups.loaded(now, &mut step);
         self.offsets.loaded();
         let has_strangers = self.offsets.find_deleted_topics(self.groups.topics.cluster());
-        let interval_ms = self.groups.settings.offsets_retention_check_interval_ms;
-        self.set_retention_alarm(if has_strangers { 0 } else { interval_ms }, now);
+        self.schedule_retention_check(now);
+        self.set_retention_alarm(
+            if has_strangers { 0 } else { self.retention_check_at_ms - now.uptime_ms },
+            now,
+        );
         step
     }
 
@@ -336,7 +352,7 @@ impl Shard for GroupShard {
         self.offsets.undo();
         self.groups.undo(records, now, &mut step);
         if records.iter().any(|record| record.value.is_none()) {
-            // Offsets that have expired or belong to deleted topics are found again.
+            // Offsets of deleted topics are found again then, and expired ones by the next check of the retention.
             self.set_retention_alarm(TRY_AGAIN_MS, now);
         }
         step

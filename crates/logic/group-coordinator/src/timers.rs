@@ -27,7 +27,7 @@ pub(crate) enum TimerKey {
     MemberJoin(GroupId, MemberId),
     /// The same member did not send SyncGroup in time.
     MemberSync(GroupId, MemberId),
-    /// Expired offsets must be deleted.
+    /// Expired offsets, or those of deleted topics, must be deleted.
     OffsetRetention,
 }
 

@@ -260,6 +260,26 @@ fn offsets_go_though_the_next_topic_of_the_name_is_deleted_before_they_are_gone(
 }
 
 #[test]
+fn offsets_of_a_deleted_topic_go_at_once_and_their_groups_only_with_the_check_of_the_retention() {
+    let id = Uuid::from_halves(0, 1);
+    let mut loaded = LoggedShard::new();
+    let mut request = commit("g", &[("t", 1)]);
+    request.offsets[0].topic_id = Some(id);
+    loaded.ask(GroupRequest::CommitOffsets(request), at(0));
+    // Its cluster has no topics.
+    loaded.shard = loaded.reloaded();
+    assert!(loaded.shard.loaded(LeaderEpoch(1), at(0)).records.is_empty());
+    for mut logged in [loaded, with_a_topic_half_deleted(id)] {
+        let groups = logged.shard.groups().ids().len();
+        logged.wait(at(SETTINGS.offsets_retention_check_interval_ms - 1));
+        assert!(logged.shard.offsets().is_empty() && groups > 0);
+        assert_eq!(logged.shard.groups().ids().len(), groups);
+        logged.wait(at(SETTINGS.offsets_retention_check_interval_ms + 100));
+        assert!(logged.shard.groups().ids().is_empty());
+    }
+}
+
+#[test]
 fn offsets_and_then_their_group_end_after_their_retention() {
     let mut logged = LoggedShard::new();
     logged.commit("g", "a", 1, at(0));
