@@ -1,12 +1,12 @@
 //! Replicas that left an ISR in the outage that later took the rest of it.
 //!
 //! When all brokers fail together, the controller still removes them one at a time. Those that leave first are not eligible leader
-//! replicas, because the rest of the ISR could have gone on without them. But as long as no leader has reported that it knows of the
-//! removal, it can only have done so for one heartbeat interval. If the rest then return with corrupt logs, such a replica is the best
-//! leader.
+//! replicas, because the rest of the ISR could have gone on without them. But a leader acknowledges nothing without them until
+//! it has confirmed the removal. If the rest return with corrupt logs before that, such a replica is the best leader.
 //!
 //! So the record that removes a replica also lists it as a [stand-in](super::stand_ins), where the next controller finds it. The list ends
-//! when the leader shows that it has applied that record, by a heartbeat or by AlterPartition.
+//! when the leader shows that it has applied that record, by AlterPartition, which it sends at once, or by a heartbeat. A broker of Apache
+//! Kafka does not wait, and confirms only with its next heartbeat.
 
 use metadata::{MetadataImage, MetadataRecord, PartitionImage};
 use protocol::records::partition_change_record::PartitionChangeRecord;
@@ -80,7 +80,7 @@ impl Departures {
 
 /// The leader of a partition, if it has departures to confirm.
 fn confirmer(partition: &PartitionImage) -> Option<NodeId> {
-    partition.leader.filter(|_| !partition.last_known_eligible.is_empty())
+    partition.leader.filter(|_| partition.has_departures())
 }
 
 fn confirmer_of(image: &MetadataImage, id: &TopicIdPartition) -> Option<NodeId> {

@@ -83,6 +83,11 @@ impl PartitionImage {
         !self.adding_replicas.is_empty() || !self.removing_replicas.is_empty()
     }
 
+    /// Whether the controller has removed replicas from the ISR, and the leader has yet to confirm that it goes on without them.
+    pub fn has_departures(&self) -> bool {
+        self.leader.is_some() && !self.last_known_eligible.is_empty()
+    }
+
     pub(super) fn from_record(record: &PartitionRecord) -> Result<Self, ReplayError> {
         let eligible = record.eligible_leader_replicas.as_deref();
         let last_known = record.last_known_elr.as_deref();

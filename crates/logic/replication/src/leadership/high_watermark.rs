@@ -38,7 +38,8 @@ impl Leadership {
     ///
     /// Every replica of the ISR holds it back, both of the committed ISR and of the proposed one, because the controller may have
     /// accepted either. A replica that has caught up and may join also holds it back: otherwise it could never reach the end of a
-    /// log that grows constantly. With fewer in-sync replicas than `min.insync.replicas` it does not move (KIP-966).
+    /// log that grows constantly. With fewer in-sync replicas than `min.insync.replicas` it does not move (KIP-966), nor
+    /// while the controller takes a replica that has left the ISR for complete.
     ///
     /// # Panics
     /// If the offsets of `log` are out of order.
@@ -48,7 +49,7 @@ impl Leadership {
         conditions: impl FnOnce() -> Conditions<'a>,
     ) -> Option<Offset> {
         log.check();
-        if !self.leads() {
+        if !self.leads() || self.has_departures() {
             return None;
         }
         let reached = match self.followers() {

@@ -55,8 +55,8 @@ impl Leadership {
         !self.isr.contains(&id) && self.proposal().is_some_and(is_proposed)
     }
 
-    /// Proposes an ISR without the replicas that have not caught up for `replica.lag.time.max.ms`. Returns whether there are any.
-    /// No other change is proposed until the controller has answered.
+    /// Proposes an ISR without the replicas that have not caught up for `replica.lag.time.max.ms`. Returns whether there are any,
+    /// or departures whose confirmation was rejected. No other change is proposed until the controller has answered.
     pub fn propose_shrink(&mut self, log: &LeaderLog, conditions: &Conditions<'_>) -> bool {
         let is_behind = |id: &NodeId| {
             let follower = self.followers().iter().find(|follower| follower.id() == *id);
@@ -64,7 +64,8 @@ impl Leadership {
                 && !follower
                     .is_some_and(|it| it.is_caught_up(log.log_end, conditions.now, conditions.lag_max))
         };
-        if self.followers.is_none() || self.proposal().is_some() || !self.isr.iter().any(is_behind) {
+        let is_due = || self.has_departures() || self.isr.iter().any(is_behind);
+        if self.followers.is_none() || self.proposal().is_some() || !is_due() {
             return false;
         }
         let isr = self.isr.iter().copied().filter(|id| !is_behind(id)).collect();
@@ -102,7 +103,7 @@ impl Leadership {
         }
     }
 
-    fn propose(&mut self, isr: Vec<NodeId>) {
+    pub(super) fn propose(&mut self, isr: Vec<NodeId>) {
         assert!(isr.contains(&self.local), "a leader is in its own ISR");
         let is_known = |id: &NodeId| self.isr.contains(id) || self.replicas.contains(id);
         assert!(isr.iter().all(is_known), "only replicas join the ISR");
@@ -127,6 +128,7 @@ impl Leadership {
         if self.proposal() != Some(proposal) {
             return false;
         }
+        let is_altered = matches!(answer, IsrAnswer::Altered { .. });
         let is_decided = match answer {
             IsrAnswer::Altered { leader_epoch, partition_epoch, isr } => {
                 // Other changes arrive with the metadata, in order.
@@ -143,6 +145,7 @@ impl Leadership {
         };
         if let Some(followers) = self.followers.as_mut().filter(|_| is_decided) {
             followers.proposal = None;
+            followers.has_departures &= !is_altered;
         }
         self.check();
         is_decided

@@ -69,6 +69,7 @@ impl Stage {
                     replicas: nodes("replicas").collect(),
                     isr: nodes("isr").collect(),
                     adding: arguments.get("adding").map_or(0, |it| it.parse().expect("a number")),
+                    has_departures: arguments.contains_key("departed"),
                 };
                 if !self.leadership.apply(change, log.log_end, self.now) {
                     out.push_str("ignored\n");
@@ -221,6 +222,43 @@ fn a_follower_that_stays_behind_leaves_the_isr_and_holds_nobody_up_then() {
          > altered
          in sync: 1,2
          high watermark 11",
+    );
+}
+
+#[test]
+fn nothing_is_acknowledged_without_a_fenced_replica_until_the_controller_has_the_confirmation() {
+    check(
+        "> metadata leader=1 epoch=0 version=0 replicas=1,2 isr=1,2
+         > append records=10
+         > fetch by=2 at=10
+         high watermark 10
+         > fence node=2
+         > metadata leader=1 epoch=0 version=1 replicas=1,2 isr=1 departed=2
+         proposes 1
+         > append records=10
+         > refused
+         in sync: 1
+         > tick
+         proposes 1
+         > altered
+         in sync: 1
+         high watermark 20
+         > metadata leader=1 epoch=0 version=1 replicas=1,2 isr=1 departed=2
+         ignored
+         > tick",
+    );
+}
+
+#[test]
+fn a_new_leader_confirms_departures_and_a_heartbeat_may_do_so_first() {
+    check(
+        "> metadata leader=1 epoch=1 version=1 replicas=3,1,2 isr=1,2 departed=3
+         proposes 1,2
+         > append records=10
+         > fetch by=2 at=10
+         > outdated
+         > metadata leader=1 epoch=1 version=2 replicas=3,1,2 isr=1,2
+         high watermark 10",
     );
 }
 
@@ -457,6 +495,7 @@ fn a_leader_that_is_not_in_sync_does_not_lead() {
             replicas: vec![NodeId(1), NodeId(2)],
             isr: vec![NodeId(isr)],
             adding: 0,
+            has_departures: false,
         };
         assert!(leadership.apply(change, Offset(0), Duration::ZERO));
         assert_eq!((leadership.leader(), leadership.leads()), (known, known == NodeId(1)));
@@ -492,6 +531,7 @@ fn a_leader_has_an_epoch_and_keeps_the_last_one() {
             replicas: vec![NodeId(1), NodeId(2)],
             isr: vec![NodeId(1)],
             adding: 0,
+            has_departures: false,
         };
         assert!(leadership.apply(change, Offset(0), Duration::ZERO));
         assert_eq!(leadership.leads(), leads, "{epoch}");
@@ -511,6 +551,7 @@ fn a_replica_that_is_being_added_is_not_needed_in_sync() {
             replicas,
             isr,
             adding,
+            has_departures: false,
         };
         leadership.apply(change, Offset(0), Duration::ZERO);
         assert_eq!((leadership.needed_in_sync(2), leadership.has_enough_in_sync(2)), (needed, needed == 1));

@@ -15,7 +15,8 @@
 //! ([`Leadership::proposal`]).
 //!
 //! *Invariants:* a leader is in its own ISR; the high watermark never falls within a leader epoch, and everything below it
-//! is on each replica of the committed ISR and of the one proposed (KIP-497).
+//! is on each replica of the committed ISR and of the one proposed (KIP-497), and on each replica that the controller still lists as a
+//! stand-in ([`LeadershipChange::has_departures`]).
 
 mod conditions;
 mod follower;
@@ -60,6 +61,8 @@ struct Followers {
     each: Vec<Follower>,
     /// The change of the ISR that the controller has not confirmed yet.
     proposal: Option<IsrProposal>,
+    /// See [`LeadershipChange::has_departures`].
+    has_departures: bool,
 }
 
 /// A partition's record in the metadata, as far as it concerns its replicas.
@@ -78,6 +81,9 @@ pub struct LeadershipChange {
     /// How many of the replicas a reassignment adds. Writes do not wait for them. Must be 0 while a replica is eligible (KIP-966): the
     /// controller then relies on a high watermark that stands still.
     pub adding: u16,
+    /// The controller has removed replicas from the ISR, and would still elect them if all others lost records. The high watermark stands
+    /// still until the leader has confirmed their departure, which it does by proposing the ISR.
+    pub has_departures: bool,
 }
 
 impl Leadership {
@@ -134,14 +140,17 @@ impl Leadership {
                     false => known.unwrap_or_else(|| Follower::unknown(*id)),
                 }
             };
-            self.followers =
-                Some(Box::new(Followers { each: others.map(follower).collect(), proposal: None }));
+            let (each, has_departures) = (others.map(follower).collect(), change.has_departures);
+            self.followers = Some(Box::new(Followers { each, proposal: None, has_departures }));
         }
         self.leader = leader;
         self.leader_epoch = change.leader_epoch;
         self.partition_epoch = change.partition_epoch;
         self.replicas = change.replicas;
         self.isr = change.isr;
+        if self.has_departures() {
+            self.propose(self.isr.clone());
+        }
         self.check();
         true
     }
@@ -150,6 +159,10 @@ impl Leadership {
     /// any client or follower.
     pub fn begin_epoch_at(&mut self, log_end: Offset) {
         self.epoch_start_offset = log_end;
+    }
+
+    fn has_departures(&self) -> bool {
+        self.followers.as_ref().is_some_and(|followers| followers.has_departures)
     }
 
     /// # Panics

@@ -143,6 +143,7 @@ impl Cluster {
             replicas: all.clone(),
             isr: all,
             adding: 0,
+            has_departures: false,
         };
         Self {
             rules,

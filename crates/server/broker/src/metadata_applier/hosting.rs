@@ -90,6 +90,10 @@ pub(super) fn serve(
     follow(broker, partition.clone(), image, progress).notify(broker);
     broker.directory_assignments().note(broker.partitions(), &partition, image);
     broker.partitions().insert(partition);
+    if progress.has_proposal {
+        // Proposals are sent only for partitions that can be found.
+        broker.partitions().listeners().isr_proposals().add(id);
+    }
     if is_held {
         broker.partitions().context().bucket.held.notify_one();
     }
@@ -146,6 +150,7 @@ fn change(metadata: &MetadataImage, topic: &TopicImage, image: &PartitionImage) 
             true => 0,
             false => u16::try_from(image.adding_replicas.len()).unwrap_or(0),
         },
+        has_departures: image.has_departures(),
     }
 }
 

@@ -225,11 +225,14 @@ impl Partition {
             let (partition, isr) = (&self.name, leadership.isr());
             tracing::error!(code = "leader-not-in-sync", %partition, ?isr, "the metadata name a leader that is not in sync");
         }
+        let has_proposal = leadership.proposal().is_some();
         drop((leadership, alone));
         // What was written before the start may not count yet.
         self.sync_if_due();
         match has_changed {
-            true => ReplicationProgress::of(self.hurry_high_watermark()),
+            true => {
+                ReplicationProgress { has_proposal, ..ReplicationProgress::of(self.hurry_high_watermark()) }
+            }
             false => ReplicationProgress::default(),
         }
     }
