@@ -17,7 +17,8 @@ def play(stage: Stage, java: Rest) -> None:
 
     with stage.case("Debezium's offset and history are taken over, with DDL in the gap; and Debezium takes ours"):
         stage.sql("create table moved (id int primary key, a int); insert into moved values (1, 1)")
-        java.create(stage.connector("moved"))
+        connector = stage.connector("moved")
+        java.create(connector)
         ids("moved", java, 1)
         stage.sql("alter table moved rename column a to b; insert into moved values (2, 2), (3, 3)")
         ids("moved", java, 3)
@@ -28,6 +29,9 @@ def play(stage: Stage, java: Rest) -> None:
         ids("moved", stage.rest, 6)
         stage.rest.change("moved", "stop")
         stage.sql("alter table moved drop c; insert into moved values (7, 7)")
+        # Our worker hides the password, so the move cannot copy it. The offsets of the earlier stay are outdated.
+        java.create(connector | {"initial_state": "STOPPED"})
+        java.call("DELETE", "/connectors/moved/offsets")
         move("moved", stage.rest, java)
         wanted = ["rid=1 a=1", "cid=2 b=2", "cid=3 b=3", "cid=4 b=4", "cid=5 c=5", "cd=6 id=6 c=6", "cd=7 id=7"]
         equal(ids("moved", java, 7), wanted, "the events")

@@ -15,6 +15,7 @@ COPIED = 6000
 
 def play(stage: Stage, java: Worker) -> None:
     story = ["r0"]
+    connector = stage.connector("moved", {"max.batch.size": "3"})
 
     def insert(count: int) -> None:
         """The rows of a `COPY` share their LSNs."""
@@ -23,6 +24,10 @@ def play(stage: Stage, java: Worker) -> None:
         story.extend(f"c{each}" for each in ids)
 
     def move(old: Worker, new: Worker, *more: str) -> None:
+        if new is java:
+            # Our worker hides the password, so the move cannot copy it. The offsets of the earlier stay are outdated.
+            java.rest.create(connector | {"initial_state": "STOPPED"})
+            java.rest.call("DELETE", "/connectors/moved/offsets")
         command = [brokers.Milena.binary(), "connector", "move", "moved", "--connect", old.id, "--to", new.id, *more]
         command += ["-b", stage.node.bootstrap, f"--timeout={rest.SECONDS}s"]
         processes.run(command, seconds=3 * rest.SECONDS, environment={"XDG_CONFIG_HOME": str(stage.node.scratch)})
@@ -44,7 +49,7 @@ def play(stage: Stage, java: Worker) -> None:
 
     with case("the connector moves from Debezium and back, without a snapshot, a loss or a repetition"):
         stage.sql("create table moved (id int primary key); insert into moved values (0)")
-        java.rest.create(stage.connector("moved", {"max.batch.size": "3"}))
+        java.rest.create(connector)
         stage.story("moved", 1)
         move(java, stage.worker)
         check(stage.worker)
