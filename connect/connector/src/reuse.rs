@@ -40,8 +40,10 @@ impl LastRecord {
 
 /// Tells a record from another one that Kafka has given the same offset. Targets store it, so it must never change.
 pub fn fingerprint(origin: &Origin) -> u32 {
-    let time = crc32c::crc32c(&origin.timestamp_ms.unwrap_or(-1).to_be_bytes());
-    origin.key.iter().chain(&origin.value).fold(time, |sum, bytes| crc32c::crc32c_append(sum, bytes))
+    let mut sum = crc_fast::Digest::new(crc_fast::CrcAlgorithm::Crc32Iscsi);
+    sum.update(&origin.timestamp_ms.unwrap_or(-1).to_be_bytes());
+    origin.key.iter().chain(&origin.value).for_each(|bytes| sum.update(bytes));
+    sum.finalize() as u32
 }
 
 /// Notices a loss while the task runs. The task has passed all records before `floor`.

@@ -261,7 +261,7 @@ impl<C: Connection> Instances<C> {
         }
         sort_as_grown_set(&mut metrics);
         let text = format!("[{}]{interval_ms}", metrics.join(", "));
-        let subscription_id = crc32c::crc32c(text.as_bytes()).cast_signed() ^ hash_of_id(id);
+        let subscription_id = crc_fast::crc32_iscsi(text.as_bytes()).cast_signed() ^ hash_of_id(id);
         Assigned { subscription_id, metrics: metrics.into(), interval_ms }
     }
 }

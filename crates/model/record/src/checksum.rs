@@ -1,50 +1,36 @@
 //! Checksums: CRC-32C (Castagnoli) over batches of magic 2 and producer snapshots, plain CRC-32 over messages of magic 0 and 1.
 
-use flate2::Crc;
+use crc_fast::{CrcAlgorithm, Digest};
 
 /// The checksum of bytes that arrive in parts.
 #[derive(Debug)]
-pub struct Checksum(State);
-
-#[derive(Debug)]
-enum State {
-    Castagnoli(u32),
-    Plain(Crc),
-}
+pub struct Checksum(Digest);
 
 impl Checksum {
     /// A new checksum, of the kind for batches or messages of this magic.
     pub fn of_magic(magic: i8) -> Self {
-        Self(if magic < 2 { State::Plain(Crc::new()) } else { State::Castagnoli(0) })
+        Self(Digest::new(if magic < 2 { CrcAlgorithm::Crc32IsoHdlc } else { CrcAlgorithm::Crc32Iscsi }))
     }
 
     /// Adds the next bytes.
     pub fn update(&mut self, bytes: &[u8]) {
-        match &mut self.0 {
-            State::Castagnoli(crc) => *crc = crc32c::crc32c_append(*crc, bytes),
-            State::Plain(crc) => crc.update(bytes),
-        }
+        self.0.update(bytes);
     }
 
     /// The checksum of all bytes so far.
     pub fn get(&self) -> u32 {
-        match &self.0 {
-            State::Castagnoli(crc) => *crc,
-            State::Plain(crc) => crc.sum(),
-        }
+        self.0.finalize() as u32
     }
 }
 
 /// CRC-32C.
 pub fn crc32c(bytes: &[u8]) -> u32 {
-    crc32c::crc32c(bytes)
+    crc_fast::crc32_iscsi(bytes)
 }
 
 /// The CRC-32 of zip and of Kafka's first two formats.
 pub(crate) fn crc32(bytes: &[u8]) -> u32 {
-    let mut crc = Crc::new();
-    crc.update(bytes);
-    crc.sum()
+    crc_fast::crc32_iso_hdlc(bytes)
 }
 
 #[cfg(test)]

@@ -95,7 +95,7 @@ impl Session {
         };
         let Some([facts, next_serial]) = self.query::<2>(&query).await?.pop() else { return Ok(None) };
         let timeline = self.timeline().await?;
-        let checksum = crc32c::crc32c((facts + &timeline).as_bytes()).into();
+        let checksum = crc_fast::crc32_iscsi((facts + &timeline).as_bytes()).into();
         Ok(Some(Identity { checksum, next_serial: next_serial.parse().ok() }))
     }
 

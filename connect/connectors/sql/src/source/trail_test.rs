@@ -21,7 +21,7 @@ fn a_trail_knows_the_same_rows_as_a_map() {
         let mut trail = Trail::default();
         let mut map = BTreeMap::<Position, u32>::new();
         for step in 0..2000_u32 {
-            let draw = crc32c::crc32c(&step.to_be_bytes());
+            let draw = crc_fast::crc32_iscsi(&step.to_be_bytes());
             let position = at((draw % 20).into());
             match draw / 20 % 30 {
                 0 => {
