@@ -5,6 +5,7 @@
 //! Frames that are larger than that arrive in a [`LargeBuffer`], which takes the memory that is written to.
 
 use std::mem::MaybeUninit;
+use std::ops::Range;
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll, ready};
 
@@ -22,6 +23,9 @@ const FIRST_STEP: usize = 64 * 1024;
 
 /// A peer that has sent a frame of this size gets the capacity for another one at once.
 const PROVEN_STEP: usize = 1024 * 1024;
+
+/// Responses of these sizes reuse one buffer. New ones of varying sizes cost page faults, and are not in the processor's cache.
+const REUSED: Range<usize> = 32 * 1024..2 * 1024 * 1024;
 
 /// The size of a buffer on the stack for reads between frames, so that an idle connection has no buffer.
 const STACK_READ: usize = 16 * 1024;
@@ -62,11 +66,13 @@ pub struct FrameBuffer {
     large: Option<LargeBuffer>,
     largest_frame: usize,
     proven_max: usize,
+    /// A client's buffer of the last frame, which the next one reuses if the last one is dropped by then.
+    spare: Option<BytesMut>,
 }
 
 impl Default for FrameBuffer {
     fn default() -> Self {
-        Self { bytes: BytesMut::new(), large: None, largest_frame: 0, proven_max: PROVEN_STEP }
+        Self { bytes: BytesMut::new(), large: None, largest_frame: 0, proven_max: PROVEN_STEP, spare: None }
     }
 }
 
@@ -79,7 +85,7 @@ impl FrameBuffer {
     /// An empty buffer for responses that we requested: after a frame of up to `proven_max` bytes, the capacity for another
     /// one is allocated at once, so that it is not copied while it grows.
     pub(crate) fn with_proven_max(proven_max: usize) -> Self {
-        Self { proven_max, ..Self::default() }
+        Self { proven_max, spare: Some(BytesMut::new()), ..Self::default() }
     }
 
     /// Appends bytes that arrived.
@@ -87,7 +93,14 @@ impl FrameBuffer {
         if self.bytes.is_empty() {
             // Capacity for the frame that begins here, within the limits.
             let total = announced(arrived).map_or(0, |length| length.saturating_add(LENGTH_BYTES));
-            self.bytes = BytesMut::with_capacity(self.step(total, arrived.len()).max(arrived.len()));
+            let capacity = self.step(total, arrived.len()).max(arrived.len());
+            // A small frame drops the spare buffer, so a follower of an idle leader holds none.
+            let mut spare = self.spare.as_mut().map(std::mem::take).filter(|_| REUSED.contains(&capacity));
+            self.bytes = match spare.as_mut().map(|spare| spare.try_reclaim(capacity)) {
+                Some(true) => spare.unwrap_or_default(),
+                Some(false) => BytesMut::with_capacity(capacity.next_power_of_two()),
+                None => BytesMut::with_capacity(capacity),
+            };
         }
         self.bytes.extend_from_slice(arrived);
     }
@@ -117,7 +130,11 @@ impl FrameBuffer {
         }
         // Taking the whole buffer releases its memory together with the frame.
         let frame = if self.bytes.len() == total {
-            std::mem::take(&mut self.bytes)
+            let mut frame = std::mem::take(&mut self.bytes);
+            if let Some(spare) = self.spare.as_mut().filter(|_| REUSED.contains(&total)) {
+                *spare = frame.split_off(total);
+            }
+            frame
         } else {
             self.bytes.split_to(total)
         };
