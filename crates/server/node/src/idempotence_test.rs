@@ -72,7 +72,7 @@ async fn the_retry_of_a_batch_whose_records_were_deleted_is_no_new_batch() {
         assert_eq!(deleted.expect("up to the high watermark"), Offset(4));
         drop(partition);
         if let Some(is_clean) = restart {
-            node.broker().partitions().record_log_starts().await.expect("written");
+            node.broker().partitions().log_dirs().checkpoint_log_starts().expect("written");
             node = reborn(node, &disk, is_clean).await;
         }
         assert_eq!(produce(&node, 2).await.expect("known"), (Offset(2), Offset(4)), "restart: {restart:?}");

@@ -498,7 +498,7 @@ async fn records_of_an_open_transaction_may_be_deleted_and_its_end_lets_readers_
         let deleted = node.broker().partitions().delete_records(&partition(&node), None).await;
         assert_eq!(deleted.expect("up to the high watermark"), Offset(2));
         if dies {
-            node.broker().partitions().record_log_starts().await.expect("written");
+            node.broker().partitions().log_dirs().checkpoint_log_starts().expect("written");
             node = reborn(node, &disk).await;
         }
         assert_eq!(offsets(&node), (Offset(2), Offset(2)));

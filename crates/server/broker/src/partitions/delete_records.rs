@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use storage::checkpoint::CheckpointError;
 use tokio::time::Instant;
-use types::Offset;
+use types::{Offset, TopicPartition};
 
 use super::Partitions;
 use crate::TimedOut;
@@ -44,14 +44,14 @@ impl Partitions {
         })
     }
 
-    /// Writes the start offsets of the logs to the checkpoint, so that deleted records do not return after a crash. Kafka writes
+    /// Writes the start offsets of these logs to the checkpoint, so that deleted records do not return after a crash. Kafka writes
     /// them within a minute.
     ///
     /// # Errors
     /// When the checkpoint cannot be written.
     #[io::boxed]
-    pub async fn record_log_starts(&self) -> Result<(), CheckpointError> {
+    pub async fn record_log_starts(&self, partitions: Vec<TopicPartition>) -> Result<(), CheckpointError> {
         let dirs = self.log_dirs.clone();
-        self.blocking.run(move || dirs.checkpoint_log_starts()).await
+        self.blocking.run(move || dirs.checkpoint_deletions(&partitions)).await
     }
 }

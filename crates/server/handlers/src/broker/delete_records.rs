@@ -60,7 +60,8 @@ pub(crate) async fn handle(hosted: &Partitions, authorizer: &Authorizer, request
             ..Default::default()
         });
     }
-    if let Err(error) = hosted.record_log_starts().await {
+    let names = deletions.iter().map(|deletion| deletion.partition.name().clone()).collect();
+    if let Err(error) = hosted.record_log_starts(names).await {
         tracing::error!(code = "disk-error", %error, "deleted records may come back with a crash");
         for Deletion { place: (topic, partition), .. } in deletions.drain(..) {
             response.topics[topic].partitions[partition].error_code = ErrorCode::KafkaStorageError.code();

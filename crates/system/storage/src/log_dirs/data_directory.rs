@@ -1,6 +1,5 @@
 //! One data directory: its lock, its identity and its checkpoints.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
@@ -67,8 +66,8 @@ pub struct DataDirectory {
     changed_ms: AtomicI64,
     /// Whether that time was new at the last look.
     just_changed: AtomicBool,
-    /// The digests of the checkpoints that this process has written.
-    written: Mutex<SortedMap<OffsetCheckpointKind, u64>>,
+    /// The checkpoints that this process has written.
+    written: Mutex<SortedMap<OffsetCheckpointKind, SortedMap<TopicPartition, Offset>>>,
     names_sync: SharedSync,
 }
 
@@ -301,19 +300,25 @@ impl DataDirectory {
     pub(super) fn write_checkpoint(
         &self,
         kind: OffsetCheckpointKind,
-        offsets: &SortedMap<TopicPartition, Offset>,
+        offsets: SortedMap<TopicPartition, Offset>,
     ) -> Result<(), CheckpointError> {
-        let mut digest = DefaultHasher::new();
-        offsets.hash(&mut digest);
-        let (digest, checkpoint) = (digest.finish(), self.checkpoint(kind));
-        let mut written = self.written.lock();
-        if written.get(&kind) == Some(&digest) && checkpoint.exists() {
+        let (checkpoint, mut written) = (self.checkpoint(kind), self.written.lock());
+        if written.get(&kind) == Some(&offsets) && checkpoint.exists() {
             return Ok(());
         }
         written.remove(&kind);
-        checkpoint.write(offsets)?;
-        written.insert(kind, digest);
+        checkpoint.write(&offsets)?;
+        written.insert(kind, offsets);
         Ok(())
+    }
+
+    /// Looks at the content of a checkpoint; `None` unless this process has written it.
+    pub(super) fn with_written<T>(
+        &self,
+        kind: OffsetCheckpointKind,
+        look: impl FnOnce(&SortedMap<TopicPartition, Offset>) -> T,
+    ) -> Option<T> {
+        self.written.lock().get(&kind).map(look)
     }
 
     /// Marks the directory as closed cleanly. Called last, after every log in it is flushed and closed.

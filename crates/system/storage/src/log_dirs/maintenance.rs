@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use config::TopicConfig;
-use types::{Offset, SortedSet, TopicPartition};
+use types::{Offset, SortedMap, TopicPartition};
 
-use super::{LogDirs, OpenLogs};
+use super::{LogDirs, OpenLog, OpenLogs};
 use crate::checkpoint::{CheckpointError, OffsetCheckpointKind};
 use crate::{Log, LogError};
 
@@ -79,10 +79,47 @@ impl LogDirs {
     /// The first checkpoint that cannot be written; the others are written anyway.
     pub fn checkpoint_deletions(&self, partitions: &[TopicPartition]) -> Result<(), CheckpointError> {
         let _staying = self.while_nothing_switches();
-        let directories: SortedSet<usize> =
-            partitions.iter().filter_map(|partition| self.directory_of(partition)).collect();
-        let write = |directory| self.write_checkpoint(directory, OffsetCheckpointKind::LogStart);
+        let mut directories = SortedMap::<usize, Vec<_>>::new();
+        for partition in partitions {
+            if let Some(OpenLog { log, directory }) = self.lock().current.get(partition) {
+                directories.entry(*directory).or_default().push((partition.clone(), log.clone()));
+            }
+        }
+        let write = |(directory, logs): (usize, Vec<_>)| {
+            self.amend_checkpoint(directory, OffsetCheckpointKind::LogStart, &logs, |log, written| {
+                written != log.start_to_checkpoint()
+            })
+        };
         directories.into_iter().map(write).fold(Ok(()), Result::and)
+    }
+
+    /// Rewrites a checkpoint if it has an entry for one of these logs that `is_wrong`, or lacks one. Other logs are not looked at.
+    pub(super) fn amend_checkpoint(
+        &self,
+        directory: usize,
+        kind: OffsetCheckpointKind,
+        logs: &[(TopicPartition, Arc<Log>)],
+        is_wrong: impl Fn(&Log, Option<Offset>) -> bool,
+    ) -> Result<(), CheckpointError> {
+        let checkpointing = self.checkpointing();
+        let of_log =
+            |partition| self.directories[directory].with_written(kind, |it| it.get(partition).copied());
+        if !self.is_online(directory)
+            || logs.iter().all(|(partition, log)| of_log(partition).is_some_and(|it| !is_wrong(log, it)))
+        {
+            return Ok(());
+        }
+        let Some(mut offsets) = self.directories[directory].with_written(kind, SortedMap::clone) else {
+            drop(checkpointing);
+            return self.write_checkpoint(directory, kind);
+        };
+        for (partition, log) in logs {
+            match offset_of(log, kind) {
+                Some(offset) => offsets.insert(partition.clone(), offset),
+                None => offsets.remove(partition),
+            };
+        }
+        self.directories[directory].write_checkpoint(kind, offsets)
     }
 
     /// Writes the high watermarks.
@@ -139,7 +176,7 @@ impl LogDirs {
         };
         let told = logs.into_iter().filter_map(|(partition, log)| Some((partition, offset_of(&log, kind)?)));
         offsets.extend(told);
-        self.directories[directory].write_checkpoint(kind, &offsets)
+        self.directories[directory].write_checkpoint(kind, offsets)
     }
 
     /// Removes old segments of the logs whose settings match `is_meant`. Returns their number.
@@ -198,7 +235,7 @@ pub(super) fn offsets_of(log: &Log) -> Vec<(OffsetCheckpointKind, Offset)> {
 }
 
 /// The offset of a log for a checkpoint of this kind, if it needs an entry.
-fn offset_of(log: &Log, kind: OffsetCheckpointKind) -> Option<Offset> {
+pub(super) fn offset_of(log: &Log, kind: OffsetCheckpointKind) -> Option<Offset> {
     match kind {
         OffsetCheckpointKind::RecoveryPoint => Some(log.recovery_start()),
         OffsetCheckpointKind::LogStart => log.start_to_checkpoint(),

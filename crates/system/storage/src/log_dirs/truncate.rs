@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use types::{Offset, TopicPartition};
 
+use super::maintenance::offset_of;
 use super::{LogDirs, OpenLog};
+use crate::checkpoint::OffsetCheckpointKind::{self, Cleaner, LogStart, RecoveryPoint, Replication};
 use crate::{Log, LogError, TierStart};
 
 impl LogDirs {
@@ -70,7 +72,21 @@ impl LogDirs {
         let Some(OpenLog { log, directory }) = open else { return Ok(false) };
         let has_changed = change(&log)?;
         // Even if nothing has changed: an earlier attempt may have failed at this point.
-        self.checkpoint_directory(directory)?;
+        let logs = [(partition.clone(), log)];
+        for kind in [RecoveryPoint, LogStart, Replication, Cleaner] {
+            self.amend_checkpoint(directory, kind, &logs, |log, written| is_wrong(kind, log, written))?;
+        }
         Ok(has_changed)
+    }
+}
+
+/// Whether a start after a crash would draw a wrong conclusion from this entry of a checkpoint. One that is too low usually only costs time.
+fn is_wrong(kind: OffsetCheckpointKind, log: &Log, written: Option<Offset>) -> bool {
+    let start = log.log_start_offset();
+    match kind {
+        // The names of the segments do not tell.
+        LogStart if log.is_tiered() || start != log.first_segment_offset() => written != Some(start),
+        LogStart => written > Some(start),
+        _ => written > offset_of(log, kind),
     }
 }
