@@ -18,6 +18,8 @@ from harness import processes
 from harness.clients import wire
 from harness.nodes import kafka
 
+# With this, even the light load of a test keeps batches in memory and writes them in chunks. Kafka ignores it.
+SMALL_WRITE_BUFFER = {"milena.write.buffer.bytes": 65536}
 ROOT = kafka.HERE.parent
 
 

@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from harness.checks import case
 from harness.faults import apart, cluster_faults, replicas
 from harness.faults.cluster_load import COMPACTED, READERS, Load, build
+from harness.nodes.brokers import SMALL_WRITE_BUFFER
 from harness.nodes.clusters import Member, compositions
 
 FAULTS = (
@@ -42,7 +43,7 @@ def run(world):
     print(f"       faults for {minutes:g} minutes by MILENA_SEED={seed}", flush=True)
     nodes = int(os.environ.get("MILENA_NODES") or 3)
     made = compositions(world.target)[-1]
-    settings = {"auto.create.topics.enable": "false", "log.cleaner.backoff.ms": 1000}
+    settings = {"auto.create.topics.enable": "false", "log.cleaner.backoff.ms": 1000, **SMALL_WRITE_BUFFER}
     build(MEMBERS)
     with case("the cluster starts, and all was tried"):
         combined = 1 if nodes < 5 else 3

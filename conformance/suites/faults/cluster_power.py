@@ -16,6 +16,7 @@ from harness.clients.by_hand import Partition, batch
 from harness.faults import apart, failed_syncs, replicas
 from harness.faults.cluster_load import COMPACTED, READERS, Load, build
 from harness.faults.networks import JOURNALLED, XFS
+from harness.nodes.brokers import SMALL_WRITE_BUFFER
 from harness.nodes.clusters import compositions
 
 MILENA_ONLY = "Kafka does not sync records before it acknowledges them"
@@ -27,7 +28,7 @@ RECORDS = [b"%d" % number for number in range(1000)]
 
 def run(world):
     made = compositions(world.target)[-1]
-    settings = {"auto.create.topics.enable": "false", "log.cleaner.backoff.ms": 1000}
+    settings = {"auto.create.topics.enable": "false", "log.cleaner.backoff.ms": 1000, **SMALL_WRITE_BUFFER}
     build(READERS)
     with case("the cluster starts, and all was tried"):
         true(shutil.which("mkfs.xfs"), "Debian's xfsprogs is installed")

@@ -13,6 +13,7 @@ from harness.checks import case, equal, guaranteed, true
 from harness.clients import kcat
 from harness.clients.feeder import Feeder
 from harness.nodes import kafka
+from harness.nodes.brokers import SMALL_WRITE_BUFFER
 from harness.security import client_logins
 
 PARTITIONS = 3
@@ -22,7 +23,7 @@ RATE = 1500
 
 def run(world):
     rounds = world.amount(ROUNDS, 3)
-    with world.Node(overrides={"num.partitions": PARTITIONS}) as node:
+    with world.Node(overrides={"num.partitions": PARTITIONS, **SMALL_WRITE_BUFFER}) as node:
         producers = [Recorder(node, "plain", idempotent=False), Recorder(node, "idempotent", idempotent=True)]
         feeder = Feeder(node, "fed", RATE)
         with case(f"the node is killed {rounds} times under load and starts again each time"):

@@ -15,6 +15,7 @@ from harness.clients import kcat, wire
 from harness.clients.feeder import Feeder
 from harness.clients.libraries import CLIENTS
 from harness.clients.pipelines import HEARTBEAT_MS, SESSION_MS, Pipeline
+from harness.nodes.brokers import SMALL_WRITE_BUFFER
 
 SEED = 7
 INPUT = "input"
@@ -24,6 +25,7 @@ PIPELINES = [("java", "range"), ("java", "server"), ("confluent-kafka", "range")
 RECORDS_PER_SECOND = 200
 SECONDS_TO_RECOVER = 30
 OVERRIDES = {
+    **SMALL_WRITE_BUFFER,
     "offsets.topic.num.partitions": INTERNAL["__consumer_offsets"],
     "transaction.state.log.num.partitions": INTERNAL["__transaction_state"],
     "group.initial.rebalance.delay.ms": 0,

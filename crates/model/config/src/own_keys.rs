@@ -134,4 +134,6 @@ pub(crate) const KEYS: &[NodeKey] = &[
         .meaning("The attribute in the subject of a client's certificate, such as OU or O, whose values are its groups in ACLs for Group:NAME. It applies to listeners with the protocol SSL. Set it on all nodes; a listener may have its own value."),
     implemented("milena.user.groups.claim", Text, None, Any)
         .meaning("The claim of OAuth tokens, such as groups or realm_access.roles, whose values are the user's groups in ACLs for Group:NAME. Set it on all nodes; a listener may have its own value."),
+    implemented("milena.write.buffer.bytes", Long, Some("67108864"), Valid::Between(0, 1 << 30))
+        .meaning("The memory in which the newest batches of all partitions wait for large writes to their segments. A node uses at most an eighth of its memory limit for it, and none while it is idle. With 0, each batch is written at once."),
 ];

@@ -20,6 +20,8 @@ pub struct ReplicationConfig {
     pub journal_bytes: i64,
     /// `milena.journal.enable`; `None`: in new data directories.
     pub journal_enable: Option<bool>,
+    /// `milena.write.buffer.bytes`.
+    pub write_buffer_bytes: i64,
     /// Connections to each leader. May change while the node runs.
     pub num_replica_fetchers: i32,
     /// How long a partition rests after its fetch failed.
@@ -90,6 +92,7 @@ pub(crate) fn replication(values: &NodeValues) -> ReplicationConfig {
             .int("alter.log.dirs.replication.quota.window.size.seconds"),
         has_rack_aware_selector: values.text("replica.selector.class").as_deref()
             == Some(RACK_AWARE_SELECTOR),
+        write_buffer_bytes: values.long("milena.write.buffer.bytes"),
         journal_bytes: values.long("milena.journal.bytes"),
         journal_enable: values
             .is_set("milena.journal.enable")

@@ -1,4 +1,4 @@
-//! Transfers the leadership of partitions when the disk of this broker is full or has failed: an in-sync replica leads instead, and
+//! Transfers the leadership of partitions when the disk of this broker is full, has failed or hangs: an in-sync replica leads instead, and
 //! producers continue. Apache Kafka has no such feature.
 //!
 //! No request elects a specific leader. The controller is asked to change the order of the replicas
@@ -12,13 +12,18 @@ use protocol::messages::alter_partition_reassignments_request::{
     AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,
 };
 use protocol::messages::elect_leaders_request::{ElectLeadersRequest, TopicPartitions};
-use types::{ErrorCode, NodeId, TopicIdPartition, TopicPartition};
+use tokio::time::{MissedTickBehavior, interval};
+use types::{ErrorCode, NodeId, Offset, SortedMap, TopicIdPartition, TopicPartition};
 
+use crate::partition::Partition;
 use crate::partitions::Partitions;
 use crate::partitions::handovers::Outcome;
 
 /// How long one request may look for a controller.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How often syncs are checked in `replica.lag.time.max.ms`.
+const CHECKS: u32 = 4;
 
 /// The transfer of a leadership to another replica.
 struct Handover {
@@ -28,11 +33,24 @@ struct Handover {
     replicas: Vec<NodeId>,
 }
 
-/// Gives leaderships away as they come, until dropped.
+/// The leaders that wait for a sync: up to where their logs are durable, and how many checks have found them there.
+type Syncing = SortedMap<TopicIdPartition, (Offset, u32)>;
+
+/// Gives leaderships away as they come, until dropped. A sync hangs after `replica_lag_max`, which a follower may take for it, too.
 #[io::boxed]
-pub async fn run(partitions: Arc<Partitions>, controller: ControllerChannel) {
+pub async fn run(partitions: Arc<Partitions>, controller: ControllerChannel, replica_lag_max: Duration) {
+    let mut checks = interval((replica_lag_max / CHECKS).max(Duration::from_millis(1)));
+    checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut syncing = Syncing::new();
     loop {
-        let due = partitions.handovers().take().await;
+        let due = tokio::select! {
+            biased;
+            due = partitions.handovers().take() => due,
+            _ = checks.tick() => {
+                syncing = check_syncs(&partitions, &syncing);
+                continue;
+            }
+        };
         for handover in due.into_iter().filter_map(|id| handover(&partitions, id)) {
             let Handover { id, name: partition, replicas } = &handover;
             let successor = replicas[0];
@@ -52,6 +70,24 @@ pub async fn run(partitions: Arc<Partitions>, controller: ControllerChannel) {
             partitions.handovers().end(id, outcome);
         }
     }
+}
+
+/// Gives up the partitions whose syncs hang. Checks are counted instead of time, because a paused process has not waited for its disk.
+fn check_syncs(partitions: &Partitions, before: &Syncing) -> Syncing {
+    // A single broker has no followers, and perhaps thousands of partitions.
+    if partitions.metadata().image().cluster.brokers().nth(1).is_none() {
+        return Syncing::new();
+    }
+    let check = |partition: Arc<Partition>| {
+        let (id, durable_end) = (partition.id(), partition.awaited_sync()?);
+        let checks =
+            before.get(&id).filter(|(end, _)| *end == durable_end).map_or(0, |(_, checks)| checks + 1);
+        if checks >= CHECKS {
+            partitions.handovers().add(id);
+        }
+        Some((id, (durable_end, checks)))
+    };
+    partitions.all().into_iter().filter_map(check).collect()
 }
 
 /// How to transfer the leadership of a partition; `None` if no other replica could lead, or if its replicas are changing.

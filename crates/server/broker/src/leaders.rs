@@ -274,7 +274,7 @@ impl Leaders {
                     .transpose()
                     .expect("there is no limit on time");
                 checked.iter_mut().for_each(|checked| checked.batch.only_at = Some(offset));
-                produce.append_to(&mut appends, (partition, None), (checked, bytes), -1);
+                produce.append_to(&mut appends, (partition, None), (checked, bytes));
                 appends
             })
             .await;

@@ -138,6 +138,9 @@ impl Node {
         self.workers.spawn(replica_fetcher::run(broker.replica_fetchers().clone(), self.stop.subscribe()));
         self.workers.spawn(log_sync_driver::run(broker.replica_fetchers().clone(), self.stop.subscribe()));
         let (partitions, controller) = (broker.partitions(), broker.controller());
+        if let Some(tails) = partitions.log_dirs().open_files().tails() {
+            self.tasks.spawn(tails.clone().run(partitions.blocking()));
+        }
         let lag_max = broker.settings().replica_lag_max;
         self.tasks.spawn(alter_partition_driver::run(
             partitions.clone(),
@@ -145,7 +148,7 @@ impl Node {
             broker.identity(),
             lag_max,
         ));
-        self.tasks.spawn(handover_driver::run(partitions.clone(), controller.clone()));
+        self.tasks.spawn(handover_driver::run(partitions.clone(), controller.clone(), lag_max));
         // The session must not end while logs are opened.
         self.heartbeats = Some(self.tasks.spawn(lifecycle::run(broker.lifecycle().clone())));
         let own_id = broker.identity().node_id;

@@ -9,10 +9,15 @@ use broker::coordinators::{Compression, CoordinatorSettings};
 use broker::log_maintenance::MaintenanceSettings;
 use broker::transaction_verification::JoinRetries;
 use broker::{AutomaticTopicSettings, BrokerSettings, Peers};
-use config::{ConsumerGroupsConfig, GroupCoordinatorConfig, NodeConfig, ShareConfig, TransactionConfig};
+use config::{
+    ConsumerGroupsConfig, GroupCoordinatorConfig, NodeConfig, ReplicaDurability, ShareConfig,
+    TransactionConfig,
+};
 use group_coordinator::GroupSettings;
 use group_coordinator::assignors::ServerAssignor;
 use group_coordinator::consumer::{ConsumerSettings, MigrationPolicy};
+use io::Disk;
+use io::disk::TailPool;
 use metadata::Endpoint;
 use net::client::{ApiConnectionSettings, ConnectionSettings};
 use remote_storage::settings::Place;
@@ -36,15 +41,28 @@ const IDLE_FILES_INTERVAL: Duration = Duration::from_secs(10);
 /// How long a change of a transaction waits for the in-sync replicas. Kafka waits as long as the transaction may take.
 const TRANSACTION_WRITE_TIMEOUT_MS: i64 = 30_000;
 
+/// When a replica has a record. A disk that forgets has nothing to sync.
+pub(crate) fn replica_durability(config: &NodeConfig, environment: &Environment) -> ReplicaDurability {
+    match environment.disk {
+        Disk::Volatile => ReplicaDurability::PageCache,
+        _ => config.replication.replica_durability,
+    }
+}
+
 pub(crate) fn log_settings(config: &NodeConfig, environment: &Environment) -> LogSettings {
+    let descriptors = &environment.descriptors;
+    let open_files = OpenFiles::bounded(descriptors.log_files_max(), descriptors.log_files_limit());
+    let tail_bytes = config.replication.write_buffer_bytes.unsigned_abs();
+    let tail_bytes = tail_bytes.min(io::memory_max().map_or(u64::MAX, |bytes| bytes / 8));
     LogSettings {
         producer_id_expiration: Expiration::of_ms(config.producers.producer_id_expiration_ms.into()),
         transaction_verification: Switch::new(config.transactions.transaction_partition_verification_enable),
         has_remote_storage: config.tiering.is_some(),
-        open_files: OpenFiles::bounded(
-            environment.descriptors.log_files_max(),
-            environment.descriptors.log_files_limit(),
-        ),
+        open_files: match replica_durability(config, environment) {
+            ReplicaDurability::Synced => open_files.with_tails(TailPool::new(tail_bytes as usize)),
+            // Each append counts at once.
+            ReplicaDurability::PageCache => open_files,
+        },
         flushed_bytes: FlushedBytes::default(),
     }
 }

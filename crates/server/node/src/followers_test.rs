@@ -253,6 +253,22 @@ async fn what_the_leader_has_not_synced_is_not_acknowledged() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_leader_whose_sync_hangs_gives_its_partition_to_the_follower() {
+    let disk = SimulatedDisk::default();
+    let threads = Environment { blocking: Blocking::Threads, ..environment(&disk) };
+    let leader = Leader::start_in(threads, &[("replica.lag.time.max.ms", "1000")], &[]).await;
+    let held = disk.hold_syncs();
+    let _produced = leader.produce().await;
+    for _ in 0..40 {
+        leader.follow(1).await;
+        tokio::time::advance(Duration::from_millis(50)).await;
+    }
+    // The controller has the same disk.
+    drop(held);
+    time_passes_until(async || partition(&leader.node).check_epoch(None).is_err()).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_follower_waits_for_records_that_are_not_acknowledged() {
     let leader = Leader::start(&SimulatedDisk::default(), &[]).await;
     let partition = FetchPartition { partition_max_bytes: 1 << 20, ..at(0) };

@@ -9,7 +9,7 @@ use config::{NodeConfig, ReplicaDurability};
 use controller_channel::{ChannelError, ControllerChannel};
 use controller_node::ControllerHandle;
 use handlers::Handlers;
-use io::{Disk, TaskSet};
+use io::TaskSet;
 use metadata::{MetadataImage, NO_REMOTE_STORAGE, SCHEMA_VALIDATION, VersionRange, supported_features};
 use quorum::QuorumActivity;
 use remote_storage::RemoteSegments;
@@ -19,6 +19,7 @@ use types::{BrokerEpoch, ErrorCode, NodeId, TopicPartition};
 use crate::balance_driver::BalanceDriver;
 use crate::broker_options::{
     broker_settings, endpoint, link_surroundings, log_settings, millis, peers, remote_segments,
+    replica_durability,
 };
 use crate::directories::{self, Directories};
 use crate::metadata_source::MetadataSource;
@@ -132,10 +133,7 @@ impl StartingNode {
             }
             Err(_) => return Err(metadata.failed().await),
         }
-        let replica_durability = match environment.disk {
-            Disk::Volatile => ReplicaDurability::PageCache,
-            _ => config.replication.replica_durability,
-        };
+        let replica_durability = replica_durability(&config, &environment);
         let is_synced = replica_durability == ReplicaDurability::Synced;
         if is_synced && let Err(error) = log_dirs.set_synced_epoch(epoch) {
             tracing::warn!(%error, "after an unclean end, the controller will assume that this broker has lost records");

@@ -5,11 +5,14 @@
 #![allow(unsafe_code, reason = "memory that no allocator gives")]
 
 use std::io;
-use std::ops::Deref;
+use std::ops::{Deref, DerefMut};
 use std::ptr::{self, NonNull};
+use std::sync::Arc;
 
 use bytes::buf::UninitSlice;
 use bytes::{BufMut, Bytes};
+
+use crate::system;
 
 /// A buffer with a fixed capacity. Write to it as a [`BufMut`], read it as a slice.
 #[derive(Debug)]
@@ -18,12 +21,24 @@ pub struct LargeBuffer {
     capacity: usize,
     /// The number of written bytes at the start.
     length: usize,
+    mapping: Arc<Mapping>,
 }
 
-// SAFETY: the mapping belongs to this value alone, and is changed only through `&mut`.
+/// Memory of the system, which the parts of a buffer share.
+#[derive(Debug)]
+struct Mapping {
+    start: NonNull<u8>,
+    length: usize,
+}
+
+// SAFETY: its part of the mapping belongs to this value alone, and is changed only through `&mut`.
 unsafe impl Send for LargeBuffer {}
 // SAFETY: as above.
 unsafe impl Sync for LargeBuffer {}
+// SAFETY: it gives no access to the memory.
+unsafe impl Send for Mapping {}
+// SAFETY: as above.
+unsafe impl Sync for Mapping {}
 
 impl LargeBuffer {
     /// An empty buffer for `capacity` bytes, one at least.
@@ -39,7 +54,34 @@ impl LargeBuffer {
             return Err(io::Error::last_os_error());
         }
         let start = NonNull::new(start.cast()).expect("nothing is mapped at address 0");
-        Ok(Self { start, capacity, length: 0 })
+        Ok(Self { start, capacity, length: 0, mapping: Arc::new(Mapping { start, length: capacity }) })
+    }
+
+    /// A buffer that is full of zeros. Like any other, it begins at the address of a page and takes memory only when it is written.
+    ///
+    /// # Errors
+    /// If the system has not enough memory.
+    pub fn zeroed(length: usize) -> io::Result<Self> {
+        Ok(Self { length, ..Self::new(length)? })
+    }
+
+    /// Asks for huge pages, which make large copies and direct writes cheaper. Their memory is taken at the first write.
+    pub fn prefer_huge_pages(&self) {
+        system::prefer_huge_pages(self.mapping.start, self.mapping.length);
+    }
+
+    /// Divides the capacity into empty buffers of this size. The memory is released with the last of them.
+    pub(crate) fn into_parts(self, capacity: usize) -> impl Iterator<Item = Self> {
+        (0..self.capacity / capacity).map(move |index| {
+            // SAFETY: the part is within this buffer, which is used up.
+            let start = unsafe { self.start.add(index * capacity) };
+            Self { start, capacity, length: 0, mapping: self.mapping.clone() }
+        })
+    }
+
+    /// Forgets the written bytes, and keeps their memory.
+    pub fn clear(&mut self) {
+        self.length = 0;
     }
 
     /// The written bytes, without a copy.
@@ -54,6 +96,13 @@ impl Deref for LargeBuffer {
     fn deref(&self) -> &[u8] {
         // SAFETY: so many bytes of the mapping were written, and it lives as long as `self`.
         unsafe { std::slice::from_raw_parts(self.start.as_ptr(), self.length) }
+    }
+}
+
+impl DerefMut for LargeBuffer {
+    fn deref_mut(&mut self) -> &mut [u8] {
+        // SAFETY: as for reading, and nobody else has this part of the mapping.
+        unsafe { std::slice::from_raw_parts_mut(self.start.as_ptr(), self.length) }
     }
 }
 
@@ -81,10 +130,10 @@ unsafe impl BufMut for LargeBuffer {
     }
 }
 
-impl Drop for LargeBuffer {
+impl Drop for Mapping {
     fn drop(&mut self) {
-        // SAFETY: the mapping is this value's own, and nobody can borrow from it any more.
-        let result = unsafe { libc::munmap(self.start.as_ptr().cast(), self.capacity) };
+        // SAFETY: the last buffer in the mapping is gone, so nobody can borrow from it any more.
+        let result = unsafe { libc::munmap(self.start.as_ptr().cast(), self.length) };
         debug_assert_eq!(result, 0, "what was mapped can be unmapped");
     }
 }

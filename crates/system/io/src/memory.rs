@@ -15,7 +15,7 @@ pub fn memory_max() -> Option<u64> {
     limits.filter(|bytes| *bytes > 0).min()
 }
 
-/// Has the system give this process only small pages of memory from here on. A huge page takes two megabytes as soon as one byte is
+/// Has the system give this process small pages of memory from here on, unless it asks for others. A huge page takes two megabytes as soon as one byte is
 /// used: with them, a node with thousands of idle partitions takes twice the memory that it needs.
 pub fn use_small_pages() {
     system::use_small_pages();

@@ -2,7 +2,7 @@
 //! unchanged.
 //!
 //! *Order:* what can be checked without the log's end is checked before the append mutex is taken. Under it: producer
-//! state, leader epoch (the next flush writes it down), roll, the index of aborted transactions, one write, indexes,
+//! state, leader epoch (the next flush writes it down), roll, the index of aborted transactions, the batches, indexes,
 //! and the new view for readers. A refused batch changes nothing.
 
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 use crate::log::State;
 use crate::segment::header::{BatchHeader, Parsed};
 use crate::transactions::aborted_by;
-use crate::{Log, LogError, control, limits};
+use crate::{AppendTarget, IoMode, Log, LogError, control, limits};
 
 /// The context of an append as leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,12 +39,15 @@ pub struct AppendContext {
     pub guard: Option<VerificationGuard>,
     /// The `transaction.version` of a marker.
     pub transaction_version: i16,
+    /// [`AppendTarget::File`] if the batch is acknowledged before it is durable.
+    pub target: AppendTarget,
 }
 
 impl AppendContext {
     /// A produce request.
     pub fn client(leader_epoch: LeaderEpoch, now_ms: i64) -> Self {
-        Self { origin: AppendOrigin::Client, leader_epoch, now_ms, guard: None, transaction_version: 0 }
+        let (origin, target) = (AppendOrigin::Client, AppendTarget::Tail);
+        Self { origin, leader_epoch, now_ms, guard: None, transaction_version: 0, target }
     }
 
     /// Not a producer.
@@ -195,6 +198,12 @@ impl Log {
     pub fn check_relayed(&self, batch: Bytes, now_ms: i64) -> Result<CheckedBatch, AppendError> {
         let batch = ValidatedBatch::relayed(&validate::single_batch(batch)?, now_ms)?;
         Ok(CheckedBatch { batch, config: self.config.load_full(), only_at: None })
+    }
+
+    /// Whether an append of so many bytes would wait for a write of the log's tail, which takes as long as the disk does.
+    pub fn would_wait(&self, bytes: usize, target: AppendTarget) -> bool {
+        let file = self.view.read().active().file(IoMode::NonBlocking);
+        file.is_ok_and(|file| file.would_wait(bytes, target == AppendTarget::Tail))
     }
 
     /// Which parts of records need a schema id. The log does not check that itself.
@@ -393,7 +402,7 @@ impl Log {
         let _index = (!aborted.is_empty()).then(|| segment.transaction_index.hold()).transpose()?;
         // The index first: readers must never find an aborted transaction that is not in the index.
         let written = (aborted.iter().try_for_each(|entry| segment.transaction_index.append(*entry)))
-            .and_then(|()| segment.append(&ready.chunks, &ready.headers, interval));
+            .and_then(|()| segment.append(&ready.chunks, &ready.headers, interval, context.target));
         if let Err(error) = written {
             let is_undone =
                 aborted.is_empty() || segment.transaction_index.truncate_to(first.base_offset).is_ok();

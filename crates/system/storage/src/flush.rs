@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use types::Offset;
 
-use crate::{Log, LogError, failed_syncs};
+use crate::{IoMode, Log, LogError, failed_syncs};
 
 /// After this many appended bytes, a flush writes a producer snapshot: with the recovery point, this limits the replay
 /// of a restart.
@@ -37,6 +37,11 @@ impl Log {
         }
         let _turn = self.flush_turn.lock();
         if offset.min(self.log_end_offset()) <= self.recovery_point() { Ok(()) } else { self.make_durable() }
+    }
+
+    /// Starts the writes of a flush that follows soon.
+    pub(crate) fn begin_flush(&self) {
+        _ = self.view().active().file(IoMode::NonBlocking).map(|file| file.begin_sync());
     }
 
     /// Moves [`Log::durable_end`] to the end of a log that was just opened. Unlike a flush, it leaves the recovery point and the new

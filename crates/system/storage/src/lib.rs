@@ -60,6 +60,7 @@ pub use open_files::OpenFiles;
 pub use producer_snapshot::decode as decode_producer_snapshot;
 pub use read::{ReadError, ReadRequest, ReadSlice, ReadUpTo};
 pub use replication::producer_state::{AppendOrigin, ProducerEntry, ProducerStateError, VerificationGuard};
+pub use segment::AppendTarget;
 pub use switch::Switch;
 pub use tier::{
     ClosedSegment, Fills, ScratchUse, SegmentCopy, SegmentIndexes, SparseIndex, TailBuilder, TailSegment,

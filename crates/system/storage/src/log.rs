@@ -158,9 +158,8 @@ impl Log {
         let unstable = state.producers.first_unstable_offset();
         view.first_unstable = unstable.map(|offset| offset.max(view.log_start));
         view.assert_consistent();
-        let mut view = Arc::new(view);
-        // The former view is dropped after the lock, because that can close files.
-        std::mem::swap(&mut *self.view.write(), &mut view);
+        // The former view is dropped after the lock, because that can close files. Usually no reader has it, and its memory is reused.
+        std::mem::swap(Arc::make_mut(&mut *self.view.write()), &mut view);
     }
 
     pub(crate) fn check_not_failed(&self, state: &State) -> Result<(), LogError> {

@@ -1,4 +1,4 @@
-//! Limits the number of open files of a node's logs.
+//! Limits the number of open files of a node's logs, and the memory for their tails.
 //!
 //! A file is opened when it is needed ([`SegmentFile`]) and closed when others need its descriptor, or when it was not
 //! used for a while. Candidates are checked in turn: a file that was used since its last turn gets another. A file that
@@ -10,6 +10,7 @@ use std::collections::VecDeque;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, MutexGuard, Weak};
 
+use ::io::disk::TailPool;
 use types::Mutex;
 
 use crate::segment_file::SegmentFile;
@@ -22,6 +23,7 @@ const TURNS_PER_OPEN: usize = 256;
 #[derive(Clone, Debug)]
 pub struct OpenFiles {
     shared: Arc<Shared>,
+    tails: Option<TailPool>,
 }
 
 #[derive(Debug)]
@@ -50,7 +52,18 @@ impl OpenFiles {
     /// the rest is reserved for others, and for the flush that closes some.
     pub fn bounded(max: usize, limit: usize) -> Self {
         let (open, turns) = (AtomicUsize::new(0), Mutex::default());
-        Self { shared: Arc::new(Shared { max, limit, open, turns }) }
+        Self { shared: Arc::new(Shared { max, limit, open, turns }), tails: None }
+    }
+
+    /// Lets the newest batches of each log wait in this pool. They may end with the process unless they are below [`crate::Log::durable_end`].
+    #[must_use = "only the result has the pool"]
+    pub fn with_tails(self, tails: TailPool) -> Self {
+        Self { tails: Some(tails), ..self }
+    }
+
+    /// The pool of [`OpenFiles::with_tails`].
+    pub fn tails(&self) -> Option<&TailPool> {
+        self.tails.as_ref()
     }
 
     /// The number of open files.

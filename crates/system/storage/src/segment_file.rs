@@ -86,6 +86,13 @@ impl SegmentFile {
             let opened = if has_room { self.directory.disk.open(path, mode) } else { Err(no_descriptor()) };
             opened.map_err(LogError::io(path))
         })?;
+        let opened = match self.directory.open_files.tails() {
+            Some(pool) if self.kind == FileKind::Log => {
+                let log = self.directory.path();
+                opened.with_tail(pool.clone(), log.parent().unwrap_or(&log))
+            }
+            _ => opened,
+        };
         state.open = Some(opened.clone());
         let is_new = !std::mem::replace(&mut state.has_turns, true);
         self.directory.open_files.note_opened(is_new.then(|| self.this.clone()));

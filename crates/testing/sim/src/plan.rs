@@ -229,6 +229,7 @@ fn node_config(entropy: &Entropy, syncs: Syncs, consumer_session_ms: u64) -> Nod
         ("log.segment.delete.delay.ms", &["60000", "100", "0"]),
         ("metadata.log.max.record.bytes.between.snapshots", &["20971520", "2000"]),
         ("max.incremental.fetch.session.cache.slots", &["1000", "1", "0"]),
+        ("milena.write.buffer.bytes", &["67108864", "16384", "65536"]),
         ("log.cleaner.backoff.ms", &["15000", "20", "70"]),
         ("log.cleaner.dedupe.buffer.size", &["134217728", "2097152"]),
         ("offsets.topic.num.partitions", &["1", "3"]),

@@ -62,7 +62,7 @@ impl Diskless {
             _ => partition.check_relayed(batch, acks, self.ports.clock.now_ms()),
         };
         let mut appends = Appends::default();
-        self.leaders.produce.append_to(&mut appends, (partition, guard), (checked, bytes), acks);
+        self.leaders.produce.append_to(&mut appends, (partition, guard), (checked, bytes));
         (appends.outcomes.pop().expect("each append has an outcome"), appends.unacknowledged.pop())
     }
 

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use record::validate::Inspector;
-use storage::{AppendContext, AppendError, AppendInfo, AppendOrigin, CheckedBatch, VerificationGuard};
+use storage::{
+    AppendContext, AppendError, AppendInfo, AppendOrigin, AppendTarget, CheckedBatch, VerificationGuard,
+};
 use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use super::error::PartitionAppendError;
@@ -21,6 +23,8 @@ pub struct Appended {
     pub moved_high_watermark: bool,
     /// Whether the partition has followers, which may wait for these records.
     pub has_followers: bool,
+    /// Whether their response waits for the high watermark.
+    pub awaits_high_watermark: bool,
     /// Whether they are acknowledged to acks=all already, as far as that is known without asking
     /// [`Partition::acknowledgement`].
     pub is_acknowledged: bool,
@@ -47,8 +51,8 @@ pub struct TransactionTerms {
 impl Partition {
     /// Appends one batch of a producer; `guard` is what [`Partition::start_verification`] gave for it. With `acks` −1 the in-sync replicas must be enough beforehand.
     ///
-    /// When this returns the records have their offsets and survive the death of the process. They are acknowledged
-    /// to an acks=all producer only once the high watermark has passed them.
+    /// When this returns the records have their offsets. They are acknowledged to an acks=all producer only once the high watermark has
+    /// passed them. If they are acknowledged at once, they survive the end of the process.
     ///
     /// # Errors
     /// See [`PartitionAppendError`]; nothing was appended then.
@@ -74,6 +78,12 @@ impl Partition {
         now_ms: i64,
     ) -> Result<Appended, PartitionAppendError> {
         self.append_from(AppendOrigin::Coordinator, records, -1, terms, now_ms)
+    }
+
+    /// Whether an append of so many bytes would wait for a write of earlier ones.
+    pub(crate) fn would_wait(&self, bytes: usize, acks: i16) -> bool {
+        let awaits_high_watermark = self.leadership().awaits_high_watermark(acks);
+        self.log.would_wait(bytes, target(acks, awaits_high_watermark))
     }
 
     /// Whether the producer is fenced here: a newer epoch of it was written.
@@ -155,7 +165,9 @@ impl Partition {
         let leader_epoch = self.check_for_append(acks)?;
         // Even a marker would lead the log another way than the one in the store.
         self.check_fence()?;
+        let awaits_high_watermark = self.leadership().awaits_high_watermark(acks);
         let context = AppendContext {
+            target: target(acks, awaits_high_watermark),
             guard: terms.guard,
             transaction_version: terms.transaction_version,
             ..AppendContext::of(origin, leader_epoch, now_ms)
@@ -173,7 +185,14 @@ impl Partition {
             true => self.log.epoch_at(info.last_offset).unwrap_or(leader_epoch),
             false => leader_epoch,
         };
-        Ok(Appended { info, leader_epoch, moved_high_watermark, has_followers, is_acknowledged })
+        Ok(Appended {
+            info,
+            leader_epoch,
+            moved_high_watermark,
+            has_followers,
+            awaits_high_watermark,
+            is_acknowledged,
+        })
     }
 
     fn append_from(
@@ -244,4 +263,9 @@ impl Partition {
         let is_flushed = self.log.recovery_point() >= end;
         !is_flushed && self.log.unflushed_messages() >= self.log.config().flush_messages
     }
+}
+
+/// Records that are acknowledged at once must not be only in the memory of this process.
+fn target(acks: i16, awaits_high_watermark: bool) -> AppendTarget {
+    if acks == 0 || awaits_high_watermark { AppendTarget::Tail } else { AppendTarget::File }
 }

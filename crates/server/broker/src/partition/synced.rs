@@ -20,6 +20,14 @@ impl Partition {
         leadership.leads() && log.replicated_end <= log.high_watermark && log.high_watermark < log.log_end
     }
 
+    /// If this leader has followers and waits for a sync of its own log: the offset up to which that is durable.
+    pub(crate) fn awaited_sync(&self) -> Option<Offset> {
+        let log = self.leader_log();
+        let is_awaited =
+            log.replicated_end < log.log_end && self.leadership().leads() && self.has_followers();
+        is_awaited.then_some(log.replicated_end)
+    }
+
     /// Has the log synced, if it has records that count only then. Returns at once.
     pub(crate) fn sync_if_due(&self) {
         let log_end = self.log.log_end_offset();

@@ -118,8 +118,12 @@ impl ProduceService {
             let spent = since.map_or(Duration::ZERO, |since| since.elapsed());
             let time_max = SERVING_TIME_MAX.saturating_sub(spent);
             let attempt = Attempt { acks, now_ms, time_max: Some(time_max), read: None };
-            match self.schemas.check(&entry.partition, entry.records.clone(), attempt) {
-                Ok(checked) => self.append_checked(&mut appends, entry, checked, acks),
+            let checked = match entry.partition.would_wait(entry.records.len(), acks) {
+                true => Err(Unfinished::NeedsTime),
+                false => self.schemas.check(&entry.partition, entry.records.clone(), attempt),
+            };
+            match checked {
+                Ok(checked) => self.append_checked(&mut appends, entry, checked),
                 Err(need) => {
                     let left = std::iter::once(entry).chain(entries).collect();
                     return Appending::UnderWay(Box::pin(
@@ -171,7 +175,7 @@ impl ProduceService {
                     Attempt { acks, now_ms: self.clock.now_ms(), time_max: None, read: read.as_ref() };
                 match self.schemas.check(&entry.partition, entry.records.clone(), attempt) {
                     _ if is_wanted.strong_count() == 0 => break,
-                    Ok(checked) => self.append_checked(&mut appends, entry, checked, acks),
+                    Ok(checked) => self.append_checked(&mut appends, entry, checked),
                     Err(_) => return (appends, std::iter::once(entry).chain(entries).collect()),
                 }
             }
@@ -187,14 +191,13 @@ impl ProduceService {
         appends: &mut Appends,
         entry: ProduceEntry,
         checked: Result<CheckedAppend, PartitionAppendError>,
-        acks: i16,
     ) {
         let ProduceEntry { partition, records, guard, is_buffered } = entry;
         match checked {
             Ok(checked) if is_buffered => {
                 appends.outcomes.push(ProduceOutcome::Checked(partition, checked.batch.into_bytes()))
             }
-            checked => self.append_to(appends, (partition, guard), (checked, records.len()), acks),
+            checked => self.append_to(appends, (partition, guard), (checked, records.len())),
         }
     }
 
@@ -204,7 +207,6 @@ impl ProduceService {
         appends: &mut Appends,
         (partition, guard): (Arc<Partition>, Option<VerificationGuard>),
         (checked, bytes): (Result<CheckedAppend, PartitionAppendError>, usize),
-        acks: i16,
     ) {
         let terms = TransactionTerms { guard, ..TransactionTerms::default() };
         let appended = checked.and_then(|checked| partition.append_checked(checked, terms));
@@ -213,7 +215,7 @@ impl ProduceService {
             Ok(appended) => {
                 self.listeners.after_append(&partition, &appended);
                 let index = appends.outcomes.len();
-                appends.unacknowledged.extend(Unacknowledged::of(index, partition, &appended, acks));
+                appends.unacknowledged.extend(Unacknowledged::of(index, partition, &appended));
                 ProduceOutcome::Appended(appended)
             }
             Err(error) => ProduceOutcome::Refused { error, log_start: partition.log().log_start_offset() },

@@ -89,14 +89,15 @@ pub struct Unacknowledged {
 
 impl Unacknowledged {
     /// An append, if it has to wait.
-    pub(crate) fn of(
-        index: usize,
-        partition: Arc<Partition>,
-        appended: &Appended,
-        acks: i16,
-    ) -> Option<Self> {
+    pub(crate) fn of(index: usize, partition: Arc<Partition>, appended: &Appended) -> Option<Self> {
         let (end, leader_epoch) = (appended.info.last_offset.plus(1), appended.leader_epoch);
-        Self::new(index, partition, (end, leader_epoch), acks, appended.is_acknowledged)
+        Self::new(
+            index,
+            partition,
+            (end, leader_epoch),
+            appended.awaits_high_watermark,
+            appended.is_acknowledged,
+        )
     }
 
     /// An earlier append that ended at `end` in `leader_epoch`, if it still has to wait.
@@ -107,17 +108,17 @@ impl Unacknowledged {
         leader_epoch: LeaderEpoch,
         acks: i16,
     ) -> Option<Self> {
-        Self::new(index, partition, (end, leader_epoch), acks, false)
+        let awaits_high_watermark = partition.leadership().awaits_high_watermark(acks);
+        Self::new(index, partition, (end, leader_epoch), awaits_high_watermark, false)
     }
 
     fn new(
         index: usize,
         partition: Arc<Partition>,
         (end, leader_epoch): (Offset, LeaderEpoch),
-        acks: i16,
+        awaits_high_watermark: bool,
         is_acknowledged: bool,
     ) -> Option<Self> {
-        let awaits_high_watermark = partition.leadership().awaits_high_watermark(acks);
         let is_pending = awaits_high_watermark
             && !is_acknowledged
             && partition.acknowledgement(end, leader_epoch) != Ok(Acknowledgement::Given);

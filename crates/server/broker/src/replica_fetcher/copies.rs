@@ -7,6 +7,7 @@ use ::replication::EpochEnd;
 use ::replication::follower::{Followers, LocalLog, Next, Repair, repair};
 use protocol::Records;
 use protocol::messages::fetch_response::{FetchResponse, PartitionData};
+use storage::AppendTarget;
 use tokio::time::Instant;
 use types::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, SortedMap, TopicIdPartition, TopicPartition};
 
@@ -51,8 +52,8 @@ pub(super) enum Work {
 /// The first wait for a leader that does not know yet that it leads. Meanwhile, no record with acks=all is acknowledged.
 const FIRST_WAIT: Duration = Duration::from_millis(20);
 
-/// Writing this number of bytes takes about as long as starting work on another thread.
-const SHORT_BYTES_MAX: usize = 64 << 10;
+/// Appending this number of bytes takes less than the millisecond that a thread of the network may spend on a Produce request.
+const SHORT_BYTES_MAX: usize = 2 << 20;
 
 fn diverges(data: &PartitionData) -> bool {
     data.diverging_epoch.epoch >= 0
@@ -93,7 +94,9 @@ impl Copies {
             let id = TopicIdPartition { topic_id, partition: PartitionIndex(data.partition_index) };
             self.partitions.get(&id).is_some_and(|partition| {
                 let log = partition.log();
-                log.config().flush_messages == 1 || data.log_start_offset > log.log_start_offset().0
+                log.would_wait(data.records.as_ref().map_or(0, Records::len), AppendTarget::Tail)
+                    || log.config().flush_messages == 1
+                    || data.log_start_offset > log.log_start_offset().0
             })
         };
         bytes <= SHORT_BYTES_MAX

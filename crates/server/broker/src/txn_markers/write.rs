@@ -117,7 +117,7 @@ impl TransactionMarkers {
             Err(error) => return MarkerWrite::Done(Err(marker_error(partition, &error))),
         };
         self.partitions.listeners().after_append(&found, &appended);
-        match Unacknowledged::of(0, found, &appended, -1) {
+        match Unacknowledged::of(0, found, &appended) {
             None => MarkerWrite::Done(Ok(())),
             Some(entry) => MarkerWrite::Waiting(Box::pin(self.acknowledged(entry))),
         }

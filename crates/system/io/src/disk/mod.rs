@@ -11,15 +11,20 @@ mod disk_test;
 mod real;
 mod replacement;
 mod simulated;
+mod tail;
 
 use std::io::{self, IoSlice};
 use std::ops::Range;
 use std::os::fd::BorrowedFd;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use bytes::Bytes;
 
 pub use real::RealFile;
 pub use replacement::Replacement;
 pub use simulated::{Held, SimulatedDisk, SimulatedFile};
+pub use tail::{Tail, TailPool};
 
 use crate::system;
 
@@ -41,6 +46,8 @@ pub enum DiskFile {
     Real(RealFile),
     /// A file of a simulated disk.
     Simulated(SimulatedFile),
+    /// One of these, with its newest bytes in memory: see [`DiskFile::with_tail`].
+    Tailed(Arc<Tail>),
 }
 
 /// How [`Disk::open`] treats a file.
@@ -278,6 +285,7 @@ impl Disk {
         match (self, file) {
             (Self::Simulated(disk), DiskFile::Simulated(file)) => disk.leads_to(path, file),
             (Self::Real | Self::Volatile, DiskFile::Real(file)) => file.is_at(path),
+            (_, DiskFile::Tailed(tail)) => self.leads_to(path, &tail.file),
             _ => false,
         }
     }
@@ -308,6 +316,59 @@ impl Disk {
 }
 
 impl DiskFile {
+    /// The same file for [`Self::append_to_tail`]. All reads include the tail, and [`Self::sync`] writes it. Dropping the last handle
+    /// does not. Files with different paths in `disk` are written side by side.
+    #[must_use = "only this handle has the tail"]
+    pub fn with_tail(self, pool: TailPool, disk: &Path) -> Self {
+        Self::Tailed(Tail::new(self, pool, disk.into()))
+    }
+
+    /// Whether an append of so many bytes, to the tail or to the file, would have to wait for a write of the tail.
+    pub fn would_wait(&self, length: usize, is_to_tail: bool) -> bool {
+        matches!(self, Self::Tailed(tail) if tail.would_wait(length, is_to_tail))
+    }
+
+    /// How many bytes at the beginning of a range are not in the file's tail. That never becomes less.
+    pub fn below_tail(&self, position: u64, length: usize) -> usize {
+        if let Self::Tailed(tail) = self { tail.in_file(position, length) } else { length }
+    }
+
+    /// Whether writes to reserved blocks never fail for lack of space. A file system that copies on write cannot promise that.
+    fn keeps_reservations(&self) -> bool {
+        !matches!(self, Self::Real(file) if !file.keeps_reservations())
+    }
+
+    /// Appends at the end of the file, which is at `position`. The bytes stay in memory for a while if the file has a tail with room for
+    /// them; until a sync, they may then end with the process.
+    ///
+    /// # Errors
+    /// As [`Self::append`].
+    pub fn append_to_tail(&self, slices: &mut [IoSlice<'_>], position: u64) -> io::Result<()> {
+        match self {
+            Self::Tailed(tail) if tail.keep(slices, position) => Ok(()),
+            _ => self.append(slices, position),
+        }
+    }
+
+    /// The bytes of a range, if all are in the file's tail.
+    pub fn tail_pieces(&self, position: u64, length: usize) -> Option<Vec<Bytes>> {
+        if let Self::Tailed(tail) = self { tail.pieces(position, length) } else { None }
+    }
+
+    /// Fills the buffer from `position`, if all bytes are in the file's tail. Else the content of the buffer must not be used.
+    pub fn read_tail(&self, buffer: &mut [u8], position: u64) -> bool {
+        matches!(self, Self::Tailed(tail) if tail.copy(buffer, position) == (0, buffer.len()))
+    }
+
+    /// Another handle, with [`OpenMode::Direct`]. The file may have been renamed or removed.
+    fn reopen_direct(&self) -> io::Result<Self> {
+        match self {
+            Self::Real(file) => file.reopen_direct().map(Self::Real),
+            Self::Simulated(file) => file.reopen_direct().map(Self::Simulated),
+            Self::Tailed(tail) => tail.file.reopen_direct(),
+        }
+    }
+
     /// Writes all slices one after the other at `position`, with one system call if possible. On failure an unknown
     /// prefix may have been written; the caller truncates the file.
     ///
@@ -317,6 +378,7 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.append(slices, position),
             Self::Simulated(file) => file.append(slices, position),
+            Self::Tailed(tail) => tail.append(slices, position),
         }
     }
 
@@ -328,6 +390,11 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.read_at(buffer, position),
             Self::Simulated(file) => file.read_at(buffer, position),
+            Self::Tailed(tail) => {
+                let (below, copied) = tail.copy(buffer, position);
+                let read = if below == 0 { 0 } else { tail.file.read_at(&mut buffer[..below], position)? };
+                Ok(if read < below { read } else { below + copied })
+            }
         }
     }
 
@@ -351,6 +418,11 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.read_held(buffer, position),
             Self::Simulated(file) => file.read_held(buffer, position),
+            Self::Tailed(tail) => match tail.copy(buffer, position) {
+                (below, copied) if below + copied < buffer.len() => Ok(false),
+                (0, _) => Ok(true),
+                (below, _) => tail.file.read_held(&mut buffer[..below], position),
+            },
         }
     }
 
@@ -360,6 +432,10 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.holds(position, length),
             Self::Simulated(file) => file.holds(),
+            Self::Tailed(tail) => match tail.in_file(position, length) {
+                0 => true,
+                in_file => tail.file.holds(position, in_file),
+            },
         }
     }
 
@@ -371,6 +447,7 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.fill(position, length),
             Self::Simulated(file) => file.fill(),
+            Self::Tailed(tail) => tail.file.fill(position, tail.in_file(position, length)),
         }
     }
 
@@ -379,6 +456,7 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.is_shared(),
             Self::Simulated(file) => file.is_shared(),
+            Self::Tailed(tail) => Arc::strong_count(tail) > 1,
         }
     }
 
@@ -390,6 +468,7 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.len(),
             Self::Simulated(file) => file.len(),
+            Self::Tailed(tail) => tail.len(),
         }
     }
 
@@ -409,6 +488,7 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.set_len(length),
             Self::Simulated(file) => file.set_len(length),
+            Self::Tailed(tail) => tail.set_len(length),
         }
     }
 
@@ -419,7 +499,17 @@ impl DiskFile {
     pub fn reserve(&self, positions: Range<u64>) -> io::Result<()> {
         match self {
             Self::Real(file) => file.reserve(positions),
-            Self::Simulated(_) => Ok(()),
+            Self::Simulated(file) => file.reserve(positions.end),
+            Self::Tailed(tail) => tail.file.reserve(positions),
+        }
+    }
+
+    /// Starts the writes that a sync would wait for. If many files do so before their syncs, these share one commit of the file system.
+    pub fn begin_sync(&self) {
+        match self {
+            Self::Real(file) => file.begin_sync(),
+            Self::Simulated(_) => {}
+            Self::Tailed(tail) => tail.begin_sync(),
         }
     }
 
@@ -432,6 +522,7 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.sync(),
             Self::Simulated(file) => file.sync(),
+            Self::Tailed(tail) => tail.sync(),
         }
     }
 
@@ -443,6 +534,7 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.set_modified_ms(at_ms),
             Self::Simulated(file) => file.set_modified_ms(at_ms),
+            Self::Tailed(tail) => tail.file.set_modified_ms(at_ms),
         }
     }
 
@@ -455,12 +547,17 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.try_lock(),
             Self::Simulated(file) => file.try_lock(),
+            Self::Tailed(tail) => tail.file.try_lock(),
         }
     }
 
-    /// Whether [`Self::send_to`] is supported.
-    pub fn sends_itself(&self) -> bool {
-        system::SENDS_FILES && matches!(self, Self::Real(_))
+    /// Whether [`Self::send_to`] is supported at this position. It sends only bytes that are [`Self::below_tail`].
+    pub fn sends_itself(&self, position: u64) -> bool {
+        match self {
+            Self::Real(_) => system::SENDS_FILES,
+            Self::Simulated(_) => false,
+            Self::Tailed(tail) => tail.in_file(position, 1) == 1 && tail.file.sends_itself(position),
+        }
     }
 
     /// Sends bytes of this file to a socket without copying them through this process (`sendfile`). Returns the number
@@ -473,6 +570,7 @@ impl DiskFile {
         match self {
             Self::Real(file) => file.send_to(socket, position, length),
             Self::Simulated(_) => Err(io::ErrorKind::Unsupported.into()),
+            Self::Tailed(tail) => tail.file.send_to(socket, position, length),
         }
     }
 }
@@ -493,7 +591,7 @@ impl FileRegion {
     ///
     /// # Errors
     /// `UnexpectedEof` if the file was truncated, else as the file system reports them.
-    pub fn read(&self) -> io::Result<bytes::Bytes> {
+    pub fn read(&self) -> io::Result<Bytes> {
         let mut content = vec![0; self.length];
         self.file.read_exact_at(&mut content, self.position)?;
         Ok(content.into())

@@ -169,6 +169,10 @@ impl RealFile {
         (open.dev(), open.ino(), 1) == (named.dev(), named.ino(), named.nlink())
     }
 
+    pub(super) fn reopen_direct(&self) -> io::Result<Self> {
+        Ok(opened(system::reopen_direct(self.file())?, self.file.is_volatile))
+    }
+
     pub(super) fn set_modified_ms(&self, at_ms: i64) -> io::Result<()> {
         let since_epoch = std::time::Duration::from_millis(u64::try_from(at_ms).unwrap_or(0));
         self.file().set_modified(UNIX_EPOCH + since_epoch)
@@ -249,6 +253,14 @@ impl RealFile {
 
     pub(super) fn reserve(&self, positions: Range<u64>) -> io::Result<()> {
         system::reserve(self.file(), positions)
+    }
+
+    pub(super) fn keeps_reservations(&self) -> bool {
+        system::keeps_reservations(self.file())
+    }
+
+    pub(super) fn begin_sync(&self) {
+        system::begin_writeback(self.file());
     }
 
     pub(super) fn sync(&self) -> io::Result<()> {

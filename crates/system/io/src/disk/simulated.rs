@@ -8,8 +8,11 @@ use std::sync::Arc;
 
 use types::{Condvar, Mutex};
 
-use super::{DirectoryEntry, OpenMode, VolumeSpace};
+use super::{BLOCK_BYTES, DirectoryEntry, OpenMode, VolumeSpace};
 use crate::{Clock, Entropy};
+
+/// What a disk writes whole or not at all.
+const SECTOR_BYTES: usize = 512;
 
 /// A simulated file system; clones share it. See [`SimulatedDisk::crash`] for the state after a power failure.
 #[derive(Clone, Debug, Default)]
@@ -101,6 +104,8 @@ pub struct SimulatedFile {
     content: Arc<Mutex<Content>>,
     /// Counts the handles of this open file.
     descriptor: Arc<()>,
+    /// It writes only whole blocks.
+    is_direct: bool,
 }
 
 #[derive(Debug)]
@@ -125,6 +130,8 @@ struct State {
     full: BTreeSet<PathBuf>,
     /// Directories that are no longer accessible, including their content.
     lost: BTreeSet<PathBuf>,
+    /// Files whose writes fail, by the names under which they were opened.
+    unwritable: BTreeSet<PathBuf>,
     /// The clock of modification times.
     clock: Clock,
 }
@@ -141,6 +148,10 @@ fn entries_of<'a>(
 }
 
 impl State {
+    fn is_full(&self, path: &Path) -> bool {
+        self.full.iter().any(|full| path.starts_with(full))
+    }
+
     fn reach(&self, path: &Path) -> io::Result<()> {
         match self.lost.iter().any(|lost| path.starts_with(lost)) {
             true => Err(io::Error::from_raw_os_error(libc::EIO)),
@@ -162,6 +173,7 @@ impl Default for State {
             name_changes_left: None,
             full: BTreeSet::new(),
             lost: BTreeSet::new(),
+            unwritable: BTreeSet::new(),
             clock: Clock::simulated(0),
         }
     }
@@ -178,13 +190,16 @@ struct Content {
     bytes: Vec<u8>,
     /// The minimum content after a power failure.
     durable: Vec<u8>,
+    /// Writes below this position need no room.
+    reserved: usize,
     modified_ms: i64,
     is_locked: bool,
 }
 
 impl SimulatedDisk {
     /// Simulates a power failure: unsynced names revert, and each file keeps its synced content, plus, chosen by
-    /// `entropy`, a prefix of later appends, whose last bytes may be damaged. Locks are released.
+    /// `entropy`, a prefix of later appends, whose last bytes may be damaged. The disk may have reordered its writes: then a sector of that
+    /// prefix is missing, or some overwritten sectors have their new content. Locks are released.
     pub fn crash(&self, entropy: &Entropy) {
         let mut state = self.state.lock();
         state.names = state.durable_names.clone();
@@ -203,6 +218,15 @@ impl SimulatedDisk {
                     let torn = entropy.below(kept.min(512) as u64 + 1) as usize;
                     let end = after.len();
                     after[end - torn..].fill(0);
+                } else if kept > SECTOR_BYTES && entropy.below(4) == 0 {
+                    let sector = (start + entropy.below(kept as u64) as usize) / SECTOR_BYTES * SECTOR_BYTES;
+                    let end = after.len().min(sector + SECTOR_BYTES);
+                    after[sector.max(start)..end].fill(0);
+                }
+            } else if !is_extension && content.bytes.len() == after.len() && entropy.below(2) == 0 {
+                let sectors = after.chunks_mut(SECTOR_BYTES).zip(content.bytes.chunks(SECTOR_BYTES));
+                for (old, new) in sectors.filter(|(old, new)| old != new && entropy.below(4) > 0) {
+                    old.copy_from_slice(new);
                 }
             }
             content.bytes = after.clone();
@@ -290,6 +314,11 @@ impl SimulatedDisk {
         self.state.lock().lost.insert(directory.to_owned());
     }
 
+    /// Fails each write to a file with this name with an input/output error. It can still be read and removed.
+    pub fn fail_writes(&self, path: &Path) {
+        self.state.lock().unwritable.insert(path.to_owned());
+    }
+
     /// Restores a lost directory with its content.
     pub fn bring_back(&self, directory: &Path) {
         self.state.lock().lost.remove(directory);
@@ -328,7 +357,8 @@ impl SimulatedDisk {
                 content
             }
         };
-        Ok(SimulatedFile { disk: self.clone(), path: path.into(), content, descriptor: Arc::default() })
+        let (descriptor, is_direct) = (Arc::default(), mode == OpenMode::Direct);
+        Ok(SimulatedFile { disk: self.clone(), path: path.into(), content, descriptor, is_direct })
     }
 
     pub(super) fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
@@ -513,14 +543,23 @@ impl SimulatedFile {
         self.disk.writes.pass();
         let mut state = self.disk.state.lock();
         state.reach(&self.path)?;
-        if state.full.iter().any(|full| self.path.starts_with(full)) {
-            return Err(io::ErrorKind::StorageFull.into());
+        if state.unwritable.contains(&*self.path) {
+            return Err(io::Error::from_raw_os_error(libc::EIO));
         }
         let mut content = self.content.lock();
         let mut position = usize::try_from(position).map_err(io::Error::other)?;
+        let is_aligned =
+            |slice: &IoSlice<'_>| (slice.as_ptr().addr() | slice.len()).is_multiple_of(BLOCK_BYTES);
+        assert!(!self.is_direct || position.is_multiple_of(BLOCK_BYTES) && slices.iter().all(is_aligned));
+        let is_reserved =
+            position + slices.iter().map(|slice| slice.len()).sum::<usize>() <= content.reserved;
+        if !is_reserved && state.is_full(&self.path) {
+            return Err(io::ErrorKind::StorageFull.into());
+        }
         content.modified_ms = state.clock.now_ms();
+        let mut bytes_left = state.bytes_left.as_mut().filter(|_| !is_reserved);
         for slice in slices.iter() {
-            let room = state.bytes_left.map_or(slice.len(), |left| slice.len().min(left as usize));
+            let room = bytes_left.as_deref().map_or(slice.len(), |left| slice.len().min(*left as usize));
             if content.bytes.len() < position {
                 content.bytes.resize(position, 0);
             }
@@ -528,7 +567,7 @@ impl SimulatedFile {
             content.bytes[position..position + over.len()].copy_from_slice(over);
             content.bytes.extend_from_slice(beyond);
             position += room;
-            if let Some(left) = &mut state.bytes_left {
+            if let Some(left) = bytes_left.as_deref_mut() {
                 *left -= room as u64;
             }
             if room < slice.len() {
@@ -536,6 +575,24 @@ impl SimulatedFile {
             }
         }
         Ok(())
+    }
+
+    pub(super) fn reserve(&self, end: u64) -> io::Result<()> {
+        self.reach(|state| {
+            let mut content = self.content.lock();
+            let needed = end.saturating_sub(content.reserved.max(content.bytes.len()) as u64);
+            if state.is_full(&self.path) || state.bytes_left.is_some_and(|left| left < needed) {
+                return Err(io::ErrorKind::StorageFull.into());
+            }
+            state.bytes_left = state.bytes_left.map(|left| left - needed);
+            content.reserved = content.reserved.max(end as usize);
+            Ok(())
+        })
+    }
+
+    pub(super) fn reopen_direct(&self) -> io::Result<Self> {
+        self.reach(take_descriptor)?;
+        Ok(Self { descriptor: Arc::default(), is_direct: true, ..self.clone() })
     }
 
     /// Everything fails after the device is lost; else the result of `spend`.
@@ -578,7 +635,9 @@ impl SimulatedFile {
 
     pub(super) fn set_len(&self, length: u64) -> io::Result<()> {
         self.reach(|_| Ok(()))?;
-        self.content.lock().bytes.resize(usize::try_from(length).map_err(io::Error::other)?, 0);
+        let mut content = self.content.lock();
+        content.bytes.resize(usize::try_from(length).map_err(io::Error::other)?, 0);
+        content.reserved = 0;
         Ok(())
     }
 

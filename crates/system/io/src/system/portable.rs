@@ -61,6 +61,22 @@ pub(crate) fn reserve(_: &File, _: std::ops::Range<u64>) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
+/// Not every system takes this hint.
+pub(crate) fn prefer_huge_pages(_: std::ptr::NonNull<u8>, _: usize) {}
+
+/// Nothing is reserved.
+pub(crate) fn keeps_reservations(_: &File) -> bool {
+    false
+}
+
+/// The sync does it all.
+pub(crate) fn begin_writeback(_: &File) {}
+
+/// Not every system can write past the page cache.
+pub(crate) fn reopen_direct(_: &File) -> io::Result<File> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
 /// As [`sync_all`]: not every system has a call for less.
 pub(crate) fn sync_data(file: &File) -> io::Result<()> {
     sync_all(file)

@@ -1,4 +1,5 @@
-//! Writes responses. Pieces in memory are combined into one system call; ranges of files are sent without copying.
+//! Writes responses. Pieces in memory are combined into one system call; ranges of files are sent without copying, unless
+//! they are in the file's tail, which is in memory.
 //!
 //! *Invariant:* this code never waits for a disk. [`ReadAhead`] first reads ranges that are not in memory.
 
@@ -135,7 +136,9 @@ impl ResponseWriter {
         if range.held > 0 {
             return Poll::Ready(Ok(()));
         }
-        let step = range.region.length.min(SEND_STEP);
+        // What is in the tail now may leave it, and is not in the page cache then.
+        let FileRegion { file, position, length } = &range.region;
+        let step = file.below_tail(*position, SEND_STEP.min(*length)).max(1);
         if self.reading.is_none() && !range.is_held(step)? {
             let beginning = FileRegion { length: step, ..range.region.clone() };
             self.reading = Some(self.read_ahead.begin(beginning));
@@ -173,7 +176,8 @@ impl ResponseWriter {
         let mut gathered = 0;
         while count < self.pieces.len().min(GATHERED_MAX) && gathered < COPY_STEP {
             if let Piece::File(range) = &self.pieces[count] {
-                if range.sends_itself::<T>() {
+                // The range at the front was in the tail a moment ago, if it sends itself now.
+                if count > 0 && range.sends_itself::<T>() {
                     break;
                 }
                 if !self.copy_range_into_memory(count)? {
@@ -202,27 +206,31 @@ impl ResponseWriter {
     /// Replaces the range at `place`, or a beginning of it, by its bytes. `false`: it is not in memory.
     fn copy_range_into_memory(&mut self, place: usize) -> Result<bool, CloseReason> {
         let Piece::File(FileRange { region, held }) = &mut self.pieces[place] else { return Ok(true) };
-        let mut content = vec![0; region.length.min(COPY_STEP)];
-        let length = content.len();
-        if *held == 0 {
-            if !region.file.read_held(&mut content, region.position)? {
-                return Ok(false);
+        let length = region.length.min(COPY_STEP).min(if *held > 0 { *held } else { usize::MAX });
+        let pieces = match region.file.tail_pieces(region.position, length) {
+            Some(pieces) => pieces,
+            None => {
+                let mut content = vec![0; length];
+                if *held == 0 {
+                    if !region.file.read_held(&mut content, region.position)? {
+                        return Ok(false);
+                    }
+                } else {
+                    let read = region.file.read_at(&mut content, region.position)?;
+                    if read < length {
+                        return Err(CloseReason::FileCut { missing: region.length - read });
+                    }
+                }
+                vec![content.into()]
             }
-        } else {
-            let read = region.file.read_at(&mut content, region.position)?;
-            if read < length {
-                return Err(CloseReason::FileCut { missing: region.length - read });
-            }
+        };
+        region.position += length as u64;
+        region.length -= length;
+        *held = held.saturating_sub(length);
+        if region.length == 0 {
+            self.pieces.remove(place);
         }
-        let copied = Piece::Bytes(content.into());
-        if length == region.length {
-            self.pieces[place] = copied;
-        } else {
-            region.position += length as u64;
-            region.length -= length;
-            *held = held.saturating_sub(length);
-            self.pieces.insert(place, copied);
-        }
+        pieces.into_iter().rev().for_each(|piece| self.pieces.insert(place, Piece::Bytes(piece)));
         Ok(true)
     }
 
@@ -272,7 +280,9 @@ impl Piece {
 impl FileRange {
     /// Whether the range goes by `sendfile`.
     fn sends_itself<T: Transport>(&self) -> bool {
-        T::SENDS_FILES && self.region.length >= SENDFILE_MIN && self.region.file.sends_itself()
+        T::SENDS_FILES
+            && self.region.length >= SENDFILE_MIN
+            && self.region.file.sends_itself(self.region.position)
     }
 
     /// Whether so many bytes at the range's beginning are in memory. The page cache also counts pages that the disk is still

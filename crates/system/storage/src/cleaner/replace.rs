@@ -20,7 +20,7 @@ use crate::log::DeletedFile;
 use crate::log::State;
 use crate::segment::Segment;
 use crate::segment::header::{BatchHeader, Parsed};
-use crate::{Log, LogError};
+use crate::{AppendTarget, Log, LogError};
 
 /// A segment that will replace others. If it is dropped, its files are removed.
 #[derive(Debug)]
@@ -71,7 +71,7 @@ impl Replacement {
         if headers.is_empty() {
             return Ok(());
         }
-        Ok(self.segment.append(&[batches.into()], &headers, index_interval_bytes)?)
+        Ok(self.segment.append(&[batches.into()], &headers, index_interval_bytes, AppendTarget::File)?)
     }
 
     /// Makes it durable and replaces `sources` with it. Returns its size.

@@ -8,10 +8,10 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use ::io::disk::{BLOCK_BYTES, OpenMode};
-use ::io::{Disk, DiskFile};
+use ::io::{Disk, DiskFile, LargeBuffer};
 use types::Uuid;
 
-use super::format::{Lap, ROUND_BYTES_MAX, Round, zeros};
+use super::format::{Lap, ROUND_BYTES_MAX, Round};
 use crate::LogError;
 use crate::checkpoint::{MetaProperties, MetaPropertiesError};
 
@@ -63,7 +63,7 @@ impl Files {
         disk.sync_directory(directory).map_err(LogError::io(directory))?;
         change_meta(disk, directory, |meta| meta.journal = Some(journal))?;
         let (lap, file_bytes) = (Lap { journal, number: 0 }, file_bytes / BLOCK * BLOCK);
-        let round = Round::new(ROUND_BYTES_MAX.min(file_bytes as usize));
+        let round = Round::new(ROUND_BYTES_MAX.min(file_bytes as usize)).map_err(LogError::io(directory))?;
         Ok(Self { files, lengths: [EMPTY_BYTES; 2], file_bytes, lap, position: BLOCK, round })
     }
 
@@ -89,7 +89,9 @@ impl Files {
             grow(file, *length..grown)?;
             *length = grown;
         }
-        self.position = write(file, self.position, self.lap, &mut self.round)?;
+        let next = write(file, self.position, self.lap, &mut self.round)?;
+        self.round.adapt_to(next - self.position);
+        self.position = next;
         Ok(())
     }
 
@@ -112,8 +114,8 @@ pub(super) fn end_after(position: u64, round_bytes: usize) -> u64 {
 
 /// Writes zeros to whole blocks, durably.
 pub(super) fn grow(file: &DiskFile, range: Range<u64>) -> io::Result<()> {
-    let mut memory = Vec::new();
-    file.append(&mut [IoSlice::new(zeros(&mut memory, (range.end - range.start) as usize))], range.start)?;
+    let zeros = LargeBuffer::zeroed((range.end - range.start) as usize)?;
+    file.append(&mut [IoSlice::new(&zeros)], range.start)?;
     file.sync()
 }
 
@@ -126,11 +128,11 @@ pub(super) fn write(file: &DiskFile, position: u64, lap: Lap, round: &mut Round)
 
 /// Writes the first round of a lap, which is empty. That voids all other rounds in the file.
 pub(super) fn begin_lap(file: &DiskFile, lap: Lap) -> io::Result<()> {
-    write(file, 0, lap, &mut Round::new(BLOCK_BYTES)).map(drop)
+    write(file, 0, lap, &mut Round::new(BLOCK_BYTES)?).map(drop)
 }
 
 /// Removes all entries, which also frees space for [`remove`] on a full disk. The file of the last lap comes last: it may cancel entries
-/// of the other one.
+/// of the other one. A file that cannot be written is removed.
 pub(super) fn empty(disk: &Disk, directory: &Path, last: Lap) -> Result<(), LogError> {
     for lap in [1, 2].map(|ahead| Lap { number: last.number + ahead, ..last }) {
         let path = path(directory, lap.number);
@@ -148,7 +150,13 @@ pub(super) fn empty(disk: &Disk, directory: &Path, last: Lap) -> Result<(), LogE
             file.set_len(EMPTY_BYTES)?;
             file.sync()
         });
-        unless_missing(emptied).map_err(LogError::io(path))?;
+        match unless_missing(emptied).map_err(LogError::io(&path)) {
+            // Until the guard is gone, too, a crash leaves a doubt.
+            Err(error) if !error.is_temporary() => {
+                disk.remove_file(&path).and_then(|()| disk.sync_directory(directory)).map_err(|_| error)?;
+            }
+            emptied => emptied?,
+        }
     }
     Ok(())
 }

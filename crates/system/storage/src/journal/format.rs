@@ -1,11 +1,15 @@
 //! The bytes of a journal's file: rounds, each of which begins at a block. `docs/data-format.md` has the layout.
 
+use std::io;
+
+use ::io::LargeBuffer;
 use ::io::disk::BLOCK_BYTES;
 use record::checksum::crc32c;
 use types::{Offset, Uuid};
 
 /// The size of a round before its padding, at most.
 pub(super) const ROUND_BYTES_MAX: usize = 2 << 20;
+const LARGE_ROUND_BYTES: u64 = 256 << 10;
 const ROUND_HEADER_BYTES: usize = 32;
 /// Those of an entry without its name and its bytes.
 const ENTRY_HEADER_BYTES: usize = 22;
@@ -40,17 +44,27 @@ impl Place<'_> {
 /// A round that is being filled, in memory that suits direct writes.
 #[derive(Debug)]
 pub(super) struct Round {
-    memory: Vec<u8>,
-    /// The first position in `memory` whose address is that of a block.
-    start: usize,
+    memory: LargeBuffer,
+    has_huge_pages: bool,
     length: usize,
 }
 
 impl Round {
     /// The system provides the memory only when it is used.
-    pub(super) fn new(bytes_max: usize) -> Self {
-        let memory = vec![0; bytes_max.max(BLOCK_BYTES) + BLOCK_BYTES];
-        Self { start: memory.as_ptr().align_offset(BLOCK_BYTES), memory, length: ROUND_HEADER_BYTES }
+    pub(super) fn new(bytes_max: usize) -> io::Result<Self> {
+        let memory = LargeBuffer::zeroed(bytes_max.max(1).next_multiple_of(BLOCK_BYTES))?;
+        Ok(Self { memory, has_huge_pages: false, length: ROUND_HEADER_BYTES })
+    }
+
+    /// Moves an empty round to a huge page, if the last one of `bytes` shows that this is worth the memory.
+    pub(super) fn adapt_to(&mut self, bytes: u64) {
+        if bytes >= LARGE_ROUND_BYTES
+            && !self.has_huge_pages
+            && let Ok(memory) = LargeBuffer::zeroed(self.memory.len())
+        {
+            memory.prefer_huge_pages();
+            (self.memory, self.has_huge_pages) = (memory, true);
+        }
     }
 
     /// Its size in a file, without padding.
@@ -71,7 +85,7 @@ impl Round {
         fill: impl FnOnce(&mut [u8]) -> bool,
     ) -> bool {
         let size = Self::entry_bytes(place.log, bytes);
-        let mut rest = &mut self.memory[self.start + self.length..][..size];
+        let mut rest = &mut self.memory[self.length..][..size];
         let fields: [&[u8]; 5] = [
             &(place.log.len() as u16).to_be_bytes(),
             &(bytes as u32).to_be_bytes(),
@@ -95,7 +109,7 @@ impl Round {
     /// Completes the round, pads it with zeros to whole blocks, and begins the next one.
     pub(super) fn seal(&mut self, lap: Lap) -> &[u8] {
         let length = std::mem::replace(&mut self.length, ROUND_HEADER_BYTES);
-        let bytes = &mut self.memory[self.start..][..length.next_multiple_of(BLOCK_BYTES)];
+        let bytes = &mut self.memory[..length.next_multiple_of(BLOCK_BYTES)];
         bytes[4..8].copy_from_slice(&(length as u32).to_be_bytes());
         bytes[8..24].copy_from_slice(lap.journal.as_bytes());
         bytes[24..32].copy_from_slice(&lap.number.to_be_bytes());
@@ -104,12 +118,6 @@ impl Round {
         bytes[length..].fill(0);
         bytes
     }
-}
-
-/// So many zeros in `memory`, at an address that suits direct writes.
-pub(super) fn zeros(memory: &mut Vec<u8>, bytes: usize) -> &[u8] {
-    *memory = vec![0; bytes + BLOCK_BYTES];
-    &memory[memory.as_ptr().align_offset(BLOCK_BYTES)..][..bytes]
 }
 
 /// The lap and the length of the round that this block claims to begin.

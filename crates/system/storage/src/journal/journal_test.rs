@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use ::io::disk::{BLOCK_BYTES, SimulatedDisk};
+use ::io::disk::{BLOCK_BYTES, SimulatedDisk, TailPool};
 use ::io::{Disk, Entropy};
 use config::TopicConfig;
 use record::{BatchBuilder, BatchOptions};
@@ -15,7 +15,7 @@ use crate::cleaner::CleanerSettings;
 use crate::log_dirs::{
     DataDirectory, DataDirectoryError, DirectoryKind, JournalState, LogDirs, OpenLogError,
 };
-use crate::{AppendContext, Log, LogSettings, ReadRequest, ReadUpTo};
+use crate::{AppendContext, Log, LogSettings, OpenFiles, ReadRequest, ReadUpTo};
 
 const NOW_MS: i64 = 1_000_000;
 const TOPIC_ID: Uuid = Uuid::from_halves(1, 2);
@@ -59,7 +59,9 @@ impl Node {
         let disk = Disk::Simulated(simulated.clone());
         let lock = |path: &&str| DataDirectory::lock(disk.clone(), Path::new(path)).expect("free");
         let directories = paths.iter().map(lock).collect();
-        let dirs = LogDirs::begin(disk, Entropy::from_seed(1), LogSettings::default(), directories);
+        let open_files = OpenFiles::default().with_tails(TailPool::new(16 << 10));
+        let settings = LogSettings { open_files, ..LogSettings::default() };
+        let dirs = LogDirs::begin(disk, Entropy::from_seed(1), settings, directories);
         let mut dirs = dirs.expect("begun");
         let synced_epoch = dirs.synced_epoch();
         dirs.set_synced_epoch(EPOCH).expect("written");
@@ -187,6 +189,46 @@ fn one_sync_makes_many_logs_durable() {
         assert_eq!(node.synced_epoch, Some(EPOCH));
         assert!(!node.is_guarded() && !node.has_files());
     }
+}
+
+#[test]
+fn the_journal_has_the_batches_of_a_tail_that_ended_with_the_process() {
+    let node = Node::new(1);
+    let flushed = node.disk().read(Path::new(SEGMENT)).expect("read");
+    (1..4).for_each(|mark| node.journal(0, mark));
+    node.append(0, 4);
+    assert_eq!(node.marks(0), [0, 1, 2, 3, 4]);
+    assert_eq!(node.disk().read(Path::new(SEGMENT)).expect("read"), flushed);
+    let node = node.restart(|_| ());
+    assert_eq!((node.marks(0), node.synced_epoch), (vec![0, 1, 2, 3], Some(EPOCH)));
+}
+
+#[test]
+fn a_journal_that_cannot_be_written_any_more_does_not_block_a_new_log_with_an_old_name() {
+    let node = Node::new(2);
+    (0..2).for_each(|index| node.journal(index, 1));
+    node.dirs.delete(&partition(0), NOW_MS).expect("deleted");
+    FILES.iter().for_each(|path| node.simulated.fail_writes(Path::new(path)));
+    node.create(0, 7);
+    assert!(!node.is_guarded() && !node.has_files());
+    let node = node.cut_power(0);
+    assert_eq!((node.marks(0), node.marks(1), node.synced_epoch), (vec![7], vec![0, 1], Some(EPOCH)));
+}
+
+#[test]
+fn a_truncation_writes_only_the_checkpoints_that_it_makes_wrong() {
+    let node = Node::new(2);
+    (1..4).for_each(|mark| node.append(0, mark));
+    node.dirs.truncate_to(&partition(0), Offset(3), NOW_MS).expect("cut");
+    let checkpoints = ["recovery-point", "log-start", "replication", "cleaner"];
+    checkpoints
+        .iter()
+        .for_each(|it| node.simulated.fail_writes(Path::new(&format!("/a/{it}-offset-checkpoint.tmp"))));
+    node.dirs.truncate_to(&partition(0), Offset(2), NOW_MS).expect("it is above the recovery point");
+    node.dirs.start_over_at(&partition(1), Offset(50), NOW_MS).expect("the segment's name has the start");
+    node.dirs.truncate_to(&partition(0), Offset(0), NOW_MS).expect_err("the recovery point is too high");
+    let node = node.cut_power(0);
+    assert_eq!(node.log(1).offsets().log_start, Offset(50));
 }
 
 #[test]
@@ -366,8 +408,13 @@ fn after_refused_replay(refusing: usize, seed: u64) -> Node {
     let set_full = |disk: &SimulatedDisk, is_full| {
         (0..refusing).for_each(|index| disk.set_full(Path::new(&format!("/a/t-{index}")), is_full));
     };
-    set_full(&node.simulated, true);
-    let node = node.cut_power(seed);
+    let node = node.restart(|disk| {
+        disk.crash(&Entropy::from_seed(seed));
+        // Their reserved blocks are gone, too.
+        (0..refusing)
+            .for_each(|index| change_file(disk, &SEGMENT.replace("t-0", &format!("t-{index}")), |_| ()));
+        set_full(disk, true);
+    });
     set_full(&node.simulated, false);
     node
 }
@@ -451,6 +498,7 @@ fn other_segment(marks: &[u8]) -> Vec<u8> {
     let other = Node::new(0);
     other.create(0, marks[0]);
     marks[1..].iter().for_each(|mark| other.append(0, *mark));
+    other.log(0).flush().expect("flushed");
     other.disk().read(Path::new(SEGMENT)).expect("read").to_vec()
 }
 
@@ -583,7 +631,7 @@ fn a_segment_that_ends_before_a_checkpoint_is_a_loss_in_any_directory() {
 
 #[test]
 fn a_lap_is_longer_with_many_logs() {
-    for (logs, mebibytes) in [(16, 31), (160, 40)] {
+    for (logs, mebibytes) in [(16, 31), (48, 48)] {
         let mut node = Node::new(logs);
         node.dirs.use_journals(None, 128 << 20);
         let journal = node.dirs.journal(0).expect("it has one");
@@ -609,6 +657,7 @@ fn a_damaged_journal_withdraws_the_promise_of_the_directory() {
     for (index, damage) in damages.into_iter().enumerate() {
         let node = Node::new(1);
         (1..4).for_each(|mark| node.journal(0, mark));
+        node.log(0).flush().expect("flushed");
         let node = node.restart(damage);
         assert_eq!((node.marks(0), node.synced_epoch), (vec![0, 1, 2, 3], None), "{index}");
     }
@@ -674,7 +723,10 @@ fn random_lives_keep_what_was_durable_and_nothing_that_was_removed() {
 
 #[test]
 fn a_round_has_these_bytes() {
-    let (mut round, lap) = (Round::new(BLOCK_BYTES), Lap { journal: Uuid::from_halves(1, 2), number: 3 });
+    let (mut round, lap) = (
+        Round::new(BLOCK_BYTES).expect("there is memory"),
+        Lap { journal: Uuid::from_halves(1, 2), number: 3 },
+    );
     let place = Place { log: "t-0", base_offset: Offset(4), position: 5 };
     assert!(round.add(place, 2, |bytes| {
         bytes.copy_from_slice(b"ab");

@@ -39,7 +39,9 @@ pub(crate) use replay::{give_up, remedy, replay};
 const TAIL_BYTES_MAX: u64 = 128 << 10;
 /// A lap ends with a flush of each of its logs. It has these sizes at least, if the file permits, so that they are worth it.
 const LAP_BYTES_MIN: u64 = 31 << 20;
-const LAP_BYTES_OF_LOG: u64 = 256 << 10;
+const LAP_BYTES_OF_LOG: u64 = 1 << 20;
+/// So many logs begin their flushes together, and share a commit of the file system.
+const GROUP_SIZE_MAX: usize = 32;
 /// After a failure, so many rounds pass without the journal.
 const RESTING_ROUNDS: u32 = 4096;
 
@@ -140,11 +142,12 @@ impl Journal {
                 }
             }
             let files = self.files(state)?;
-            // The system may have failed to write pages, and dropped them. Only a flush reports that.
             let read = |buffer: &mut [u8]| {
-                let file = segment.file(IoMode::Blocking);
-                file.is_ok_and(|file| file.read_exact_at(buffer, start).is_ok())
-                    && are_intact(&buffer[overlap..])
+                let Ok(file) = segment.file(IoMode::Blocking) else { return false };
+                // The system may have failed to write pages of the file, and dropped them. Only a flush reports that.
+                file.read_tail(&mut buffer[overlap..], position)
+                    && file.read_exact_at(&mut buffer[..overlap], start).is_ok()
+                    || file.read_exact_at(buffer, start).is_ok() && are_intact(&buffer[overlap..])
             };
             if !files.round.add(place, bytes, read) {
                 continue;
@@ -299,9 +302,18 @@ impl Journal {
 
     /// Logs that were deleted need no flush.
     fn flush(&self, logs: &Logs) -> Result<(), LogError> {
-        for (name, log) in logs {
-            let log = log.upgrade().filter(|log| log.directory.path().ends_with(&**name));
-            log.map_or(Ok(()), |log| log.flush_up_to(log.durable_end()))?;
+        let open = |(name, log): (&Arc<str>, &Weak<Log>)| {
+            log.upgrade().filter(|log| log.directory.path().ends_with(&**name))
+        };
+        // The more logs share the load, the longer each stays unchanged between both steps.
+        let (group_size, mut logs) = (logs.len() / 32, logs.iter().filter_map(open));
+        while let group @ [_, ..] =
+            &Vec::from_iter(logs.by_ref().take(group_size.clamp(1, GROUP_SIZE_MAX)))[..]
+        {
+            if group.len() > 1 {
+                group.iter().for_each(|log| log.begin_flush());
+            }
+            group.iter().try_for_each(|log| log.flush_up_to(log.durable_end()))?;
         }
         match self.is_abandoned.load(Ordering::Acquire) {
             true => Err(LogError::Failed { path: self.directory.clone() }),

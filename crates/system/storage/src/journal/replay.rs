@@ -151,7 +151,7 @@ impl Content {
         let path = files::path(directory, lap.number);
         let file = disk.open(&path, OpenMode::Direct).map_err(LogError::io(&path))?;
         let mut names = self.copies.keys().filter(|name| !kept.contains_key(*name)).peekable();
-        let mut round = Round::new(ROUND_BYTES_MAX);
+        let mut round = Round::new(ROUND_BYTES_MAX).map_err(LogError::io(&path))?;
         while names.peek().is_some() {
             while let Some(name) =
                 names.next_if(|it| round.length() + Round::entry_bytes(it, 0) <= ROUND_BYTES_MAX)

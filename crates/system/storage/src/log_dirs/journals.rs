@@ -136,6 +136,12 @@ impl LogDirs {
                 *refused = others;
             }
         }
-        self.online_journals().try_for_each(|journal| journal.cancel(&name))
+        self.online_journals().try_for_each(|journal| {
+            journal.cancel(&name).or_else(|_| {
+                // That removes a journal that has failed, with all its entries.
+                journal.release();
+                journal.cancel(&name)
+            })
+        })
     }
 }

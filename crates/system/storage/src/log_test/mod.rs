@@ -17,6 +17,7 @@ mod pointers;
 mod readers;
 mod recovery;
 mod retention;
+mod tails;
 mod tier;
 mod tier_cleaning;
 mod timestamps;

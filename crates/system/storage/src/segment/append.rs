@@ -3,6 +3,7 @@
 use std::io::IoSlice;
 use std::sync::atomic::Ordering;
 
+use ::io::DiskFile;
 use bytes::Bytes;
 use smallvec::SmallVec;
 use types::Offset;
@@ -32,6 +33,15 @@ pub(crate) struct Incoming {
     pub(crate) begins_with_pointer: bool,
     pub(crate) max_timestamp_ms: i64,
     pub(crate) last_offset: Offset,
+}
+
+/// Where the batches of an append are when it returns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AppendTarget {
+    /// They may be only in the memory of this process, see [`crate::OpenFiles::with_tails`].
+    Tail,
+    /// The operating system has them and all earlier ones, so they survive the end of this process.
+    File,
 }
 
 impl Segment {
@@ -70,8 +80,7 @@ impl Segment {
         Ok(first)
     }
 
-    /// Appends whole batches with one write, and indexes them. `headers` are those of the batches that the `chunks`
-    /// form, in order.
+    /// Appends whole batches, and indexes them. `headers` are those of the batches that the `chunks` form, in order.
     ///
     /// # Errors
     /// After a failed write, the file is truncated to its old size; [`LogError::Failed`] if this failed, too, or an
@@ -81,11 +90,16 @@ impl Segment {
         chunks: &[Bytes],
         headers: &[BatchHeader],
         index_interval_bytes: u64,
+        target: AppendTarget,
     ) -> Result<(), LogError> {
         let start = self.size();
         let file = self.file(IoMode::Blocking)?;
         let mut slices: SmallVec<[IoSlice<'_>; 4]> = chunks.iter().map(|chunk| IoSlice::new(chunk)).collect();
-        if let Err(error) = file.append(&mut slices, start) {
+        let appended = match target {
+            AppendTarget::Tail => file.append_to_tail(&mut slices, start),
+            AppendTarget::File => file.append(&mut slices, start),
+        };
+        if let Err(error) = appended {
             let path = self.path();
             return match file.set_len(start) {
                 Ok(()) => Err(LogError::io(path)(error)),
@@ -96,6 +110,7 @@ impl Segment {
             .map_err(|_| LogError::Failed { path: self.path() })?;
         // Both at once: a sync up to the old size closes the file.
         let mut progress = self.progress();
+        progress.may_have_reserved |= target == AppendTarget::Tail && matches!(file, DiskFile::Tailed(_));
         progress.unsynced = Some(file);
         self.size
             .store(start + chunks.iter().map(|chunk| chunk.len() as u64).sum::<u64>(), Ordering::Release);

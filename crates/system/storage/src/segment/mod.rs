@@ -24,6 +24,7 @@ use crate::segment_file::SegmentFile;
 use crate::{IoMode, LogError};
 use newest::NewestBatches;
 
+pub use append::AppendTarget;
 pub(crate) use append::{Incoming, RollRules};
 pub(crate) use checksum::are_intact;
 pub(crate) use read::BatchPosition;
@@ -58,6 +59,8 @@ pub(crate) struct Segment {
 struct Progress {
     /// The file while it has batches that are not durable: if it were closed before its sync, an error might be lost.
     unsynced: Option<DiskFile>,
+    /// The file may have a tail in memory, and blocks beyond its end.
+    may_have_reserved: bool,
     /// Largest timestamp so far, with the last offset of the first batch that had it; `None`: not read from the time
     /// index yet.
     max_timestamp: Option<TimestampOffset>,
@@ -177,6 +180,7 @@ impl Segment {
             newest: Mutex::default(),
             progress: Mutex::new(Progress {
                 unsynced: None,
+                may_have_reserved: false,
                 max_timestamp: None,
                 first_batch_timestamp_ms: None,
                 created_ms: now_ms,
@@ -187,7 +191,7 @@ impl Segment {
         }
     }
 
-    /// Bytes of whole batches in the file.
+    /// Bytes of whole batches in the file and its tail.
     pub(crate) fn size(&self) -> u64 {
         self.size.load(Ordering::Acquire)
     }
@@ -259,8 +263,23 @@ impl Segment {
         self.modified_ms()
     }
 
-    /// Completes the indexes of a segment that accepts no more batches.
+    /// Writes the tail to the file, and frees the blocks that were reserved for further batches. The file keeps its modification time,
+    /// which retention may use.
+    fn complete_file(&self) -> Result<(), LogError> {
+        if !self.progress().may_have_reserved {
+            return Ok(());
+        }
+        let (file, modified_ms) = (self.file(IoMode::Blocking)?, self.modified_ms());
+        file.set_len(self.size()).map_err(LogError::io(self.path()))?;
+        // Only the owner of a file may set its time.
+        _ = modified_ms.map(|at_ms| file.set_modified_ms(at_ms));
+        self.progress().may_have_reserved = false;
+        Ok(())
+    }
+
+    /// Completes the files of a segment that accepts no more batches. Its tail must not be lost while later batches survive.
     pub(crate) fn become_inactive(&self) -> Result<(), LogError> {
+        self.complete_file()?;
         *self.newest.lock() = NewestBatches::default();
         self.time_index.maybe_append(self.max_timestamp()?)?;
         // In this order for the same reason as in `write_entries`.
@@ -268,8 +287,9 @@ impl Segment {
         self.offset_index.release()
     }
 
-    /// Completes the indexes of the segment that the log ends with and makes them durable: the start after a clean stop trusts them.
+    /// Completes the files of the last segment for a clean stop, and makes its indexes durable: the next start trusts them.
     pub(crate) fn close(&self) -> Result<(), LogError> {
+        self.complete_file()?;
         let max_timestamp = self.progress().max_timestamp;
         if let Some(max_timestamp) = max_timestamp {
             self.time_index.maybe_append(max_timestamp)?;

@@ -145,6 +145,7 @@ impl Segment {
         progress.max_timestamp = Some(reached.max_timestamp);
         progress.bytes_since_index_entry = 0;
         progress.first_batch_timestamp_ms = None;
+        progress.may_have_reserved = true;
         Ok(truncated_bytes)
     }
 

@@ -130,6 +130,7 @@ impl Plan {
             ("log.flush.offset.checkpoint.interval.ms", &["60000", "100"]),
             ("milena.journal.bytes", &["65536", "262144"]),
             ("milena.journal.enable", &["true", "true", "true", "false"]),
+            ("milena.write.buffer.bytes", &["16384", "65536", "67108864"]),
             ("num.replica.fetchers", &["1", "2"]),
         ];
         let draw = |values: &[&'static str]| values[entropy.below(values.len() as u64) as usize];

@@ -7,6 +7,7 @@ use std::fs::{self, File};
 use std::io::{self, IoSlice};
 use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd};
 use std::os::linux::net::SocketAddrExt;
+use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::net::SocketAddr;
 use std::path::Path;
 
@@ -58,14 +59,47 @@ pub(crate) fn machine_memory() -> Option<u64> {
 pub(crate) fn use_small_pages() {
     const SET: libc::c_ulong = 1;
     const UNUSED: libc::c_ulong = 0;
+    /// `PR_THP_DISABLE_EXCEPT_ADVISED` of Linux 6.18.
+    const EXCEPT_ADVISED: libc::c_ulong = 2;
     // SAFETY: it sets a flag of this process, and takes no pointer. A system without the flag refuses, which harms nobody.
-    unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, SET, UNUSED, UNUSED, UNUSED) };
+    let disable =
+        |mode: libc::c_ulong| unsafe { libc::prctl(libc::PR_SET_THP_DISABLE, SET, mode, UNUSED, UNUSED) };
+    if disable(EXCEPT_ADVISED) != 0 {
+        disable(UNUSED);
+    }
+}
+
+/// A hint for a mapping, which the system may ignore.
+#[allow(unsafe_code, reason = "a system call that no library of ours wraps")]
+pub(crate) fn prefer_huge_pages(start: std::ptr::NonNull<u8>, length: usize) {
+    // SAFETY: this advice changes no content, at whatever address.
+    unsafe { libc::madvise(start.as_ptr().cast(), length, libc::MADV_HUGEPAGE) };
 }
 
 /// Takes the blocks for some positions of a file, and leaves its length.
 pub(crate) fn reserve(file: &File, positions: std::ops::Range<u64>) -> io::Result<()> {
     let (flags, length) = (rustix::fs::FallocateFlags::KEEP_SIZE, positions.end - positions.start);
     Ok(rustix::fs::fallocate(file, flags, positions.start, length)?)
+}
+
+/// Whether the file system is known to write to the blocks of [`reserve`]. ZFS reserves nothing, and Btrfs may need other blocks.
+pub(crate) fn keeps_reservations(file: &File) -> bool {
+    const EXT4: u32 = 0xef53;
+    const XFS: u32 = 0x5846_5342;
+    const TMPFS: u32 = 0x0102_1994;
+    rustix::fs::fstatfs(file).is_ok_and(|it| matches!(u32::try_from(it.f_type), Ok(EXT4 | XFS | TMPFS)))
+}
+
+/// Opens a file again, to write past the page cache.
+pub(crate) fn reopen_direct(file: &File) -> io::Result<File> {
+    File::options().write(true).custom_flags(DIRECT_FLAG).open(format!("{DESCRIPTORS}/{}", file.as_raw_fd()))
+}
+
+/// Starts to write the changed pages of a file. It does not wait for them, so the next sync still reports their errors.
+#[allow(unsafe_code, reason = "a system call that no library of ours wraps")]
+pub(crate) fn begin_writeback(file: &File) {
+    // SAFETY: it takes no pointer, and the descriptor is open while it is borrowed.
+    unsafe { libc::sync_file_range(file.as_raw_fd(), 0, 0, libc::SYNC_FILE_RANGE_WRITE) };
 }
 
 /// Makes the content of a file durable.

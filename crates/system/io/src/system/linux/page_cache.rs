@@ -141,6 +141,8 @@ mod tests {
         // A file system in memory drops nothing.
         fadvise(&file, 0, None, Advice::DontNeed).expect("taken");
         let was_held = holds(&file, 0, LENGTH);
-        assert_eq!(was_held, read_held(&file, &mut vec![0; LENGTH], 0).expect("read"));
+        // A read that does not wait still starts the disk, which may be done before the read ends.
+        let is_read = read_held(&file, &mut vec![0; LENGTH], 0).expect("read");
+        assert!(if is_read { holds(&file, 0, LENGTH) } else { !was_held });
     }
 }
