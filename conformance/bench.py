@@ -38,14 +38,21 @@ describe    the same for kafka-topics --describe: Milena's command beside Kafka'
 cluster     three nodes of each, the first with the controller: CPU-seconds of all for a gigabyte produced with three replicas and
             acks=all, in rounds of N megabytes; CPU-seconds of a broker that was paused and copies a gigabyte that it missed,
             in rounds
-replicated  three nodes, three replicas, min.insync.replicas=2 and the producer's defaults, in a table of its own
-            (harness/costs/replicated): Milena synced and with the page cache, and a warm Kafka without and with flush.messages=1.
-            The highest rate of Java's producer and of kcat for N/5 megabytes; p99 at 5 MB/s, also end to end with a consumer
-            group; the brokers' CPU time for each; syncs, system calls, context switches and instructions for a batch (by perf).
-            Medians of three rounds (--rounds N)
-replicated-6, replicated-100, replicated-1000, replicated-curve
-            parts of `replicated`: one number of partitions, or p99 at four rates with 100. Several share one warm Kafka
-replicated-floor  CPU time and time of a bare loop that receives batches, appends them to 100 files, and syncs in five ways
+replicated  Milena, which syncs, beside a warm Kafka, which does not, in a table of its own (harness/costs/replicated): three
+            nodes, three replicas, 100 partitions, records of 1 KB, and the defaults of Java's producer. Its highest rate, and
+            the brokers' CPU time for that, in turns of about 4 s and at most N megabytes; the peak memory of a node. Medians of
+            three rounds (--rounds N), after Kafka has warmed up for 120 s (--warm-seconds N), and for an eighth of that with
+            each later load. The next names are its parts, which share their clusters if they can
+replicated-100    also the CPU time and the 99th percentile of the latency at 20 MB/s
+replicated-6, replicated-1000
+                  with so many partitions
+replicated-group, replicated-keyed, replicated-lz4, replicated-tls, replicated-transactions, replicated-librdkafka
+                  with kcat reading along in a group; with keys, and values of 100 bytes; with records that lz4 compresses to a
+                  third; with TLS for the producer and for replication; with a commit every 100 ms; with rdkafka_performance
+                  and acks=all
+replicated-single with one node
+replicated-behind the rate of kcat, which is N megabytes behind, while a producer writes 20 MB/s; the 99th percentile of that
+                  producer's latency without and with it
 idle        the nodes of `cluster`: CPU and memory with 3,000 partitions of three replicas that nobody uses
 many        three nodes of each, all brokers and controllers: the time until 10,000 partitions of three replicas are served
             after the request that creates them, and after each node in turn was killed (kill -9); CPU and memory while nobody
@@ -164,7 +171,7 @@ from harness.costs.connect import (
     worker_costs,
 )
 from harness.costs.counts import metrics_costs
-from harness.costs.floors import librdkafka_costs, sync_floor, tls_floor
+from harness.costs.floors import librdkafka_costs, tls_floor
 from harness.costs.replicated import chart_costs, comparison, link_costs
 from harness.costs.stores import diskless_costs, tier_costs
 from harness.jms import costs as jms_costs
@@ -181,7 +188,6 @@ MEASUREMENTS = [
         "jms",
         "synced",
         "replicated",
-        "replicated-floor",
         "acls",
         "silent",
         "quota",
@@ -198,8 +204,6 @@ MEASUREMENTS = [
     ),
 ]
 BUS = ["bus-matching", *bus_costs.PARTS]
-REPLICATED = {f"replicated-{partitions}": partitions for partitions in comparison.PARTITIONS}
-CURVE = "replicated-curve"
 # The figures of cpu, lz4 and tls one by one: the kind of load and the verb.
 SINGLE = {verb if kind == "plain" else f"{verb}-{kind}": (kind, verb) for verb in throughput.VERBS for kind in throughput.KINDS}
 CONNECT: dict[str, Callable[[stage.Stage, int], Iterator[throughput.Figure]]] = {
@@ -681,7 +685,7 @@ def main():
         parser.add_argument(f"--{amount.replace('_', '-')}", type=int, default=default)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--only", choices=sorted(brokers.KINDS))
-    known = [*MEASUREMENTS, *SINGLE, *CONNECT, *streams_costs.PARTS, *BUS, *REPLICATED, CURVE]
+    known = [*MEASUREMENTS, *SINGLE, *CONNECT, *streams_costs.PARTS, *BUS, *comparison.PARTS]
     parser.add_argument("measurements", nargs="*", metavar="MEASUREMENT", help=f"of: {', '.join(known)}")
     options = parser.parse_args()
     if unknown := set(options.measurements) - set(known):
@@ -692,9 +696,8 @@ def main():
     brokers.Oracle.jvm = ["-Xmx1G", "-Xms1G", "-XX:+UseG1GC"]
     rows: dict[str, tuple[str, dict[str, float]]] = {}
     asked = options.measurements or MEASUREMENTS
-    if parts := [part for part in [*REPLICATED, CURVE] if part in asked or "replicated" in asked]:
-        sizes = [REPLICATED[part] for part in parts if part != CURVE]
-        columns(comparison.measured(names, sizes, CURVE in parts, options.megabytes / 5, options.rounds))
+    if parts := [part for part in comparison.PARTS if part in asked or "replicated" in asked]:
+        columns(comparison.measured(names, parts, options.megabytes, options.rounds, options.warm_seconds))
     for measurement in (name for name in asked if name not in ["replicated", *parts]):
         if measurement == "connect" or measurement in CONNECT:
             connect(names, CONNECT if measurement == "connect" else [measurement], options.rows)
@@ -705,9 +708,6 @@ def main():
             continue
         if measurement == "bus" or measurement in BUS:
             bus(names, BUS if measurement == "bus" else [measurement])
-            continue
-        if measurement == "replicated-floor":
-            columns(sync_floor.measured(options.megabytes / 10, options.rounds))
             continue
         if measurement == "diskless":
             if "milena" in names:

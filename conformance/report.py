@@ -20,14 +20,13 @@ from collections.abc import Iterable, Iterator
 import run
 import scenarios
 import suites
-from harness import measured, plot, results
+from harness import measured, results
 from harness.nodes import kafka
 
 ROOT = kafka.HERE.parent
 PAGE = ROOT / "docs/conformance.md"
 BENCHMARKS = ROOT / "docs/benchmarks.md"
 MEASURED = kafka.HERE.parent / "docs/measured.toml"
-PLOT = ROOT / "docs/images/latency.svg"
 MEASURED_PAGES = [
     ROOT / "README.md",
     ROOT / "CONTRIBUTING.md",
@@ -58,7 +57,7 @@ class ClientRow:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("suites", nargs="*", metavar="SUITE", help="the suites whose results are taken over (default: all)")
-    parser.add_argument("--measured", action="store_true", help="write only the tables and the plot of measured.toml")
+    parser.add_argument("--measured", action="store_true", help="write only the tables of measured.toml")
     arguments = parser.parse_args()
     named = [name.replace("-", "_") for name in arguments.suites]
     if unknown := [name for name in named if name not in run.SUITES]:
@@ -66,7 +65,6 @@ def main() -> None:
     tables = measured.tables(MEASURED.read_text())
     for page in MEASURED_PAGES:
         page.write_text(with_tables(page.read_text(), tables))
-    PLOT.write_text(plot.latency_curve(MEASURED.read_text()))
     if not arguments.measured:
         text = PAGE.read_text()
         PAGE.write_text(replaced(text, "results", updated(text, {target: load(target) for target in TARGETS}, named)))

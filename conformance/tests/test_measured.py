@@ -3,7 +3,7 @@
 import unittest
 
 import report
-from harness import measured, plot
+from harness import measured
 
 DATA = """
 headlines = ["start"]
@@ -26,9 +26,6 @@ class Documents(unittest.TestCase):
             with self.subTest(page.name):
                 text = page.read_text()
                 self.assertEqual(text, report.with_tables(text, self.tables), "run conformance/report.py --measured")
-
-    def test_the_plot_equals_its_data(self) -> None:
-        self.assertEqual(report.PLOT.read_text(), plot.latency_curve(report.MEASURED.read_text()))
 
     def test_each_table_stands_once(self) -> None:
         shown = [name for page in report.MEASURED_PAGES for name in report.MARK.findall(page.read_text())]
