@@ -13,7 +13,7 @@ use super::read;
 use crate::command::root;
 
 /// The pages of `docs/` for users of the program.
-const PAGES: [&str; 80] = [
+const PAGES: [&str; 81] = [
     "alerts.md",
     "audit-reference.md",
     "audit.md",
@@ -93,6 +93,7 @@ const PAGES: [&str; 80] = [
     "tiered-storage.md",
     "tools-reference.md",
     "tutorial.md",
+    "upgrading.md",
     "why.md",
 ];
 
