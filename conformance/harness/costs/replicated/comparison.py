@@ -30,8 +30,8 @@ HIGHEST_SECONDS, PACED_SECONDS, BEHIND_SECONDS = 4, 8, 5
 WARMING_TURN_SECONDS = 15
 # With less, the producer's start would decide the rate. The first turn of a load has so much, and shows what the next one needs.
 MEGABYTES_MIN = 100
-# Before a turn, each partition gets about two batches, so that its files are open and its followers fetch.
-PRIMING_RECORDS = 32
+# Before a turn, each partition gets about six batches, so that nearly every one has had its first write.
+PRIMING_RECORDS = 96
 # Three new nodes of Kafka warm up for --warm-seconds, and one for a third of that. Each later load gets this share.
 LATER_WARMING_SHARE = 1 / 8
 NUMBERS = itertools.count()
