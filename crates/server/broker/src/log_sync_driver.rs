@@ -150,12 +150,11 @@ fn commit(
 ) -> Vec<Arc<Partition>> {
     let Some(journal) = fetchers.partitions().log_dirs().journal(directory) else { return due };
     let mut are_durable = journal.commit(&Vec::from_iter(due.iter().map(|it| it.log()))).into_iter();
-    for partition in due.extract_if(.., |_| are_durable.next() == Some(true)) {
-        if partition.note_journaled() {
-            fetchers.partitions().listeners().high_watermark_moved(&partition);
-        }
-        fetchers.fetchers().note_sync(&partition);
+    let durable: Vec<_> = due.extract_if(.., |_| are_durable.next() == Some(true)).collect();
+    for partition in durable.iter().filter(|partition| partition.note_journaled()) {
+        fetchers.partitions().listeners().high_watermark_moved(partition);
     }
+    fetchers.fetchers().note_syncs(&durable);
     due
 }
 
@@ -193,6 +192,6 @@ fn sync(fetchers: &ReplicaFetcherManager, partition: &Arc<Partition>) -> bool {
         }
         Err(_no_descriptor) => return false,
     }
-    fetchers.fetchers().note_sync(partition);
+    fetchers.fetchers().note_syncs(std::slice::from_ref(partition));
     true
 }

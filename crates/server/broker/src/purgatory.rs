@@ -20,6 +20,7 @@ use std::time::Duration;
 use ::purgatory::OperationId;
 use foldhash::fast::FixedState;
 use hashbrown::HashSet;
+use smallvec::SmallVec;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 use types::Mutex;
@@ -182,7 +183,7 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
         self.waiting(key).iter().filter_map(|slot| slot.note.as_ref()).map(look).collect()
     }
 
-    fn waiting(&self, key: &K) -> Vec<Arc<Slot<K, N>>> {
+    fn waiting(&self, key: &K) -> SmallVec<[Arc<Slot<K, N>>; 8]> {
         let state = self.shared.state.lock();
         state.machine.touched(key).map(|(_, slot)| slot.clone()).collect()
     }

@@ -1,7 +1,6 @@
 //! One producer's recent past.
 
-use std::collections::VecDeque;
-
+use smallvec::SmallVec;
 use types::{Offset, ProducerEpoch, ProducerId};
 
 use super::{ProducerBatch, ProducerStateError};
@@ -69,7 +68,7 @@ pub struct ProducerEntry {
     /// First offset of its open transaction.
     pub current_transaction_first_offset: Option<Offset>,
     /// Its last batches of the current epoch, oldest first; at most five.
-    batches: VecDeque<BatchMetadata>,
+    batches: SmallVec<[BatchMetadata; BATCHES_RETAINED]>,
     /// The records of this epoch that came before `batches` without a gap, as far as this replica has seen them. No snapshot has this.
     forgotten_records: i32,
 }
@@ -83,7 +82,7 @@ impl ProducerEntry {
             coordinator_epoch: -1,
             last_timestamp_ms: -1,
             current_transaction_first_offset: None,
-            batches: VecDeque::new(),
+            batches: SmallVec::new(),
             forgotten_records: 0,
         }
     }
@@ -95,7 +94,7 @@ impl ProducerEntry {
 
     /// The newest batch.
     pub fn last_batch(&self) -> Option<&BatchMetadata> {
-        self.batches.back()
+        self.batches.last()
     }
 
     /// Sequence of the last record; −1 for none.
@@ -117,7 +116,7 @@ impl ProducerEntry {
     /// Whether the log has `batch` below the offset `end`, although the batch is no longer remembered. A lower sequence alone does not show
     /// that: a producer may begin with any sequence.
     pub fn has_forgotten(&self, batch: &ProducerBatch, end: Offset) -> bool {
-        let Some(next) = self.batches.front().filter(|next| next.first_offset() <= end) else { return false };
+        let Some(next) = self.batches.first().filter(|next| next.first_offset() <= end) else { return false };
         let forgotten = next.first_sequence().saturating_sub(self.forgotten_records)..next.first_sequence();
         batch.producer_epoch == self.producer_epoch
             && forgotten.contains(&batch.base_sequence)
@@ -127,9 +126,8 @@ impl ProducerEntry {
     /// Remembers a batch; a new epoch forgets those of the old one.
     pub fn add_batch(&mut self, epoch: ProducerEpoch, batch: BatchMetadata) {
         self.set_epoch(epoch);
-        if self.batches.len() == BATCHES_RETAINED
-            && let Some(oldest) = self.batches.pop_front()
-        {
+        if self.batches.len() == BATCHES_RETAINED {
+            let oldest = self.batches.remove(0);
             let is_adjacent = oldest.last_sequence.checked_add(1) == Some(self.batches[0].first_sequence());
             self.forgotten_records = if is_adjacent {
                 self.forgotten_records.saturating_add(oldest.offset_delta).saturating_add(1)
@@ -137,7 +135,7 @@ impl ProducerEntry {
                 0
             };
         }
-        self.batches.push_back(batch);
+        self.batches.push(batch);
         self.last_timestamp_ms = batch.timestamp_ms;
     }
 
@@ -156,14 +154,14 @@ impl ProducerEntry {
 
     /// This producer without its batches: what an append starts from.
     pub(super) fn without_batches(&self) -> Self {
-        Self { batches: VecDeque::new(), ..self.clone() }
+        Self { batches: SmallVec::new(), ..*self }
     }
 
     /// Takes over what an append that started from [`Self::without_batches`] added.
-    pub(super) fn merge(&mut self, next: Self) {
+    pub(super) fn merge(&mut self, next: &Self) {
         self.set_epoch(next.producer_epoch);
-        for batch in next.batches {
-            self.add_batch(next.producer_epoch, batch);
+        for batch in &next.batches {
+            self.add_batch(next.producer_epoch, *batch);
         }
         self.coordinator_epoch = next.coordinator_epoch;
         self.current_transaction_first_offset = next.current_transaction_first_offset;

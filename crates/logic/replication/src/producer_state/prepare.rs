@@ -130,7 +130,7 @@ impl ProducerState {
         self.asked_to_repeat.clear();
         for (producer_id, update) in &prepared.updates {
             match self.producers.get_mut(producer_id) {
-                Some(entry) => entry.merge(update.entry.clone()),
+                Some(entry) => entry.merge(&update.entry),
                 None => drop(self.producers.insert(*producer_id, update.entry.clone())),
             }
             for transaction in &update.started {

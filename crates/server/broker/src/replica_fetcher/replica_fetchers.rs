@@ -5,7 +5,7 @@ use std::sync::{Arc, MutexGuard};
 use storage::TierStart;
 use tokio::sync::Notify;
 use types::java_order::hash_of_text;
-use types::{LeaderEpoch, Mutex, NodeId, SortedMap, SortedSet, TopicIdPartition, TopicPartition};
+use types::{LeaderEpoch, Mutex, NodeId, SortedMap, TopicIdPartition, TopicPartition};
 
 use crate::partition::{Partition, TierError};
 
@@ -53,7 +53,7 @@ pub(super) struct News {
     /// Partitions that come to the fetcher, or leave it (`None`).
     pub(super) changes: SortedMap<TopicIdPartition, Option<Following>>,
     /// Partitions whose logs have been synced, or never will be ([`Partition::has_sync_failed`]).
-    pub(super) synced: SortedSet<TopicIdPartition>,
+    pub(super) synced: Vec<TopicIdPartition>,
     /// Partitions that were below the local start of their leader.
     pub(super) tier_starts: Vec<FoundStart>,
 }
@@ -79,11 +79,15 @@ impl ReplicaFetchers {
         }
     }
 
-    /// The log of a partition has been synced, or never will be. If it follows, it can be fetched again.
-    pub(crate) fn note_sync(&self, partition: &Partition) {
-        let (id, state) = (partition.id(), self.lock());
-        if let Some((fetcher, _)) = state.following.get(&id) {
-            state.inboxes[fetcher].change(|news| news.synced.insert(id));
+    /// The logs of these partitions have been synced, or never will be. Those that follow can be fetched again. Each fetcher is woken once.
+    pub(crate) fn note_syncs(&self, partitions: &[Arc<Partition>]) {
+        let state = self.lock();
+        let followed = |id| Some((state.following.get(&id)?.0, id));
+        let mut synced: Vec<_> = partitions.iter().map(|it| it.id()).filter_map(followed).collect();
+        synced.sort_by_key(|(fetcher, _)| *fetcher);
+        for of_fetcher in synced.chunk_by(|one, next| one.0 == next.0) {
+            let ids = of_fetcher.iter().map(|(_, id)| *id);
+            state.inboxes[&of_fetcher[0].0].change(|news| news.synced.extend(ids));
         }
     }
 

@@ -7,7 +7,7 @@ use std::ops::Range;
 use bytes::{BufMut, Bytes};
 
 use super::BLOCK;
-use super::pool::Chunk;
+use super::pool::{Chunk, Chunks};
 
 /// A tail that grows slowly is written after so many ticks.
 const UNWRITTEN_TICKS_MAX: u32 = 10;
@@ -74,7 +74,7 @@ impl Memory {
         &mut self,
         slices: &[IoSlice<'_>],
         position: u64,
-        take: impl FnOnce(usize) -> Option<Vec<Chunk>>,
+        take: impl FnOnce(usize) -> Option<Chunks>,
     ) -> bool {
         assert_eq!(position, self.end, "a tail has no gaps");
         let end = position + slices.iter().map(|slice| slice.len() as u64).sum::<u64>();

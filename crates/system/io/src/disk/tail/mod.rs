@@ -21,7 +21,7 @@ mod writer;
 use std::io::{self, IoSlice};
 use std::ops::Range;
 use std::path::Path;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
@@ -44,6 +44,8 @@ pub struct Tail {
     disk: Arc<Path>,
     /// `None`: the file has all bytes.
     memory: Mutex<Option<Memory>>,
+    /// Whether the pool lists this tail. It changes only while `memory` is locked.
+    is_watched: AtomicBool,
     /// Held while the file is written or truncated.
     writing: Mutex<()>,
     reserved: AtomicU64,
@@ -65,8 +67,8 @@ enum Write {
 
 impl Tail {
     pub(super) fn new(file: DiskFile, pool: TailPool, disk: Arc<Path>) -> Arc<Self> {
-        let (memory, writing, reserved, keeps_reservations) = Default::default();
-        Arc::new(Self { file, pool, disk, memory, writing, reserved, keeps_reservations })
+        let (memory, is_watched, writing, reserved, keeps_reservations) = Default::default();
+        Arc::new(Self { file, pool, disk, memory, is_watched, writing, reserved, keeps_reservations })
     }
 
     /// Whether an append of so many bytes would wait for a write that is under way.
@@ -92,7 +94,9 @@ impl Tail {
         self.pool.make_room();
         let mut guard = self.memory.lock();
         let memory = guard.get_or_insert_with(|| {
-            self.pool.watch(Arc::downgrade(self));
+            if !self.is_watched.swap(true, Ordering::Relaxed) {
+                self.pool.watch(Arc::downgrade(self));
+            }
             Memory::at(position, self.pool.chunk_bytes())
         });
         memory.append(slices, position, |count| self.pool.take(count))

@@ -2,14 +2,17 @@
 
 use std::collections::VecDeque;
 use std::ops::{Deref, DerefMut};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use smallvec::SmallVec;
 use tokio::sync::Notify;
 use tokio::time::Instant;
-use types::{Mutex, SortedSet};
+use types::Mutex;
 
 use super::Tail;
+use super::memory::Memory;
 use crate::LargeBuffer;
 use crate::disk::BLOCK_BYTES;
 
@@ -40,7 +43,7 @@ struct State {
     taken_lately: usize,
     /// The bytes that were appended to files without a tail in the current tick, and its end.
     offered: Option<(usize, Instant)>,
-    /// The tails with memory. Some may have left it, or be here twice.
+    /// The tails with memory. Some may have left it.
     tails: Vec<Weak<Tail>>,
     /// Up to where tails were written, the oldest write first.
     written: VecDeque<(Weak<Tail>, u64)>,
@@ -59,6 +62,9 @@ pub(super) struct Chunk {
     pool: Arc<Shared>,
 }
 
+/// The new chunks for one append.
+pub(super) type Chunks = SmallVec<[Chunk; 4]>;
+
 impl TailPool {
     /// A pool of at most `bytes`. With 0, every append goes to its file at once.
     pub fn new(bytes: usize) -> Self {
@@ -72,7 +78,7 @@ impl TailPool {
         self.0.state.lock().taken * self.0.chunk_bytes
     }
 
-    /// Returns when the first tail has come, or a 32nd of the pool was taken since [`Self::tails`].
+    /// Returns when the first tail has come, or a 32nd of the pool was taken since [`Self::visit`].
     pub(super) async fn work(&self) {
         self.0.work.notified().await;
     }
@@ -81,18 +87,23 @@ impl TailPool {
         self.0.state.lock().is_unused()
     }
 
-    /// The tails with memory, in the order of their arrival, which a simulation repeats.
-    pub(super) fn tails(&self) -> Vec<Arc<Tail>> {
-        let listed = {
+    /// Visits the tails with memory in the order of their arrival, which a simulation repeats, and forgets the others.
+    pub(super) fn visit(&self, mut visit: impl FnMut(&Arc<Tail>, &mut Memory)) {
+        let mut listed = {
             let mut state = self.0.state.lock();
             state.taken_lately = 0;
             state.tails.clone()
         };
-        let mut seen = SortedSet::new();
-        let mut tails: Vec<_> = listed.iter().filter_map(Weak::upgrade).collect();
-        tails.retain(|tail| seen.insert(Arc::as_ptr(tail).addr()) && tail.memory.lock().is_some());
-        self.0.state.lock().tails.splice(..listed.len(), tails.iter().map(Arc::downgrade));
-        tails
+        let count = listed.len();
+        listed.retain(|tail| {
+            let Some(tail) = tail.upgrade() else { return false };
+            let mut memory = tail.memory.lock();
+            tail.is_watched.store(memory.is_some(), Ordering::Relaxed);
+            memory.as_mut().map(|memory| visit(&tail, memory)).is_some()
+        });
+        if listed.len() < count {
+            self.0.state.lock().tails.splice(..count, listed);
+        }
     }
 
     pub(super) fn free_memory(&self) {
@@ -151,8 +162,8 @@ impl TailPool {
     }
 
     /// `None` if the pool or the system has not so many.
-    pub(super) fn take(&self, count: usize) -> Option<Vec<Chunk>> {
-        let mut chunks = Vec::with_capacity(count);
+    pub(super) fn take(&self, count: usize) -> Option<Chunks> {
+        let mut chunks = Chunks::with_capacity(count);
         if count == 0 {
             return Some(chunks);
         }

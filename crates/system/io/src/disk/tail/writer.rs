@@ -64,16 +64,15 @@ impl TailPool {
 
     /// What is due on each disk. It stays due until it is written.
     pub(super) fn plan(&self, is_tick: bool) -> SortedMap<Arc<Path>, Writes> {
-        let tails = self.tails();
-        let look = |tail: &Tail| {
-            let mut memory = tail.memory.lock();
-            let memory = memory.as_mut()?;
+        let mut looks = Vec::new();
+        self.visit(|tail, memory| {
             if is_tick {
                 memory.tick();
             }
-            (is_tick || !memory.has_write_failed).then(|| (memory.unwritten_chunk_bytes(), memory.age()))
-        };
-        let mut looks: Vec<_> = tails.iter().filter_map(|tail| Some((look(tail)?, tail))).collect();
+            if is_tick || !memory.has_write_failed {
+                looks.push(((memory.unwritten_chunk_bytes(), memory.age()), tail.clone()));
+            }
+        });
         looks.sort_by_key(|((length, _), _)| *length);
         // The open chunks count, too.
         let mut unwritten = looks.iter().map(|((length, _), _)| length + self.chunk_bytes()).sum::<usize>();
@@ -87,7 +86,7 @@ impl TailPool {
                 Age::Young => continue,
             };
             unwritten -= length;
-            plan.entry(tail.disk.clone()).or_default().push((Arc::downgrade(tail), write));
+            plan.entry(tail.disk.clone()).or_default().push((Arc::downgrade(&tail), write));
         }
         plan
     }
