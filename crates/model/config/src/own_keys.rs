@@ -75,7 +75,7 @@ pub(crate) const KEYS: &[NodeKey] = &[
     implemented("milena.http.password", Password, None, Any)
         .meaning("The password for the page /metrics, as a bearer token or with HTTP Basic authentication and any user name. The health checks need none. milena security create sets it."),
     implemented("milena.journal.bytes", Long, Some("268435456"), Valid::Between(65_536, 1 << 30))
-        .meaning("The largest size of a data directory's journal. It grows beyond 64 MiB only with hundreds of busy partitions, or while the disk lags behind."),
+        .meaning("The largest size of a data directory's journal. It grows beyond 64 MiB only with more than 30 busy partitions, or while the disk lags behind."),
     implemented("milena.journal.enable", Boolean, None, Any)
         .meaning("Whether the replicas in a data directory share their syncs through a journal. If not set, only directories that were new to a release with journals have one. After an unclean stop with a journal, Apache Kafka and older releases need milena storage replay."),
     implemented("milena.links.allowed.directories", List, Some(""), Any)
