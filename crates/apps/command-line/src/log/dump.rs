@@ -5,19 +5,24 @@ use std::fmt::Display;
 use std::fs::DirEntry;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
+use ::io::Disk;
 use clap::{Args, ValueEnum};
 use kafka_node_commands::SegmentFile;
 use quorum::METADATA_LOG_DIRECTORY;
 use record::{AnyBatch, PREFIX_SIZE, Pointer};
 use record_formats::record_format::RecordFormat;
 use record_loops::dump::{DumpError, JsonBatch, Output, RecordLines, write_line};
+use storage::log_dirs::DataDirectory;
 use terminal::failure::Failure;
 use terminal::output::words;
 use types::ColdSort;
 
 /// The topic and the partition in the output are the name of the file and the number of its directory.
 const RECORD: &str = "  %o\\t%T\\tkey %K\\tvalue %S\\theaders %H\\n";
+/// Longer than a batch stays in the write buffer.
+const WRITE_DELAY_MAX: Duration = Duration::from_secs(6);
 
 #[derive(Args, Clone, Debug)]
 pub struct DumpArguments {
@@ -101,6 +106,22 @@ fn has_metadata(file: &Path) -> bool {
         || file.canonicalize().is_ok_and(|file| is_segment(&file))
 }
 
+/// Waits until a running node has written its segment up to `end`. Its writes may end within a batch.
+#[allow(clippy::disallowed_methods, reason = "no event announces the writes of another process")]
+fn grows_to(segment: &Path, end: u64) -> bool {
+    let is_in_use = |path: PathBuf| {
+        path.ancestors().nth(2).is_some_and(|directory| DataDirectory::is_locked(&Disk::Real, directory))
+    };
+    let deadline = Instant::now() + WRITE_DELAY_MAX;
+    while segment.canonicalize().is_ok_and(is_in_use) && Instant::now() < deadline {
+        if segment.metadata().is_ok_and(|it| it.len() >= end) {
+            return true;
+        }
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    false
+}
+
 /// Also counts the printed records.
 fn dump_file(
     path: &Path,
@@ -132,10 +153,12 @@ fn dump_file(
             true => no_log(reason),
             false => Failure::runtime("log-damaged", format!("damaged at byte {position}: {reason}")),
         };
+        let reaches = |end| end <= size || grows_to(path, end);
+        reaches(position + PREFIX_SIZE as u64);
         let declared = file.declared_size(position).map_err(|error| damaged(&error))?;
         let batch_size = u64::try_from(declared).unwrap_or(0);
         // This also limits the allocated memory to the size of the file.
-        if batch_size < PREFIX_SIZE as u64 || batch_size > size - position {
+        if batch_size < PREFIX_SIZE as u64 || !reaches(position + batch_size) {
             return Err(damaged(&format!(
                 "a batch of {batch_size} bytes, where {} are left",
                 size - position

@@ -1,5 +1,6 @@
 //! `milena storage`. The tests of `controller-node` and the conformance suite `storage` compare the files with those of Kafka.
 
+use std::io::{Read, Write};
 use std::path::Path;
 
 use crate::commands::node::{Node, Told, milena, run};
@@ -123,6 +124,26 @@ fn a_cluster_begins_with_the_voters_and_users_it_was_given() {
     assert!(dump(&[]).contains(keys), "{}", dump(&[]));
     let json = dump(&["-o", "json"]);
     assert!(json.contains(keys) && json.contains("\"value\":\"[hidden]\""), "{json}");
+}
+
+#[test]
+fn a_dump_waits_for_the_batch_that_a_running_node_is_writing() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let data = &directory.path().join("data");
+    answer(&["format"], data);
+    let snapshot = data.join("__cluster_metadata-0/00000000000000000000-0000000000.checkpoint");
+    let batches = std::fs::read(snapshot).expect("read").repeat(5_000);
+    let (written, rest) = batches.split_at(batches.len() - 10);
+    let (_node, segment) = (Node::start_on(data), data.join("copy/0.log"));
+    std::fs::create_dir(data.join("copy")).expect("created");
+    let mut file = std::fs::File::create(&segment).expect("created");
+    file.write_all(written).expect("written");
+    let mut dump = milena().args(["log", "dump"]).arg(segment).spawn().expect("it runs");
+    // It has seen the length of the file before it prints.
+    dump.stdout.as_mut().expect("piped").read_exact(&mut [0]).expect("it prints");
+    file.write_all(rest).expect("written");
+    let output = dump.wait_with_output().expect("it ends");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }
 
 #[test]
