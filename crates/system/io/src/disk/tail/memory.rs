@@ -140,7 +140,7 @@ impl Memory {
     pub(super) fn copy(&self, mut buffer: &mut [u8], position: u64) -> usize {
         let length = self.end.saturating_sub(position).min(buffer.len() as u64);
         for (index, part) in self.parts(position..position + length) {
-            buffer.put_slice(&self.full.get(index).map_or_else(|| self.open_bytes(), |chunk| chunk)[part]);
+            buffer.put_slice(&self.full.get(index).map_or_else(|| self.open_bytes(), AsRef::as_ref)[part]);
         }
         length as usize
     }

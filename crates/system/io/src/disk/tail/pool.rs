@@ -2,7 +2,6 @@
 
 use std::collections::VecDeque;
 use std::ops::{Deref, DerefMut};
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -12,12 +11,13 @@ use tokio::time::Instant;
 use types::Mutex;
 
 use super::Tail;
-use super::memory::Memory;
 use crate::LargeBuffer;
 use crate::disk::BLOCK_BYTES;
 
 /// An idle tail is written after one tick at least, and two at most.
 pub(super) const TICK: Duration = Duration::from_millis(450);
+/// In a tick: about 2 MB/s.
+const BUSY_BYTES: usize = 1 << 20;
 const CHUNK_BYTES_MAX: usize = 16 << 10;
 /// The pool grows by so much: the size of a huge page.
 const SLAB_BYTES: usize = 2 << 20;
@@ -87,20 +87,15 @@ impl TailPool {
         self.0.state.lock().is_unused()
     }
 
-    /// Visits the tails with memory in the order of their arrival, which a simulation repeats, and forgets the others.
-    pub(super) fn visit(&self, mut visit: impl FnMut(&Arc<Tail>, &mut Memory)) {
+    /// Visits the tails in the order of their arrival, which a simulation repeats, and forgets those for which `has_memory` is false.
+    pub(super) fn visit(&self, mut has_memory: impl FnMut(Arc<Tail>) -> bool) {
         let mut listed = {
             let mut state = self.0.state.lock();
             state.taken_lately = 0;
             state.tails.clone()
         };
         let count = listed.len();
-        listed.retain(|tail| {
-            let Some(tail) = tail.upgrade() else { return false };
-            let mut memory = tail.memory.lock();
-            tail.is_watched.store(memory.is_some(), Ordering::Relaxed);
-            memory.as_mut().map(|memory| visit(&tail, memory)).is_some()
-        });
+        listed.retain(|tail| tail.upgrade().is_some_and(&mut has_memory));
         if listed.len() < count {
             self.0.state.lock().tails.splice(..count, listed);
         }
@@ -136,12 +131,13 @@ impl TailPool {
     }
 
     /// Whether an append of this length should begin a tail. Under a light load, tails would save little and delay other programs that read
-    /// the files. So the pool begins its work when a tick brings a 64th of its size, and ends it when all tails are idle.
+    /// the files. So the pool begins its work when a tick brings [`BUSY_BYTES`] or a 64th of its size, and ends it when all tails are idle.
     pub(super) fn wants(&self, length: usize) -> bool {
         let (mut state, now) = (self.0.state.lock(), Instant::now());
         let (bytes, until) = state.offered.filter(|(_, until)| now < *until).unwrap_or((0, now + TICK));
         state.offered = Some((bytes + length, until));
-        (1..self.bytes()).contains(&length) && (!state.is_unused() || bytes + length >= self.bytes() / 64)
+        (1..self.bytes()).contains(&length)
+            && (!state.is_unused() || bytes + length >= BUSY_BYTES.min(self.bytes() / 64))
     }
 
     pub(super) fn bytes(&self) -> usize {

@@ -141,6 +141,13 @@ async fn an_idle_tail_reaches_its_file_within_a_second_and_a_growing_one_within_
     assert!((6040..6050).contains(&in_file()), "{}", in_file());
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_larger_pool_needs_no_higher_load() {
+    let pool = TailPool::new(1 << 30);
+    assert!(!pool.wants(500_000));
+    assert!(pool.wants(600_000));
+}
+
 #[tokio::test]
 async fn a_disk_that_hangs_holds_up_neither_appends_nor_other_disks() {
     let (hanging, _, pool, file) = simulated();

@@ -4,6 +4,7 @@
 //! old. A failed write keeps its bytes, and the file's next append or sync reports the error.
 
 use std::path::Path;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -65,13 +66,17 @@ impl TailPool {
     /// What is due on each disk. It stays due until it is written.
     pub(super) fn plan(&self, is_tick: bool) -> SortedMap<Arc<Path>, Writes> {
         let mut looks = Vec::new();
-        self.visit(|tail, memory| {
+        self.visit(|tail| {
+            let mut memory = tail.memory.lock();
+            tail.is_watched.store(memory.is_some(), Ordering::Relaxed);
+            let Some(memory) = memory.as_mut() else { return false };
             if is_tick {
                 memory.tick();
             }
             if is_tick || !memory.has_write_failed {
                 looks.push(((memory.unwritten_chunk_bytes(), memory.age()), tail.clone()));
             }
+            true
         });
         looks.sort_by_key(|((length, _), _)| *length);
         // The open chunks count, too.
