@@ -20,6 +20,7 @@ fn append(log: &Log, key: &str, value: Option<&str>) {
     let batch = builder.build().expect("built").expect("not empty");
     let epoch = log.latest_epoch().unwrap_or(types::LeaderEpoch(0));
     log.append_as_leader(batch, AppendContext::client(epoch, NOW_MS)).expect("appended");
+    log.flush().expect("synced");
 }
 
 /// The leader runs without its follower for so long that the follower leaves the ISR.
