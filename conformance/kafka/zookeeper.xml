@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A release of Apache Kafka that needs ZooKeeper, with a ZooKeeper that runs on Java 17 (harness/nodes/zookeeper.py). -->
+<!-- A release of Apache Kafka that needs ZooKeeper, with a ZooKeeper that runs on Java 25 (harness/nodes/zookeeper.py). -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>milena.conformance</groupId>

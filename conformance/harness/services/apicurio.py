@@ -3,7 +3,6 @@
 import contextlib
 import os
 import pathlib
-import re
 import shutil
 import tempfile
 from collections.abc import Iterator
@@ -12,7 +11,6 @@ from harness import processes
 from harness.nodes import kafka
 
 VERSION = "3.3.3"
-JAVA_MIN = 21
 # Where it serves Confluent's API.
 BASE = "/apis/ccompat/v7"
 # The default heap is a quarter of the machine. Compiler threads that end would take their CPU time out of `compiler_seconds`.
@@ -40,8 +38,10 @@ def started(port: int) -> Iterator[int]:
         hosts.write_text(f"127.0.0.1 localhost {os.uname().nodename}\n")
         own = {"quarkus.http.port": port, "quarkus.management.port": processes.free_port(), "jdk.net.hosts.file": hosts}
         options = [f"-D{key}={value}" for key, value in {**SETTINGS, **own, "java.io.tmpdir": scratch}.items()]
+        # Its environment is empty, so it has no PATH.
+        java = shutil.which("java") or "java"
         with log.open("wb") as output:
-            process = processes.start([java(), *JVM, *options, "-jar", jar()], stdout=output, stderr=output, cwd=scratch, env={})
+            process = processes.start([java, *JVM, *options, "-jar", jar()], stdout=output, stderr=output, cwd=scratch, env={})
         try:
             processes.wait_until(lambda: processes.answers(port), 300, "Apicurio listens", alive=process, pause=0.1)
             yield process.pid
@@ -72,17 +72,3 @@ def jar() -> pathlib.Path:
         processes.run(["tar", "-xf", directory / f"apicurio-registry-app-{VERSION}-all.tar.gz", "-C", directory], seconds=300)
         (directory / "complete").touch()
     return directory / "quarkus-run.jar"
-
-
-def java() -> pathlib.Path:
-    """A Java of this machine that is new enough, or else one from conda-forge."""
-    own = kafka.CACHES / f"milena-java-{JAVA_MIN}"
-    installed = sorted(pathlib.Path("/usr/lib/jvm").glob("*/bin/java"))
-    for program in [pathlib.Path(shutil.which("java") or "/usr/bin/java"), *installed, own / "bin/java"]:
-        version = program.exists() and re.search(rb'version "(\d+)', processes.finish([program, "-version"]).stderr)
-        if version and int(version[1]) >= JAVA_MIN:
-            return program
-    if not shutil.which("micromamba"):
-        raise SystemExit(f"Apicurio needs Java {JAVA_MIN} or newer: put it or micromamba on the path")
-    processes.run(["micromamba", "create", "-y", "-p", own, "-c", "conda-forge", f"openjdk={JAVA_MIN}"], seconds=900)
-    return own / "bin/java"
