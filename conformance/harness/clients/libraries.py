@@ -200,7 +200,7 @@ CLIENTS = [
     Java("java", kafka.VERSION),
     Go(
         "franz-go",
-        "1.22.2",
+        "1.22.6",
         "franzgo",
         lacks={
             "offsets without a member": "the library sends only the offsets of its own member",
@@ -208,7 +208,7 @@ CLIENTS = [
     ),
     Go(
         "sarama",
-        "1.61.1",
+        "1.63.0",
         "sarama",
         lacks={
             "cooperative": "the library has no cooperative assignor",

@@ -13,7 +13,7 @@ from harness.nodes.whole import ADMIN, SECONDS, Secured
 from harness.security import protection
 
 MILENA_ONLY = "tests Milena's console"
-PROVIDER = libraries.Node("oidc-provider", "8.8.1")
+PROVIDER = libraries.Node("oidc-provider", "9.17.0")
 TOKEN_SECONDS = 20
 
 
