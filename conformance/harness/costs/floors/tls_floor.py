@@ -21,7 +21,7 @@ def measured(megabytes: int) -> Iterator[Figure]:
     node = made(Milena, "tls")
     try:
         program = node.scratch / "tls_floor"
-        processes.run(["cc", "-O2", "-o", program, pathlib.Path(__file__).with_suffix(".c"), "-lssl"])
+        processes.run(["cc", "-std=gnu23", "-O2", "-o", program, pathlib.Path(__file__).with_suffix(".c"), "-lssl"])
         cost = lambda number: received(program, node, node.scratch / f"round-{number}", megabytes) * 1000 / megabytes
         title = "CPU time per GB of a bare loop with TLS"
         yield title, rounds.cheapest(title, cost), "s"
