@@ -7,7 +7,6 @@ import threading
 import time
 import traceback
 from collections.abc import Iterable
-from typing import AnyStr
 
 # Titles of the cases that ended since the last `begin`.
 passed: list[str] = []
@@ -96,7 +95,7 @@ def true(condition, what):
         raise Mismatch(what)
 
 
-def search(pattern: AnyStr, text: AnyStr) -> re.Match[AnyStr]:
+def search[Text: (bytes, str)](pattern: Text, text: Text) -> re.Match[Text]:
     """The first match of a regular expression; fails if there is none."""
     found = re.search(pattern, text)
     if found is None:

@@ -90,7 +90,7 @@ class Tab:
         self.page = self.context.new_page()
         self.main = self.page.get_by_role("main")
 
-    def __enter__(self) -> "Tab":
+    def __enter__(self) -> Tab:
         return self
 
     def __exit__(self, kind, failure, trace) -> None:

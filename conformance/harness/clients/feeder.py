@@ -57,7 +57,8 @@ class ClusterFeeder(Feeder):
     it forgets brokers that are away, and waits for ever for a leader whose address it does not know (5430).
     """
 
-    library = Python("confluent-kafka", "2.8.0", requirements="requirements-feed")
+    # This version has no wheel for a later Python.
+    library = Python("confluent-kafka", "2.8.0", requirements="requirements-feed", python="3.13")
 
     def start(self, node, topic):
         self.program = self.library.start("feed", {"bootstrap": node.bootstrap, "topic": topic})

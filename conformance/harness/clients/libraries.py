@@ -9,6 +9,7 @@ import tomllib
 from collections.abc import Callable
 
 from harness import processes
+from harness.checks import true
 from harness.clients.programs import Program
 from harness.nodes import kafka
 from harness.security import client_logins
@@ -16,6 +17,7 @@ from harness.security import client_logins
 SOURCES = kafka.HERE / "clients"
 CACHE = kafka.CACHES / "milena-clients"
 SECONDS = 120
+PYTHON = f"{sys.version_info.major}.{sys.version_info.minor}"
 OWN_VERSION = tomllib.loads((kafka.HERE.parent / "Cargo.toml").read_text())["workspace"]["package"]["version"]
 
 
@@ -78,22 +80,28 @@ class Python(Client):
     """A program in Python with a virtual environment of its own.
 
     `requirements` is the file that names its libraries; other libraries than the usual ones go into another environment.
+    `python` is the version of Python. If it is not that of the harness, micromamba installs it.
     """
 
-    def __init__(self, name, version, lacks=None, requirements="requirements"):
+    def __init__(self, name, version, lacks=None, requirements="requirements", python=PYTHON):
         super().__init__(name, version, lacks)
-        self.requirements = requirements
+        self.requirements, self.python = requirements, python
 
     @property
     def built(self):
-        return CACHE / (self.name if self.requirements == "requirements" else f"{self.name}-{self.requirements}")
+        return CACHE / f"{self.name}-{self.requirements}-python{self.python}"
 
     environment = {"PYTHONPATH": str(SOURCES / "python"), "PYTHONUNBUFFERED": "1"}
 
     def make(self):
         environment = self.built / "environment"
         shutil.rmtree(environment, ignore_errors=True)
-        processes.run([sys.executable, "-m", "venv", str(environment)], seconds=120)
+        if self.python == PYTHON:
+            processes.run([sys.executable, "-m", "venv", str(environment)], seconds=120)
+        else:
+            true(shutil.which("micromamba"), f"Python {self.python} is installed with micromamba, which is missing")
+            packages = ["--channel", "conda-forge", f"python={self.python}", "pip"]
+            processes.run(["micromamba", "create", "--yes", "--prefix", environment, *packages], seconds=900)
         needed = str(self.sources / f"{self.requirements}.txt")
         processes.run([str(environment / "bin/pip"), "install", "--quiet", "--no-deps", "-r", needed], seconds=600)
 
@@ -246,7 +254,7 @@ CLIENTS = [
     ),
     Python(
         "aiokafka",
-        "0.14.0",
+        "0.15.0",
         lacks={
             **dict.fromkeys(["error code of fencing", "error code of overdue transactions"], "the library does not report it"),
             "group metadata": "the library sends the offsets of a transaction without the generation of the member",
@@ -260,7 +268,7 @@ CLIENTS = [
     ),
     Python(
         "kafka-python",
-        "3.0.12",
+        "3.0.13",
         lacks={
             "errors of fenced members": "the library does not report them",
             "continuing after an error": SKIPPED,
@@ -281,7 +289,7 @@ CLIENTS = [
             "reading without commits": "in group mode, it commits even with enable.auto.commit=false",
         },
     ),
-    Python("confluent-kafka", "2.16.1", lacks={**OF_LIBRDKAFKA, "delete_offset": "the library has no such call"}),
+    Python("confluent-kafka", "2.16.2", lacks={**OF_LIBRDKAFKA, "delete_offset": "the library has no such call"}),
 ]
 
 

@@ -76,13 +76,13 @@ class Runner(Program):
         environment = {"ROCKSDB_SHAREDLIB_DIR": tempfile.mkdtemp(dir=node.scratch)}
         super().__init__(command(language), node.bootstrap, {"do": "status"}, environment)
 
-    def __enter__(self) -> "Runner":
+    def __enter__(self) -> Runner:
         return self
 
     def __exit__(self, *_: object) -> None:
         self.kill()
 
-    def do(self, verb: str, **arguments: object) -> "Runner":
+    def do(self, verb: str, **arguments: object) -> Runner:
         """Does not wait for the answer."""
         self.commands += 1
         self.tell(json.dumps({"do": verb, **arguments}))
@@ -92,7 +92,7 @@ class Runner(Program):
         """Waits until the last command is done."""
         return self.wait(lambda reports: reports[self.commands - 1 :], SECONDS, "an answer")[0]
 
-    def start(self, query: str, name: str, settings: Mapping[str, object] | None = None) -> "Runner":
+    def start(self, query: str, name: str, settings: Mapping[str, object] | None = None) -> Runner:
         """Starts the application `name` with an empty state directory."""
         own = JAVA_SETTINGS if self.language == "java" else {}
         every = {**SETTINGS, **own, "state.dir": tempfile.mkdtemp(dir=self.node.scratch), **(settings or {})}

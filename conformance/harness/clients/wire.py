@@ -33,7 +33,7 @@ def brokers_known(port):
     """How many brokers a node names in its Metadata (version 1, no topic asked); 0 while it does not answer."""
     try:
         return struct.unpack(">i", ask(port, 3, 1, struct.pack(">i", 0))[:4])[0]
-    except (OSError, struct.error):
+    except OSError, struct.error:
         return 0
 
 

@@ -78,7 +78,7 @@ class Rest:
         """Whether the worker has started and joined its group."""
         try:
             return self.ask("GET", "/health").status == 200
-        except (OSError, http.client.HTTPException):
+        except OSError, http.client.HTTPException:
             return False
 
     def create(self, connector: Mapping[str, Any]) -> None:

@@ -3,9 +3,6 @@
 import math
 import sys
 from collections.abc import Callable, Mapping
-from typing import TypeVar
-
-Cost = TypeVar("Cost")
 
 ROUNDS_MAX = 20
 # So many rounds in a row that are hardly cheaper than the cheapest one are the last ones.
@@ -35,7 +32,7 @@ def cheapest(what: str, cost: Callable[[int], float], rounds_max: int = ROUNDS_M
     return best
 
 
-def in_turns(costs: Mapping[str, Callable[[], Cost]], count: int) -> dict[str, list[Cost]]:
+def in_turns[Cost](costs: Mapping[str, Callable[[], Cost]], count: int) -> dict[str, list[Cost]]:
     """The costs of several kinds of work in `count` rounds, after one that does not count.
 
     Every other round has the reverse order, so that a machine whose speed drifts favours no kind.

@@ -43,7 +43,7 @@ class Apart(Cluster):
             node.data = self.disks[node.node_id].seen
         self.inside = contextlib.ExitStack()
 
-    def __enter__(self) -> "Apart":
+    def __enter__(self) -> Apart:
         # Kafka's commands run in a process that stays where it was started.
         kafka.shared_tools().close()
         self.inside.enter_context(self.network.entered(CLIENTS))

@@ -6,7 +6,6 @@ addresses behind it exist in these namespaces only. A place ends with the proces
 """
 
 import contextlib
-import ctypes
 import fcntl
 import mmap
 import os
@@ -17,7 +16,6 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from harness import processes
 
-CLONE_NEWNET = 0x40000000
 TOOLS = ("ip", "tc", "nft", "nsenter", "unshare", "mount", "mkfs.ext4")
 # The request of ext4 and XFS to shut a file system down, and its flag for a sudden end.
 SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
@@ -238,20 +236,13 @@ class Network:
     def entered(self, name: str) -> Iterator[None]:
         """This thread, and what it starts meanwhile, has the network of a place."""
         with open("/proc/thread-self/ns/net") as own, open(f"/proc/{self.places[name].holder.pid}/ns/net") as place:
-            enter(place.fileno())
+            os.setns(place, os.CLONE_NEWNET)
             try:
                 yield
             finally:
-                enter(own.fileno())
+                os.setns(own, os.CLONE_NEWNET)
 
     def close(self) -> None:
         """Ends all places."""
         for place in (*self.places.values(), self.bridge):
             place.close()
-
-
-def enter(namespace: int) -> None:
-    """Moves this thread into a network namespace (os.setns of Python 3.12)."""
-    libc = ctypes.CDLL(None, use_errno=True)
-    if libc.setns(namespace, CLONE_NEWNET) != 0:
-        raise OSError(ctypes.get_errno(), "setns")

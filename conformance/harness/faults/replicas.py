@@ -108,7 +108,7 @@ class Replica(NamedTuple):
 class Judge:
     """Knows where the high watermarks are, by the leaders' word, and compares what the brokers keep below them."""
 
-    def __init__(self, cluster: "clusters.Cluster", compacted: Iterable[str] = ()):
+    def __init__(self, cluster: clusters.Cluster, compacted: Iterable[str] = ()):
         self.cluster, self.compacted = cluster, {*COMPACTED, *compacted}
         self.replicas: dict[tuple[str, int], list[Replica]] = {}
         self.ends: dict[tuple[str, int], int] = {}

@@ -49,7 +49,7 @@ class StoreProxy(http.server.ThreadingHTTPServer):
         self.held, self.free, self.holds = "", threading.Event(), threading.Event()
         self.free.set()
 
-    def __enter__(self) -> "StoreProxy":
+    def __enter__(self) -> StoreProxy:
         threading.Thread(target=self.serve_forever, daemon=True).start()
         return self
 

@@ -35,7 +35,7 @@ def copies(records: Iterable[Written]) -> set[tuple[int, int]]:
     return found
 
 
-def copies_in(cluster: "clusters.Cluster", topic: str) -> set[tuple[int, int]]:
+def copies_in(cluster: clusters.Cluster, topic: str) -> set[tuple[int, int]]:
     """The same of a topic to which one kcat has sent numbers, by what the leaders have in their files."""
     epochs = {}
     for each in cluster.partitions(topic):

@@ -20,7 +20,7 @@ class Thrown(Exception):
 
 
 class Object:
-    def __init__(self, jvm: "Jvm", word: str):
+    def __init__(self, jvm: Jvm, word: str):
         self.jvm, self.word = jvm, word
 
     def __getattr__(self, method: str) -> Any:
@@ -35,7 +35,7 @@ class Jvm:
         )
         self.own = Object(self, "o0")
 
-    def __enter__(self) -> "Jvm":
+    def __enter__(self) -> Jvm:
         return self
 
     def __exit__(self, *_: object) -> None:

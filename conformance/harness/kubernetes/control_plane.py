@@ -33,7 +33,7 @@ class ControlPlane:
         path = f"{programs.directory(programs.ALL)}:{self.scratch}/bin:{os.environ['PATH']}"
         self.variables = {"PATH": path, "KUBECONFIG": str(self.scratch / "kubeconfig"), "HOME": str(self.scratch)}
 
-    def __enter__(self) -> "ControlPlane":
+    def __enter__(self) -> ControlPlane:
         try:
             self.begin()
         except BaseException:

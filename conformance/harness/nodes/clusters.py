@@ -51,7 +51,7 @@ def compositions(target: str) -> list[Composition]:
     return [alone] if target == "oracle" else [among, alone]
 
 
-def in_each(target: str, play: Callable[["Cluster"], None], **overrides: object) -> None:
+def in_each(target: str, play: Callable[[Cluster], None], **overrides: object) -> None:
     """Plays the same in each of these clusters; the overrides have underscores where settings have dots."""
     settings = {key.replace("_", "."): value for key, value in overrides.items()}
     for made in compositions(target):
@@ -68,7 +68,7 @@ def random_id() -> str:
 class Member(brokers.Node):
     """One node of a cluster: a process that is a broker, a controller or both, by a server.properties of its own."""
 
-    def __init__(self, cluster: "Cluster", kind: str, role: str, node_id: int):
+    def __init__(self, cluster: Cluster, kind: str, role: str, node_id: int):
         super().__init__()
         self.cluster, self.kind, self.role, self.node_id = cluster, kind, role, node_id
         self.controller_port = self.port if role == CONTROLLER else processes.free_port()

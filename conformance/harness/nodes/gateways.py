@@ -21,7 +21,7 @@ class Gateway(NamedTuple):
     def url(self) -> str:
         return f"{self.scheme}://127.0.0.1:{self.port}"
 
-    def ready(self) -> "Gateway":
+    def ready(self) -> Gateway:
         processes.wait_until(lambda: processes.answers(self.port), 60, "the HTTP API listens")
         return self
 

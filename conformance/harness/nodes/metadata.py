@@ -36,7 +36,7 @@ def described(port: int, seconds: float = 10) -> Described:
     try:
         answer = Reader(wire.ask(port, 3, 1, struct.pack(">i", -1), seconds))
         return cluster(answer)
-    except (OSError, struct.error):
+    except OSError, struct.error:
         return NOTHING
 
 

@@ -46,7 +46,7 @@ class Registry:
         return answer
 
     @contextlib.contextmanager
-    def alone(self, settings: dict[str, object], *options: object) -> Iterator["Registry"]:
+    def alone(self, settings: dict[str, object], *options: object) -> Iterator[Registry]:
         """Runs `milena registry` with a file that has these settings, and checks that it stops cleanly."""
         with tempfile.TemporaryDirectory(prefix="milena-registry-") as scratch:
             file, log = pathlib.Path(scratch, "schema-registry.properties"), pathlib.Path(scratch, "log")

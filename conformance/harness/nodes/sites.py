@@ -25,7 +25,7 @@ SETTINGS = {
 class Site(DisklessCluster):
     """A cluster with a prefix of its own. With `like`, an empty one with the cluster id and the settings of that one."""
 
-    def __init__(self, size: int, store: Bucket, like: "Site | None" = None, combined: int = 1):
+    def __init__(self, size: int, store: Bucket, like: Site | None = None, combined: int = 1):
         overrides = like.overrides if like else {**SETTINGS, "rsm.config.key.prefix": f"{random_id()}/"}
         super().__init__(size, store, overrides, combined=combined)
         self.prefix = str(self.overrides["rsm.config.key.prefix"])

@@ -31,7 +31,7 @@ class Whole:
         self.addresses: dict[str, str] = {}
         self.process: Any = None
 
-    def __enter__(self) -> "Whole":
+    def __enter__(self) -> Whole:
         return self
 
     def __exit__(self, kind: object, failure: object, trace: object) -> None:
@@ -41,7 +41,7 @@ class Whole:
             processes.kill(self.process)
         brokers.discard(self.scratch)
 
-    def start(self) -> "Whole":
+    def start(self) -> Whole:
         with open(self.log, "wb") as log:
             options = {"cwd": self.scratch, "env": self.environment, "stdout": log, "stderr": log}
             self.process = processes.start([self.binary, *self.arguments], **options)

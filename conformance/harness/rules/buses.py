@@ -50,7 +50,7 @@ class Bus:
     def __init__(self, rest: Rest, name: str):
         self.rest, self.name, self.connector = rest, name, f"bus-{name}"
 
-    def create(self, **members: object) -> "Bus":
+    def create(self, **members: object) -> Bus:
         self.rest.call("POST", "/buses", {"name": self.name, **members})
         return self
 

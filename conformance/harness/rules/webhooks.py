@@ -89,7 +89,7 @@ class Listener:
         self.connections: set[socket.socket] = set()
         self.lock, self.closed = threading.Lock(), threading.Event()
 
-    def __enter__(self) -> "Listener":
+    def __enter__(self) -> Listener:
         """Until here, and after the end, the port refuses connections."""
         self.closed.clear()
         self.server = Server(("127.0.0.1", self.port), Handler)

@@ -5,6 +5,7 @@ Within `with`, the thread and all that it starts have a network of their own, wi
 
 import base64
 import contextlib
+import os
 import secrets
 
 from harness import processes
@@ -43,9 +44,9 @@ class Unpacked(Kdc):
         self.place.run(f"ip address add {ADDRESS}/8 dev lo")
         self.place.run(f"mount -t overlay overlay -o lowerdir={self.prefix}:/usr /usr")
         self.place.run("for each in /var/lib /var/log /var/cache; do mount -t tmpfs tmpfs $each; done")
-        stack.callback(networks.enter, stack.enter_context(open("/proc/thread-self/ns/net")).fileno())
+        stack.callback(os.setns, stack.enter_context(open("/proc/thread-self/ns/net")), os.CLONE_NEWNET)
         with open(f"/proc/{self.place.holder.pid}/ns/net") as network:
-            networks.enter(network.fileno())
+            os.setns(network, os.CLONE_NEWNET)
 
     def run(self, *words: object, stdin: str = "") -> str:
         return processes.run([*self.place.within, *map(str, words)], stdin.encode(), seconds=600).decode()

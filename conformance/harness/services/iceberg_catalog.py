@@ -74,7 +74,7 @@ class Gate(http.server.ThreadingHTTPServer):
             context.load_cert_chain(identity)
             self.socket = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
 
-    def __enter__(self) -> "Gate":
+    def __enter__(self) -> Gate:
         threading.Thread(target=self.serve_forever, daemon=True).start()
         return self
 

@@ -40,7 +40,7 @@ class Prometheus:
         }
         (self.scratch / "prometheus.yml").write_text(json.dumps(settings))
 
-    def __enter__(self) -> "Prometheus":
+    def __enter__(self) -> Prometheus:
         command = [
             "prometheus",
             f"--config.file={self.scratch}/prometheus.yml",

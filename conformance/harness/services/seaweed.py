@@ -42,7 +42,7 @@ class Seaweed:
         ]
         (self.scratch / "users.json").write_text(json.dumps({"identities": identities}))
 
-    def __enter__(self) -> "Seaweed":
+    def __enter__(self) -> Seaweed:
         identity = self.authority.identity("store")
         options = {
             **self.ports,

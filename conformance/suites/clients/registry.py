@@ -20,7 +20,7 @@ from harness.security import authority, protection
 
 INCLUDES_KAFKA = "tests Milena's registry, also with a broker of Kafka"
 
-PYTHON = libraries.Python("registry-python", "2.16.1")
+PYTHON = libraries.Python("registry-python", "2.16.2")
 JAVASCRIPT = libraries.Node("registry-js", "1.10.1")
 GO = libraries.Go("registry-go", "1.9.0", "registry")
 

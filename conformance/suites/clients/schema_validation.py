@@ -18,7 +18,7 @@ from harness.nodes.secured_clusters import SecuredCluster
 
 MILENA_ONLY = "Kafka does not validate schema ids"
 
-PYTHON = libraries.Python("registry-python", "2.16.1")
+PYTHON = libraries.Python("registry-python", "2.16.2")
 ON = {"confluent.value.schema.validation": "true"}
 STRATEGIES = {"topic": "TopicName", "record": "RecordName", "topic_record": "TopicRecordName"}
 # The error codes NONE, NOT_ENOUGH_REPLICAS and INVALID_RECORD.

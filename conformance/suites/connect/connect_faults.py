@@ -31,7 +31,7 @@ def run(world: Any) -> None:
                 judge(load, is_exact=support == "enabled", needs_hit=not world.ci)
 
 
-def disturb(load: "Load", kills: int, pauses: int) -> None:
+def disturb(load: Load, kills: int, pauses: int) -> None:
     with case(f"the others take over after each of {kills} kills"):
         for turn in range(kills):
             victim = load.choose_victim(NAMES[turn % 2])
@@ -55,7 +55,7 @@ def disturb(load: "Load", kills: int, pauses: int) -> None:
         load.await_all_busy()
 
 
-def judge(load: "Load", is_exact: bool, needs_hit: bool) -> None:
+def judge(load: Load, is_exact: bool, needs_hit: bool) -> None:
     """Chance decides whether a fault hits uncommitted records."""
     expected = list(range(load.written))
     with case("0 records are lost, and 0 are there twice" if is_exact else "0 records are lost"):

@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import json
+import os
 import re
 import shlex
 import urllib.parse
@@ -10,7 +11,6 @@ import urllib.parse
 from harness import processes, scenes
 from harness.checks import equal, true
 from harness.clients.libraries import SOURCES
-from harness.faults import networks
 from harness.kubernetes.api import ADDRESS
 from harness.kubernetes.control_plane import ZONE
 from harness.kubernetes.releases import NAME, WITHOUT_SERVICES, Release, kubernetes, namespace
@@ -237,7 +237,7 @@ def store(plane):
     server = seaweed.Seaweed({"kafka": ["Admin", "Read", "Write", "List"]})
     seaweed.program()
     with open("/proc/thread-self/ns/net") as own, open(f"/proc/{plane.place.holder.pid}/ns/net") as of_plane:
-        networks.enter(of_plane.fileno())
+        os.setns(of_plane, os.CLONE_NEWNET)
         try:
             with server:
                 port = server.ports["s3.port"]
@@ -250,7 +250,7 @@ def store(plane):
                     {"AWS_ACCESS_KEY_ID": "kafka", "AWS_SECRET_ACCESS_KEY": server.secret},
                 )
         finally:
-            networks.enter(own.fileno())
+            os.setns(own, os.CLONE_NEWNET)
 
 
 def bucket(plane):

@@ -280,7 +280,7 @@ def lag(cluster):
     for broker in cluster.brokers:
         try:
             return wire.commit_offset(broker.port, "slow", "late", 0, 0, seconds=5)
-        except (processes.Overdue, ConnectionError):
+        except processes.Overdue, ConnectionError:
             continue
     raise processes.Overdue("no broker takes the offset of the group")
 

@@ -10,6 +10,7 @@ One more example has names as in a StatefulSet of Kubernetes: a pod knows the ot
 import asyncio
 import contextlib
 import dataclasses
+import os
 import pathlib
 import shutil
 import tempfile
@@ -18,7 +19,7 @@ from collections.abc import Iterator, Mapping
 
 from harness import processes
 from harness.checks import case, equal
-from harness.faults.networks import Place, enter
+from harness.faults.networks import Place
 from harness.nodes import brokers
 
 MILENA_ONLY = "tests the settings of Milena's image"
@@ -198,7 +199,7 @@ class Composed:
         self.nodes = []
         self.forwarding: list[asyncio.AbstractEventLoop] = []
 
-    def __enter__(self) -> "Composed":
+    def __enter__(self) -> Composed:
         self.bridge.run("ip link add bridge type bridge; ip link set bridge up")
         for at, (name, place) in enumerate(self.places.items()):
             self.bridge.run(
@@ -255,11 +256,11 @@ class Composed:
     def on_host(self) -> Iterator[None]:
         """This thread, and what it starts meanwhile, has the network of the host."""
         with open("/proc/thread-self/ns/net") as own, open(f"/proc/{self.places['host'].holder.pid}/ns/net") as host:
-            enter(host.fileno())
+            os.setns(host, os.CLONE_NEWNET)
             try:
                 yield
             finally:
-                enter(own.fileno())
+                os.setns(own, os.CLONE_NEWNET)
 
     def publish(self) -> None:
         """Forwards connections to the published ports."""

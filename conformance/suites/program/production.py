@@ -99,7 +99,7 @@ def run(world) -> None:
             replaced_by_kafka(machines, HOSTS[2])
 
 
-def replaced_by_kafka(machines: "Machines", name: str) -> None:
+def replaced_by_kafka(machines: Machines, name: str) -> None:
     """Apache Kafka formats the directories itself: it does not know the key with the id of the cluster.
 
     It is the newest version: a new cluster has feature levels that earlier ones do not support.
@@ -135,7 +135,7 @@ class Machines:
         self.addresses: dict[str, str] = {}
         self.added = 0
 
-    def __enter__(self) -> "Machines":
+    def __enter__(self) -> Machines:
         self.bridge.run("ip link add bridge type bridge; ip link set bridge up")
         for name in (ADMINISTRATOR, *HOSTS):
             self.add(name)

@@ -8,7 +8,7 @@ import statistics
 import sys
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from harness import processes
 from harness.costs import cluster_costs, rounds
@@ -36,7 +36,6 @@ PRIMING_RECORDS = 96
 LATER_WARMING_SHARE = 1 / 8
 NUMBERS = itertools.count()
 PACED_P99, MEMORY = f"p99 at {loads.PACE_MEGABYTES} MB/s", "peak memory of a node under load"
-Outcome = TypeVar("Outcome")
 
 
 class Setup(NamedTuple):
@@ -63,14 +62,14 @@ class System:
     def paced_records(self, seconds: float) -> int:
         return loads.records_in(min(self.megabytes, loads.PACE_MEGABYTES * seconds))
 
-    def costed(self, work: Callable[[], Outcome]) -> tuple[Outcome, float]:
+    def costed[Outcome](self, work: Callable[[], Outcome]) -> tuple[Outcome, float]:
         """The result of `work`, and the CPU time of all nodes for it, without that of a JVM's compilers."""
         outcome, spent, compiling = clocked([node.pid for node in self.cluster.nodes], work)
         self.compiler_share = compiling / spent
         return outcome, spent - compiling
 
 
-def clocked(pids: Sequence[int], work: Callable[[], Outcome]) -> tuple[Outcome, float, float]:
+def clocked[Outcome](pids: Sequence[int], work: Callable[[], Outcome]) -> tuple[Outcome, float, float]:
     """The result of `work`, the CPU time of these processes meanwhile, and the part of it that their compilers took."""
     clocks = lambda: (sum(map(processes.cpu_seconds, pids)), sum(map(compiler_seconds, pids)))
     before = clocks()

@@ -81,7 +81,7 @@ class Item(NamedTuple):
                     return found == self.value.isoformat()
                 case "instant":
                     return datetime.datetime.fromisoformat(str(found)) in (self.value, self.value.replace(tzinfo=None))
-        except (ValueError, decimal.InvalidOperation):
+        except ValueError, decimal.InvalidOperation:
             pass
         return False
 

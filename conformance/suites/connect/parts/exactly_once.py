@@ -37,7 +37,7 @@ def play(cluster: Cluster, group: Sequence[Worker]) -> None:
     copy.rest.delete(NAME)
 
 
-def kill_within_transaction(copy: "Copy") -> None:
+def kill_within_transaction(copy: Copy) -> None:
     """A kill that leaves no aborted records proves nothing, and is repeated."""
     for _ in range(WORKER_KILLS_MAX):
         copy.await_next_transaction()

@@ -27,7 +27,7 @@ class Load:
         self.numbers, self.records, self.chance = 0, 0, random.Random(1)
 
     @contextlib.contextmanager
-    def running(self) -> Iterator["Load"]:
+    def running(self) -> Iterator[Load]:
         wire.create_topic(self.node.port, TOPIC, 3, {})
         with workers.running(self.group):
             for name, config in self.configs.items():

@@ -44,7 +44,7 @@ class Bench(NamedTuple):
     worker: Worker
 
     @contextlib.contextmanager
-    def pipe(self, name: str, config: Mapping[str, str], partitions: int = 1) -> Iterator["Pipe"]:
+    def pipe(self, name: str, config: Mapping[str, str], partitions: int = 1) -> Iterator[Pipe]:
         """A sink with `TOLERANT` also gets a topic for dead letters."""
         wire.create_topic(self.node.port, name, partitions, {})
         letters = {"errors.deadletterqueue.topic.name": f"{name}-dead"} if "errors.tolerance" in config else {}

@@ -74,7 +74,7 @@ class Site:
         return self.bench.pipe(f"{database.name}-to-{table}", config)
 
     @contextlib.contextmanager
-    def source(self, database: Database, table: str, more: Mapping[str, str]) -> Iterator["Poller"]:
+    def source(self, database: Database, table: str, more: Mapping[str, str]) -> Iterator[Poller]:
         """The source for a table or a query. It has the name of its topic."""
         name = f"{database.name}-from-{table}"
         own = {"topic.prefix": name} if "query" in more else {"topic.prefix": f"{database.name}-from-", "table.whitelist": table}

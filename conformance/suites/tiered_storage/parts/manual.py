@@ -42,7 +42,7 @@ class Terminal(brokers.Node):
         self.store, self.registry, self.worker = store, Registry(), Rest(processes.free_port())
         self.ports = {"9092": self.port, "9192": processes.free_port(), "9292": processes.free_port()}
 
-    def start(self) -> "Terminal":
+    def start(self) -> Terminal:
         settings = re.sub(r"(?<=endpoint\.url=).*", self.store.url, block("tiered-storage.md", "text"))
         true(self.store.url in settings, "the settings name the server of the test")
         (self.scratch / "server.properties").write_text(settings)
