@@ -13,6 +13,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: ./.github/actions/languages
       # It installs Helm, which lints the chart.
       - uses: mamba-org/setup-micromamba@v2
         with:

@@ -3,10 +3,7 @@ description: Installs what the conformance suites need (docs/conformance.md).
 runs:
   using: composite
   steps:
-    - uses: actions/setup-go@v6
-      with:
-        go-version: "1.26"
-        cache: false
+    - uses: ./.github/actions/languages
     - uses: mamba-org/setup-micromamba@v2
       with:
         environment-name: stores
