@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     env:
-      RUSTUP_TOOLCHAIN: 1.100.0
+      RUSTUP_TOOLCHAIN: 1.100.1
       MILENA_BINARY: ${{ github.workspace }}/target/dist/milena
       MILENA_KIND: ${{ github.workspace }}/kubeconfig
       MILENA_SCENES: upgraded,bad_image,disturbed,refused,scaled,not_drained,interrupted

@@ -9,7 +9,7 @@ permissions:
   contents: read
 
 env:
-  RUSTUP_TOOLCHAIN: 1.100.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 
 defaults:
   run:
@@ -56,18 +56,15 @@ jobs:
       - run: chmod +x "$MILENA_BINARY" "$MILENA_CONNECT_BINARY"
       - run: sudo --preserve-env env "PATH=$PATH" python3 conformance/run.py --part ${{ matrix.part }}/12
 
-  oldest-rust:
+  iceberg:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
-    env:
-      RUSTUP_TOOLCHAIN: 1.95.0
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - uses: ./.github/actions/suites
       - run: cargo test --package iceberg-connector --package milena-connect --all-features
-      - run: sudo --preserve-env env "PATH=$PATH" cargo xtask conformance --selection
 
   seeds:
     strategy:

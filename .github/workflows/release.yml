@@ -72,7 +72,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: rustup toolchain install 1.100.0 --profile minimal && rustup default 1.100.0
+      - run: rustup toolchain install 1.100.1 --profile minimal && rustup default 1.100.1
       - run: cargo build --release --locked --package milena --package milena-connect
       - run: cargo test --workspace --locked --no-fail-fast
 

@@ -1,10 +1,6 @@
-//! Checks the compiler, and links `src/copies.rs`.
-
-#[path = "../../crates/apps/milena/build/optimizer.rs"]
-mod optimizer;
+//! Links `src/copies.rs`.
 
 fn main() {
-    optimizer::check();
     println!("cargo:rerun-if-changed=build.rs");
     println!("cargo:rustc-check-cfg=cfg(wraps_copies)");
     let is = |variable: &str, value| std::env::var(variable).is_ok_and(|it| it == value);

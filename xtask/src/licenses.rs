@@ -51,7 +51,7 @@ const OTHERS_UNDER_APACHE: [&str; 3] =
 const BESIDE_APACHE: [&str; 3] = ["NOTICE", "LICENSE-THIRD-PARTY", "LICENSE-UNICODE"];
 
 /// Packages that are published without the text of their licence. Each is a standard licence, whose terms other libraries bring.
-const WITHOUT_TEXT: [&str; 3] = ["alloc-stdlib", "keyed_priority_queue", "quad-rand"];
+const WITHOUT_TEXT: [&str; 4] = ["alloc-stdlib", "keyed_priority_queue", "mimalloc", "quad-rand"];
 
 /// Writes the files.
 ///

@@ -1,10 +1,6 @@
-//! Checks the compiler, and links `src/memmove.rs`.
-
-#[path = "build/optimizer.rs"]
-mod optimizer;
+//! Links `src/memmove.rs`.
 
 fn main() {
-    optimizer::check();
     println!("cargo:rerun-if-changed=build.rs");
     let is = |variable: &str, value| std::env::var(variable).is_ok_and(|it| it == value);
     if is("CARGO_CFG_TARGET_ENV", "musl") && is("CARGO_CFG_TARGET_ARCH", "x86_64") {

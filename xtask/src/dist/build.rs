@@ -40,8 +40,6 @@ pub fn binary(program: Program, architecture: Architecture, profile: &str) -> an
         |option: &str| prefixes.each_ref().map(|(from, to)| format!("{option}={}={to}", from.display()));
     let mut flags = remapped("--remap-path-prefix").to_vec();
     flags.push("-Ctarget-feature=+crt-static".to_owned());
-    // These flags replace those of `.cargo/config.toml`, which has the reason.
-    flags.extend(["-Zmir-enable-passes=-SimplifyComparisonIntegral", "-Zallow-features="].map(String::from));
     // The compiler's own threshold, 225, makes hot crates larger. `-inline-threshold` would also raise that of crates built for size.
     flags.push("-Cllvm-args=-inlinedefault-threshold=125".to_owned());
     // The linker of cargo-zigbuild has other options.

@@ -27,7 +27,7 @@ impl Budget {
 
 impl Charge {
     pub(super) fn add(&mut self, bytes: usize) -> Result<(), Error> {
-        self.left.fetch_update(Relaxed, Relaxed, |left| left.checked_sub(bytes)).map_err(|_| {
+        self.left.try_update(Relaxed, Relaxed, |left| left.checked_sub(bytes)).map_err(|_| {
             Condition::ResourceLimitExceeded
                 .because("open transactions and large messages have used up held.bytes.max of the server")
         })?;

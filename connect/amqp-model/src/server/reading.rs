@@ -119,7 +119,7 @@ impl Server {
         if end <= place.offset {
             let earlier = log.watched.filter(|watched| *watched >= log.start).unwrap_or(i64::MAX);
             (log.watched, log.is_stalled) =
-                (Some(earlier.min(place.offset)).filter(|_| place.offset >= log.start), true);
+                ((place.offset >= log.start).then_some(earlier.min(place.offset)), true);
         } else {
             let mut slots = vec![(place.offset, Slot { end, message: None })];
             for (offset, message) in messages {

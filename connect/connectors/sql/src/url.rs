@@ -116,7 +116,7 @@ impl Url {
         for (name, value) in &self.parameters {
             let is_harmless =
                 harmless.split_whitespace().any(|pair| pair.eq_ignore_ascii_case(&format!("{name}={value}")));
-            match Some(DriverParameter::of(name)).filter(|_| self.dialect != Dialect::Sqlite) {
+            match (self.dialect != Dialect::Sqlite).then_some(DriverParameter::of(name)) {
                 _ if is_harmless => {}
                 Some(DriverParameter::Tuning) => {}
                 Some(DriverParameter::Unknown) => problems.join(self.unknown(name)),

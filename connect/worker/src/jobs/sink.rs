@@ -62,7 +62,7 @@ async fn report_missing(
     client: &NetworkClient,
     subscription: &Subscription,
 ) -> Infallible {
-    let Subscription::Topics(topics) = subscription else { return pending().await };
+    let Subscription::Topics(topics) = subscription else { match pending::<Infallible>().await {} };
     loop {
         sleep(MISSING_CHECK_INTERVAL).await;
         for topic in topics {

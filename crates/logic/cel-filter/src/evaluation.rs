@@ -92,8 +92,8 @@ impl<'a> Evaluation<'a, '_> {
 
     fn map(&mut self, keys_and_values: &'a [Expression]) -> Outcome<Value<'a>> {
         let mut entries = Vec::new();
-        for pair in keys_and_values.chunks_exact(2) {
-            let entry = (self.value(&pair[0])?, self.value(&pair[1])?);
+        for [key, value] in keys_and_values.as_chunks().0 {
+            let entry = (self.value(key)?, self.value(value)?);
             self.budget.push(&mut entries, entry)?;
         }
         match Value::map(entries, &mut self.budget)? {

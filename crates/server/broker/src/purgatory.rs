@@ -183,7 +183,7 @@ impl<K: Clone + Eq + Hash, N> Purgatory<K, N> {
         self.waiting(key).iter().filter_map(|slot| slot.note.as_ref()).map(look).collect()
     }
 
-    fn waiting(&self, key: &K) -> SmallVec<[Arc<Slot<K, N>>; 8]> {
+    fn waiting(&self, key: &K) -> SmallVec<Arc<Slot<K, N>>, 8> {
         let state = self.shared.state.lock();
         state.machine.touched(key).map(|(_, slot)| slot.clone()).collect()
     }

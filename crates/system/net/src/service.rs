@@ -9,7 +9,7 @@ use bytes::{Bytes, BytesMut};
 use io::{BoxFuture, FileRegion};
 use protocol::ErrorCounts;
 use protocol::frame::RequestHeader;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 use tokio::time::Instant;
 
 use crate::tls::TlsHandshakeError;
@@ -71,7 +71,7 @@ pub enum Answer {
 #[derive(Debug, Default)]
 pub struct Response {
     /// Its parts, sent one after the other; most responses have one.
-    pub chunks: SmallVec<[Chunk; 1]>,
+    pub chunks: SmallVec<Chunk, 1>,
     /// Where the first chunk has the time that the client is told to wait; `None`: nowhere.
     pub throttle_time_at: Option<usize>,
     /// The error codes in it, for metrics.
@@ -142,7 +142,7 @@ impl Response {
             Chunk::Bytes(bytes) => Some(bytes),
             Chunk::File(_) => None,
         });
-        let mut pieces = pieces.collect::<Option<SmallVec<[Bytes; 1]>>>()?;
+        let mut pieces = pieces.collect::<Option<SmallVec<Bytes, 1>>>()?;
         if pieces.len() <= 1 {
             return Some(pieces.pop().unwrap_or_default());
         }
@@ -152,7 +152,7 @@ impl Response {
 
 impl From<Bytes> for Response {
     fn from(bytes: Bytes) -> Self {
-        Self { chunks: smallvec![Chunk::Bytes(bytes)], ..Self::default() }
+        Self { chunks: SmallVec::from([Chunk::Bytes(bytes)]), ..Self::default() }
     }
 }
 

@@ -93,9 +93,9 @@ fn prefetching<'a>(batch: &'a [Row<'a>]) -> impl Iterator<Item = &'a Row<'a>> {
 
 /// A key as fjall has it. A key beyond the limit, at which fjall would panic, is cut to one that still exceeds the limit,
 /// and that therefore has the same place among all stored keys.
-fn stored(key: &[u8]) -> SmallVec<[u8; 128]> {
-    let mut stored = SmallVec::from_slice(&[chain::DATA]);
-    stored.extend_from_slice(&key[..key.len().min(KEY_BYTES_MAX + 1)]);
+fn stored(key: &[u8]) -> SmallVec<u8, 128> {
+    let mut stored = SmallVec::from([chain::DATA]);
+    stored.extend(&key[..key.len().min(KEY_BYTES_MAX + 1)]);
     stored
 }
 

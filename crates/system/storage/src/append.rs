@@ -18,7 +18,7 @@ use replication::producer_state::{
     AppendOrigin, AppendRules, BatchContent, BatchMetadata, ProducerBatch, ProducerStateError,
     VerificationGuard,
 };
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 use types::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
 use crate::log::State;
@@ -136,9 +136,9 @@ impl CheckedBatch {
 
 /// Batches in their final form, not yet written.
 struct Ready {
-    chunks: SmallVec<[Bytes; 2]>,
-    headers: SmallVec<[BatchHeader; 1]>,
-    producers: SmallVec<[ProducerBatch; 1]>,
+    chunks: SmallVec<Bytes, 2>,
+    headers: SmallVec<BatchHeader, 1>,
+    producers: SmallVec<ProducerBatch, 1>,
     /// Their size, in which pointers count as their batches.
     data_bytes: u64,
 }
@@ -269,7 +269,7 @@ impl Log {
         let producers = producer_batch(&header, || control::end_transaction_marker(batch.to_bytes()));
         let ready = Ready {
             chunks,
-            headers: smallvec![header],
+            headers: SmallVec::from([header]),
             producers: producers.into_iter().collect(),
             data_bytes,
         };

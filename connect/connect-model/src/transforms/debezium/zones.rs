@@ -83,8 +83,7 @@ fn convert(name: &str, value: &mut Value, zone: &TimeZone) -> Option<()> {
         ("NanoTimestamp", Value::Int64(number)) => of_local(number, 1_000_000_000)?,
         ("ZonedTimestamp", Value::String(text)) if !text.ends_with("infinity") => {
             let (local, own) = parsed(text)?;
-            let moment =
-                own.to_timestamp(local).ok().or(Some(Timestamp::MAX).filter(|_| local.year() == 9999))?;
+            let moment = own.to_timestamp(local).ok().or((local.year() == 9999).then_some(Timestamp::MAX))?;
             let offset = zone.to_offset(moment);
             let local = local.checked_add(offset.duration_since(own)).ok()?;
             *value = format!("{}T{}", local.date(), clock(local.time(), offset)).into();

@@ -179,7 +179,7 @@ impl Stream<'_, '_> {
             retained += file.pos;
         }
         progress::log(unread.cast_signed(), retained.cast_signed(), site.notices);
-        progress::lag(Some(position.time_s * 1_000_000).filter(|_| unread > 0), site.notices);
+        progress::lag((unread > 0).then_some(position.time_s * 1_000_000), site.notices);
         Ok(())
     }
 }

@@ -190,7 +190,7 @@ impl Stream<'_, '_> {
         }
         let is_idle = !self.decoder.is_in_transaction()
             && position.time_us == std::mem::replace(&mut self.measured_us, position.time_us);
-        progress::lag(Some(position.time_us).filter(|_| !is_idle), notices);
+        progress::lag((!is_idle).then_some(position.time_us), notices);
         Ok(())
     }
 

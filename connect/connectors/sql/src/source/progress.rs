@@ -74,7 +74,7 @@ impl Progress {
             let former = std::mem::replace(&mut last, End { row, position, ties, equals });
             if former.position != position && !records.is_empty() {
                 passed.push((former.position, former.equals));
-                complete = Some(former).filter(|_| rows == Rows::New);
+                complete = (rows == Rows::New).then_some(former);
             }
             if records.len() >= self.rules.batch_rows || size_bytes >= BATCH_BYTES {
                 self.advance(rows, complete.take(), &passed);

@@ -94,7 +94,7 @@ pub(crate) fn read_cell(text: &str, order: Option<DateOrder>) -> Result<Option<C
         let zone = (is_utc || clock != time).then_some(offset);
         Some(CellTime {
             date: date.to_owned(),
-            clock: Some(whole_clock(clock)?).filter(|_| text.contains(':')),
+            clock: text.contains(':').then_some(whole_clock(clock)?),
             zone,
         })
     };

@@ -3,7 +3,7 @@
 use std::io::Read;
 
 /// Possible separators; the first one applies if there is none at all.
-const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const SEPARATORS: [u8; 4] = *b",;\t|";
 
 /// The first line of files in which Excel defines the separator.
 pub(super) const SEPARATOR_LINE: &[u8] = b"sep=";

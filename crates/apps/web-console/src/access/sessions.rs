@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use maud::Markup;
+use maud::Html;
 use tokio::time::Instant;
 use types::Mutex;
 
@@ -35,7 +35,7 @@ pub(crate) struct Session {
     /// The session's logins, keyed by cluster name.
     pub(crate) logins: BTreeMap<String, Arc<Login>>,
     /// The result of a change, which the next page shows.
-    pub(crate) notice: Mutex<Option<Markup>>,
+    pub(crate) notice: Mutex<Option<Html>>,
     pub(crate) secrets: TypedSecrets,
     /// The random ids of the previews that the session has confirmed most recently.
     confirmed: Mutex<VecDeque<u64>>,

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use client::Clock;
-use maud::{Markup, html};
+use maud::{Html, html};
 use terminal::output::Value;
 
 use super::Page;
@@ -49,7 +49,7 @@ fn figure(
     points: &[(i64, f64)],
     minute: i64,
     in_words: fn(f64) -> String,
-) -> Markup {
+) -> Html {
     let minutes = points.first().map_or(0, |(first, _)| minute + 1 - first).max(MINUTES_MIN);
     let top = top(points.iter().map(|(_, mean)| *mean).fold(0.0, f64::max));
     let (line, area) = paths(points, minute + 1 - minutes, top);

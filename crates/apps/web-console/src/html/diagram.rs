@@ -1,6 +1,6 @@
 //! Three columns of cards in SVG. Lines join the cards at the sides with the topics in the middle.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 const WIDTH: usize = 320;
 const HEIGHT: usize = 52;
@@ -23,7 +23,7 @@ pub(crate) struct Card {
 }
 
 /// `figures` words the rate and the lag of a card.
-pub(crate) fn draw(titles: [&str; 3], columns: &[Vec<Card>; 3], figures: fn(&Card) -> String) -> Markup {
+pub(crate) fn draw(titles: [&str; 3], columns: &[Vec<Card>; 3], figures: fn(&Card) -> String) -> Html {
     let first = usize::from(columns[0].is_empty());
     let (left, top) = (|column: usize| (column - first) * STEP.0 + 1, |row: usize| TOP + row * STEP.1);
     let mut lines = Vec::new();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use regex::RegexBuilder;
 
 use crate::changes::{Field, Kind};
@@ -10,7 +10,7 @@ use crate::query::Query;
 use crate::visit::Visit;
 
 /// The HTML of a form field, filled in from `values`.
-pub(crate) fn field(field: &Field, values: &Query) -> Markup {
+pub(crate) fn field(field: &Field, values: &Query) -> Html {
     let Field { name, label, hint, kind, is_required } = *field;
     let value = values.text(name);
     let id = format!("field-{name}");
@@ -58,7 +58,7 @@ fn without_zone(text: &str) -> String {
 }
 
 /// The search field that filters a list by name. The markup `more` appears beside the field.
-pub(crate) fn find(visit: &Visit, label: &str, more: Markup) -> Markup {
+pub(crate) fn find(visit: &Visit, label: &str, more: Html) -> Html {
     html! {
         form.bar #find role="search" action=(visit.href(&visit.path)) {
             input type="search" name="find" value=(visit.query.text("find")) aria-label=(label) placeholder=(label)
@@ -75,7 +75,7 @@ pub(crate) fn choice_among<'a>(
     name: &str,
     label: &str,
     values: impl Iterator<Item = &'a str>,
-) -> Markup {
+) -> Html {
     let wanted = visit.query.get(name);
     let mut counts = BTreeMap::new();
     values.for_each(|value| *counts.entry(value).or_insert(0) += 1);

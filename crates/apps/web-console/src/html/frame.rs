@@ -1,6 +1,6 @@
 //! Wraps the content of a page in the HTML document, with the header and the navigation, and builds the response.
 
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::Value;
 use web_api::{Response, StatusCode};
@@ -70,7 +70,7 @@ impl Frame<'_> {
         self.page(page)
     }
 
-    fn document(&self, page: &Page) -> Markup {
+    fn document(&self, page: &Page) -> Html {
         let base = self.console.address.base();
         let here = self.visit.map(|visit| visit.href(&visit.path));
         let is_here = |tab: &Link| tab.href.split('?').next() == here.as_deref();
@@ -109,7 +109,7 @@ impl Frame<'_> {
         }
     }
 
-    fn header(&self, place: Option<Place>) -> Markup {
+    fn header(&self, place: Option<Place>) -> Html {
         let console = self.console;
         let base = self.console.address.base();
         html! {
@@ -148,7 +148,7 @@ impl Frame<'_> {
         }
     }
 
-    fn title(&self, page: &Page) -> Markup {
+    fn title(&self, page: &Page) -> Html {
         let place = self.visit.zip(page.place).map(|(visit, place)| place.link(visit));
         let trail: Vec<_> =
             place.iter().filter(|place| place.text != page.title).chain(&page.trail).collect();

@@ -1,6 +1,6 @@
 //! The content of a page, as HTML and as JSON data. Each part of a page adds both, so the JSON API has the same content as the HTML.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use terminal::failure::Failure;
 use terminal::output::{Column, Value, View};
 use web_api::StatusCode;
@@ -82,7 +82,7 @@ pub(crate) struct Page {
     /// Whether the console's JavaScript reloads the content every few seconds.
     pub(super) is_live: bool,
     pub(crate) status: StatusCode,
-    pub(super) body: Vec<Markup>,
+    pub(super) body: Vec<Html>,
     pub(super) data: Vec<(String, Value)>,
     pub(super) errors: Vec<Value>,
     /// Whether rows or figures are missing from the page.
@@ -106,7 +106,7 @@ impl Page {
     }
 
     /// Adds HTML that has no counterpart in the JSON API.
-    pub(crate) fn html(&mut self, markup: Markup) {
+    pub(crate) fn html(&mut self, markup: Html) {
         self.body.push(markup);
     }
 
@@ -253,7 +253,7 @@ impl Page {
     }
 
     /// The content of the page without the frame.
-    pub(crate) fn markup(&self) -> Markup {
+    pub(crate) fn markup(&self) -> Html {
         html! { @for part in &self.body { (part) } }
     }
 }

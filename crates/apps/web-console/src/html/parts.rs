@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use commands::checks::{Finding, State};
-use maud::{Markup, html};
+use maud::{Html, html};
 pub(crate) use record_formats::spreadsheet::inert;
 use terminal::failure::Failure;
 use terminal::output::{Column, Format, Value, words};
@@ -73,18 +73,18 @@ pub(super) fn title(text: &str) -> String {
 }
 
 /// Renders the parts of `text` between backticks as code. Only for texts that Milena itself has written.
-pub(crate) fn with_code(text: &str) -> Markup {
+pub(crate) fn with_code(text: &str) -> Html {
     html! { @for (at, part) in text.split('`').enumerate() { @if at % 2 == 1 { code { (part) } } @else { (part) } } }
 }
 
 /// Renders a time in UTC. The console's JavaScript converts it to the browser's time zone.
-pub(crate) fn time(ms: i64) -> Markup {
+pub(crate) fn time(ms: i64) -> Html {
     let text = words::time_ms(ms);
     html! { @if text.is_empty() { span.quiet { "–" } } @else { time datetime=(text) { (text) } } }
 }
 
 /// Renders the field `key` of an item. The field becomes a link if its value names a topic, partition, group, transaction or node.
-pub(super) fn cell(visit: Option<&Visit>, named: Named, item: &Value, key: &str) -> Markup {
+pub(super) fn cell(visit: Option<&Visit>, named: Named, item: &Value, key: &str) -> Html {
     let value = item.at(key).unwrap_or(&Value::Null);
     let text = match value {
         Value::Integer(number) if AMOUNTS.contains(&key) => grouped(number),
@@ -114,7 +114,7 @@ pub(super) fn cell(visit: Option<&Visit>, named: Named, item: &Value, key: &str)
 }
 
 /// Renders a state as a badge. The badge's colour shows whether the state is good, neutral, a warning or bad.
-pub(crate) fn badge(state: &str) -> Markup {
+pub(crate) fn badge(state: &str) -> Html {
     let tone = match state {
         "healthy" | "in sync" | "in service" | "online" | "voting" | "Stable" | "CompleteCommit" => "good",
         "Empty" | "Dead" | "Ongoing" | "CompleteAbort" | "unchecked" | "locked" | "sent back" => "",
@@ -127,7 +127,7 @@ pub(crate) fn badge(state: &str) -> Markup {
     html! { span class={ "badge " (tone) } { (state) } }
 }
 
-pub(crate) fn facts(visit: Option<&Visit>, columns: &[Column], item: &Value) -> Markup {
+pub(crate) fn facts(visit: Option<&Visit>, columns: &[Column], item: &Value) -> Html {
     html! {
         dl.facts {
             @for column in columns.iter().filter(|column| !column.is_wide) {
@@ -137,7 +137,7 @@ pub(crate) fn facts(visit: Option<&Visit>, columns: &[Column], item: &Value) -> 
     }
 }
 
-pub(crate) fn failure(failure: &Failure) -> Markup {
+pub(crate) fn failure(failure: &Failure) -> Html {
     html! {
         @for (code, message) in failure.each() {
             div.finding.bad role="alert" { p.lines[code == "incompatible"] { (message) } p.quiet { code { (code) } } }
@@ -145,7 +145,7 @@ pub(crate) fn failure(failure: &Failure) -> Markup {
     }
 }
 
-pub(crate) fn finding(finding: &Finding) -> Markup {
+pub(crate) fn finding(finding: &Finding) -> Html {
     html! {
         div.finding.bad[finding.state == State::Problem] {
             p { (badge(finding.state.name())) " " strong { (finding.text) } }
@@ -158,13 +158,13 @@ pub(crate) fn finding(finding: &Finding) -> Markup {
 }
 
 /// Renders a command's text output, with one paragraph for each line.
-pub(super) fn sentences(result: &CommandResult) -> Markup {
+pub(super) fn sentences(result: &CommandResult) -> Html {
     let text = result.report.as_ref().and_then(|report| report.render(&Format::Table).ok());
     html! { @for line in text.unwrap_or_default().lines() { p.sentence { (line) } } }
 }
 
 /// Renders an answer of `milena why`: each reason for waiting, with its cause and evidence, and the facts that the broker reports.
-pub(crate) fn why(answer: &Value) -> Markup {
+pub(crate) fn why(answer: &Value) -> Html {
     let text = |item: &Value, key| item.at(key).map(Value::plain).unwrap_or_default();
     let waits = answer.at("waits").map_or(&[][..], Value::items);
     html! {

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use record_formats::text_search::TextSearch;
 use serde::de::IgnoredAny;
 use terminal::output::words;
@@ -33,7 +33,7 @@ pub(crate) fn rows<'a>(
     visit: &Visit,
     request: &SearchRequest,
     records: impl IntoIterator<Item = &'a Found>,
-) -> Markup {
+) -> Html {
     let topic = visit.parts.text("topic");
     let search = request.matcher.filter.text();
     // The link to a record keeps these URL parameters, so that the record's page uses the same formats and marks the same search text.
@@ -63,7 +63,7 @@ pub(crate) fn rows<'a>(
     }
 }
 
-pub(crate) fn headers(record: &Found, search: Option<&TextSearch>) -> Markup {
+pub(crate) fn headers(record: &Found, search: Option<&TextSearch>) -> Html {
     html! {
         @if record.header_count > 0 {
             dl.pairs {
@@ -84,7 +84,7 @@ pub(crate) fn headers(record: &Found, search: Option<&TextSearch>) -> Markup {
 }
 
 /// What a folded row shows of its record: the chosen JSON fields and the hits, or else the beginning of the value.
-fn summary(record: &Found, request: &SearchRequest) -> Markup {
+fn summary(record: &Found, request: &SearchRequest) -> Html {
     let search = request.matcher.filter.text();
     let has_fields = record.fields.iter().any(Option::is_some);
     html! {
@@ -101,7 +101,7 @@ fn summary(record: &Found, request: &SearchRequest) -> Markup {
 }
 
 /// A text in which the hits of a search are marked.
-fn marked(text: &str, search: Option<&TextSearch>) -> Markup {
+fn marked(text: &str, search: Option<&TextSearch>) -> Html {
     let mut done = 0;
     html! {
         @for hit in search.iter().flat_map(|search| search.hits(text.as_bytes())).take(MARKS_MAX) {
@@ -112,7 +112,7 @@ fn marked(text: &str, search: Option<&TextSearch>) -> Markup {
 }
 
 /// The beginning of a key or value, on one line.
-fn preview(part: Option<&Part>) -> Markup {
+fn preview(part: Option<&Part>) -> Html {
     let Some(part) = part else { return html! { span.quiet { "null" } } };
     let text: String = match part.text() {
         Some(text) => text.chars().take(PREVIEW_MAX).collect(),
@@ -126,7 +126,7 @@ fn preview(part: Option<&Part>) -> Markup {
 }
 
 /// Shows a key or value as JSON, text or hex. If only the beginning is shown, a note gives the full length.
-pub(crate) fn whole(part: Option<&Part>, search: Option<&TextSearch>) -> Markup {
+pub(crate) fn whole(part: Option<&Part>, search: Option<&TextSearch>) -> Html {
     let Some(part) = part.filter(|part| part.length > 0) else { return html! { p { (preview(part)) } } };
     let is_json = |text| part.length <= LAID_OUT_MAX && serde_json::from_str::<IgnoredAny>(text).is_ok();
     let shown = part.text().map_or(part.bytes.len().min(HEX_MAX), str::len);
@@ -143,7 +143,7 @@ pub(crate) fn whole(part: Option<&Part>, search: Option<&TextSearch>) -> Markup 
 }
 
 /// Indents valid JSON, with an item on each line. Numbers, escapes, order and duplicates stay as they were written.
-fn laid_out(json: &str, search: Option<&TextSearch>) -> Markup {
+fn laid_out(json: &str, search: Option<&TextSearch>) -> Html {
     let tokens: Vec<&str> = tokens(json).collect();
     let mut depth = 0;
     html! {

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use terminal::output::{Column, Value};
 use types::ColdSort;
 
@@ -116,7 +116,7 @@ impl<'a> Table<'a> {
 
     /// Renders one page of the table, and returns the HTML and the rows on that page. The URL parameters choose the page and the sort
     /// order.
-    pub(super) fn render(&self, visit: &Visit) -> (Markup, Vec<&'a Value>) {
+    pub(super) fn render(&self, visit: &Visit) -> (Html, Vec<&'a Value>) {
         if self.rows.is_empty() {
             return (html! { @if !self.empty.is_empty() { p.empty { (self.empty) } } }, Vec::new());
         }

@@ -309,7 +309,7 @@ fn compare_setting(page: &mut Page, visit: &Visit, change: &Change, values: &Que
 }
 
 /// A form that passes `values` on to the next step of the change, in the hidden field `previewed`.
-fn carrying(visit: &Visit, values: &Query, content: maud::Markup) -> maud::Markup {
+fn carrying(visit: &Visit, values: &Query, content: maud::Html) -> maud::Html {
     html! {
         form.narrow method="post" action=(visit.href(&visit.path)) {
             input type="hidden" name="previewed" value={ (values.encoded()) "&" };

@@ -3,7 +3,7 @@
 //! *Invariant:* after [`gather`], the values of a change have all settings in `settings`, as JSON and without secrets.
 
 use commands::workers::{CLASS, Config, Definition, Secrets, has_placeholder};
-use maud::{Markup, html};
+use maud::{Html, html};
 use terminal::failure::Failure;
 use terminal::output::{Format, Report, Value, View};
 use types::ColdCollect;
@@ -87,7 +87,7 @@ pub(super) fn gather(
 }
 
 /// The HTML of a field in a form for connectors.
-pub(super) fn field(visit: &Visit, field: &Field, values: &Query) -> Markup {
+pub(super) fn field(visit: &Visit, field: &Field, values: &Query) -> Html {
     let (name, id) = (field.name, format!("field-{}", field.name));
     match (name, field.kind) {
         ("settings", _) => settings(visit, field, values),
@@ -105,7 +105,7 @@ pub(super) fn field(visit: &Visit, field: &Field, values: &Query) -> Markup {
     }
 }
 
-fn settings(visit: &Visit, area: &Field, values: &Query) -> Markup {
+fn settings(visit: &Visit, area: &Field, values: &Query) -> Html {
     let parsed = Definition::parse(values.text("settings"));
     let mut config = parsed.as_ref().map(|it| it.config.clone()).unwrap_or_default();
     config.extend(
@@ -145,7 +145,7 @@ fn settings(visit: &Visit, area: &Field, values: &Query) -> Markup {
     }
 }
 
-fn input(number: usize, key: &Value, value: &str) -> Markup {
+fn input(number: usize, key: &Value, value: &str) -> Html {
     let (name, id, hint) = (text(key, "name"), format!("setting-{number}"), format!("meaning-{number}"));
     let is_password = text(key, "type") == "password" && !value.starts_with("${");
     html! {

@@ -199,7 +199,7 @@ pub(crate) fn describe(visit: &Visit) -> Result<Page, Failure> {
             "Next records",
             format!("{}/records?partition={partition}&offset={offset}", topic_path(&topic)),
         );
-        let next = Some(next).filter(|_| text(row, "lag").parse().is_ok_and(|lag: i64| lag > 0));
+        let next = text(row, "lag").parse().is_ok_and(|lag: i64| lag > 0).then_some(next);
         let given = own
             .clone()
             .with("topics", format!("{topic}:{partition}"))

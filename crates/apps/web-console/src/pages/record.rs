@@ -89,7 +89,7 @@ pub(crate) fn show(visit: &Visit) -> Result<Page, Failure> {
 }
 
 /// Tells which schemas have decoded the key and the value, or why they have not.
-fn schemas(visit: &Visit, topic: &str, found: &Found) -> maud::Markup {
+fn schemas(visit: &Visit, topic: &str, found: &Found) -> maud::Html {
     html! {
         @for (part, schema) in [Part::Key, Part::Value].into_iter().zip(&found.schemas) {
             @if let Some(BySchema::Decoded { id, .. }) = schema {
@@ -107,11 +107,11 @@ fn schemas(visit: &Visit, topic: &str, found: &Found) -> maud::Markup {
 }
 
 /// The key, the headers and the value of a record as HTML.
-pub(super) fn content(found: &Found) -> maud::Markup {
+pub(super) fn content(found: &Found) -> maud::Html {
     marked_content(found, None)
 }
 
-fn marked_content(found: &Found, search: Option<&TextSearch>) -> maud::Markup {
+fn marked_content(found: &Found, search: Option<&TextSearch>) -> maud::Html {
     html! {
         h2 { "Key" } (record::whole(found.key.as_ref(), search))
         @if found.header_count > 0 { h2 { "Headers" } (record::headers(found, search)) }

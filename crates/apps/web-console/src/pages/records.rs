@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tokio::time::Instant;
 
 use terminal::failure::Failure;
@@ -89,7 +89,7 @@ fn is_complete(request: &SearchRequest, search: &Search, offline: &[i32]) -> boo
 }
 
 /// Names the records that were not decoded, and those for which the expression of a search had no result.
-pub(super) fn unjudged(request: &SearchRequest) -> Markup {
+pub(super) fn unjudged(request: &SearchRequest) -> Html {
     html! {
         @if let Some((count, reason)) = request.matcher.undecoded.get() {
             p.finding {
@@ -116,7 +116,7 @@ fn results(
     search: &Search,
     offline: &[i32],
     open_transactions: &[i32],
-) -> Markup {
+) -> Html {
     let next = request.next_after(search, offline);
     let (records, bytes) = search.read;
     let count = search.found().len();

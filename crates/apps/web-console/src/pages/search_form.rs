@@ -1,6 +1,6 @@
 //! The form that searches a topic's records.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::changes::{Field, Kind};
 use crate::html::form;
@@ -50,7 +50,7 @@ const FILTERS: &[Field] = &[
     Field::new("uncommitted", "Include open and aborted transactions", Kind::Flag),
 ];
 
-pub(super) fn of(visit: &Visit) -> Markup {
+pub(super) fn of(visit: &Visit) -> Html {
     let query = &visit.query;
     let path = visit.href(&visit.path);
     let exported = query.clone().without("next").without("live");

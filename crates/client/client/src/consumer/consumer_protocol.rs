@@ -55,7 +55,7 @@ pub(crate) fn decode_subscription(bytes: Bytes) -> Result<MemberSubscription, De
         instance_id: None,
         topics: message.topics.into_iter().map(TopicName::from).collect(),
         owned: owned.collect(),
-        generation: Some(message.generation_id).filter(|_| version >= 2 && message.generation_id >= 0),
+        generation: (version >= 2 && message.generation_id >= 0).then_some(message.generation_id),
         user_data: message.user_data.map(|bytes| bytes.to_vec()),
         rack: message.rack_id,
     })

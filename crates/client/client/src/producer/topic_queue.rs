@@ -116,7 +116,7 @@ fn choose(
         let is_unavailable = partition.leader.is_some_and(|leader| unavailable.contains(&leader));
         let waiting = queues.get(&partition.index).map_or(0, |queue| queue.batches.len());
         match config.partitioner_adaptive {
-            true => Some(waiting).filter(|_| !is_unavailable),
+            true => (!is_unavailable).then_some(waiting),
             false => Some(0),
         }
     };

@@ -49,7 +49,7 @@ impl Replica {
         let ack_when_committed = voter.ack_when_committed;
         match self.add_voter(voter, response) {
             Ok(()) => {
-                let waiting = Some(caller).filter(|_| ack_when_committed);
+                let waiting = ack_when_committed.then_some(caller);
                 self.set_change(PendingChange { caller: waiting, stage: ChangeStage::Staged, ends_at });
                 if waiting.is_none() {
                     self.end_voter_change(caller, Ok(()));

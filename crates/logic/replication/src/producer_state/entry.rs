@@ -68,7 +68,7 @@ pub struct ProducerEntry {
     /// First offset of its open transaction.
     pub current_transaction_first_offset: Option<Offset>,
     /// Its last batches of the current epoch, oldest first; at most five.
-    batches: SmallVec<[BatchMetadata; BATCHES_RETAINED]>,
+    batches: SmallVec<BatchMetadata, BATCHES_RETAINED>,
     /// The records of this epoch that came before `batches` without a gap, as far as this replica has seen them. No snapshot has this.
     forgotten_records: i32,
 }

@@ -48,7 +48,7 @@ impl ProtobufSchema {
         let id = pool.child(ROOT, message)?;
         let local_name = pool.local_name(id);
         let body =
-            Some(&self.linked.file.body).filter(|_| pool.child(self.linked.package, &local_name) == Some(id));
+            (pool.child(self.linked.package, &local_name) == Some(id)).then_some(&self.linked.file.body);
         let body = body.and_then(|body| {
             local_name.split('.').try_fold(body, |outer, name| outer.nested().find(|it| it.name == name))
         });

@@ -48,7 +48,6 @@ impl<'a, D: Dialect> Reader<'a, D> {
         }
     }
 
-    /// Rust 1.95 miscompiles steps of the form `position += usize::from(is_next)` (rust-lang/rust#158206).
     #[inline]
     fn skip_number(&mut self) -> Result<(), D::Error> {
         if self.byte() == b'-' {

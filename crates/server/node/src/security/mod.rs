@@ -92,11 +92,7 @@ impl Security {
         Ok(Self {
             tls,
             sasl: sasl::listeners(config, environment, &scram_users)?,
-            brokers: PeerLink::new(
-                config,
-                environment,
-                Some(of_brokers(config)).filter(|_| config.roles.broker),
-            )?,
+            brokers: PeerLink::new(config, environment, config.roles.broker.then_some(of_brokers(config)))?,
             controllers: PeerLink::new(config, environment, controllers)?,
             blocking: environment.blocking,
             broker_authorizer: authorizer.clone(),

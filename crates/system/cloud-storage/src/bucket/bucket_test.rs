@@ -28,7 +28,7 @@ pub(super) async fn serve(answers: Vec<String>) -> (String, Requests) {
         (format!("http://{}", listener.local_addr().expect("it is bound")), Requests::default());
     let (seen, mut answers) = (requests.clone(), answers.into_iter());
     tokio::spawn(async move {
-        for connection in 0.. {
+        for connection in 0..usize::MAX {
             let mut stream = BufReader::new(listener.accept().await.expect("somebody connects").0);
             let mut head = String::new();
             while stream.read_line(&mut head).await.is_ok_and(|length| length > 0) {

@@ -191,8 +191,7 @@ impl ResponseWriter {
             gathered += self.pieces[count].len();
             count += 1;
         }
-        let slices: SmallVec<[IoSlice<'_>; 16]> =
-            self.pieces.range(..count).filter_map(Piece::slice).collect();
+        let slices: SmallVec<IoSlice<'_>, 16> = self.pieces.range(..count).filter_map(Piece::slice).collect();
         let before_file =
             matches!(self.pieces.get(count), Some(Piece::File(range)) if range.sends_itself::<T>());
         let written = if before_file {

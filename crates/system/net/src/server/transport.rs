@@ -111,11 +111,11 @@ impl Socket {
     }
 
     /// The first bytes that wait to be read, which stay there; none if the peer has closed its side.
-    pub(super) fn poll_peek(&self, context: &mut Context<'_>) -> Poll<io::Result<SmallVec<[u8; 8]>>> {
+    pub(super) fn poll_peek(&self, context: &mut Context<'_>) -> Poll<io::Result<SmallVec<u8, 8>>> {
         let mut bytes = [0; 8];
         let mut buffer = ReadBuf::new(&mut bytes);
         ready!(self.stream.poll_peek(context, &mut buffer))?;
-        Poll::Ready(Ok(SmallVec::from_slice(buffer.filled())))
+        Poll::Ready(Ok(SmallVec::from(buffer.filled())))
     }
 
     /// Runs a system call that writes to the socket, once the socket is writable.

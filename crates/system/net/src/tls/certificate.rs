@@ -176,9 +176,7 @@ fn text(value: security::der::DerValue<'_>) -> String {
     if value.tag != BMP_STRING {
         return String::from_utf8_lossy(value.content).into_owned();
     }
-    let units: Vec<u16> =
-        value.content.chunks_exact(2).map(|pair| u16::from_be_bytes([pair[0], pair[1]])).collect();
-    String::from_utf16_lossy(&units)
+    String::from_utf16be_lossy(&value.content)
 }
 
 /// The content of a bit string of whole bytes.

@@ -152,7 +152,7 @@ fn whatever_happens_to_a_log_while_it_moves_the_copy_has_the_same_batches() {
                 5 | 6 => node.begin(["/a", "/b"][entropy.below(2) as usize]).expect("begun"),
                 7 => {
                     node.log.flush().expect("flushed");
-                    node = node.restart(Some(&entropy).filter(|_| entropy.below(2) == 0));
+                    node = node.restart((entropy.below(2) == 0).then_some(&entropy));
                     assert_eq!(node.batches(), before, "seed {seed}, round {round}");
                 }
                 _ => {
@@ -176,7 +176,7 @@ fn a_disk_that_fails_at_any_point_of_a_move_loses_nothing() {
             let before = node.batches();
             fault(&node.disk, Some(left));
             let has_moved = node.begin("/b").and_then(|()| node.finish()).is_ok();
-            let node = node.restart(Some(&Entropy::from_seed(left)).filter(|_| has_power_cut));
+            let node = node.restart(has_power_cut.then_some(&Entropy::from_seed(left)));
             assert_eq!(node.batches(), before, "after {left} operations");
             node.begin("/b").and_then(|()| node.finish()).expect("moved");
             assert_eq!((node.batches(), node.dirs.directory_of(&partition())), (before, Some(1)));

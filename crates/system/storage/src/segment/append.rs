@@ -94,7 +94,7 @@ impl Segment {
     ) -> Result<(), LogError> {
         let start = self.size();
         let file = self.file(IoMode::Blocking)?;
-        let mut slices: SmallVec<[IoSlice<'_>; 4]> = chunks.iter().map(|chunk| IoSlice::new(chunk)).collect();
+        let mut slices: SmallVec<IoSlice<'_>, 4> = chunks.iter().map(|chunk| IoSlice::new(chunk)).collect();
         let appended = match target {
             AppendTarget::Tail => file.append_to_tail(&mut slices, start),
             AppendTarget::File => file.append(&mut slices, start),

@@ -284,7 +284,7 @@ async fn serve(
     let starting = StartingNode::start(machine.config.clone(), environment).await?;
     let controllers = starting.controller().map(open_controller);
     let outside = BoundListener { name: "OUTSIDE".to_owned(), port: OUTSIDE_PORT, ..listener.clone() };
-    let outside = Some(outside).filter(|_| cluster.plan.has_links);
+    let outside = cluster.plan.has_links.then_some(outside);
     let mut node = starting.register(&Vec::from_iter([listener].into_iter().chain(outside.clone()))).await?;
     node.open(Silent).await?;
     let handlers = node.handlers().clone();

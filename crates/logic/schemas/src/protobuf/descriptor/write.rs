@@ -196,7 +196,7 @@ impl Writer<'_> {
                 Some((extendee, slot)) => (
                     self.pool,
                     self.scope,
-                    Some(slot).filter(|_| self.pool[extendee].name.strip_suffix("Options") == Some(owner)),
+                    (self.pool[extendee].name.strip_suffix("Options") == Some(owner)).then_some(slot),
                 ),
                 None => (&*POOL, ROOT, POOL.member(options_of(owner), ROOT, &option.name)),
             };

@@ -122,8 +122,7 @@ impl TieredStorage {
         let merges_small = packs.iter().filter(|it| it.bytes < SMALL_BYTES).count() >= SMALL_PACKS_MAX;
         let (mut merged, mut merged_bytes) = (Vec::new(), 0);
         for some in packs.chunks(READS_AT_ONCE) {
-            let fates =
-                some.iter().map(|pack| self.fate(pack, Some(horizon).filter(|_| may_expire))).collect();
+            let fates = some.iter().map(|pack| self.fate(pack, may_expire.then_some(horizon))).collect();
             for (pack, fate) in some.iter().zip(all(fates, READS_AT_ONCE).await?) {
                 match fate {
                     Fate::Deleted(ground) => self.delete_packs(std::slice::from_ref(pack), ground).await?,

@@ -63,7 +63,7 @@ pub(super) struct Chunk {
 }
 
 /// The new chunks for one append.
-pub(super) type Chunks = SmallVec<[Chunk; 4]>;
+pub(super) type Chunks = SmallVec<Chunk, 4>;
 
 impl TailPool {
     /// A pool of at most `bytes`. With 0, every append goes to its file at once.

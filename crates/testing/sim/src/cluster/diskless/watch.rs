@@ -49,7 +49,7 @@ struct Shard {
 
 pub(super) async fn run(cluster: Rc<Cluster>, table: Rc<Table>) {
     let mut watch = Watch::default();
-    for look in 0.. {
+    for look in 0..u64::MAX {
         sleep(LOOK).await;
         let (replicas, has_deleted) = (whole::replicas(&cluster), look_at_bucket(&cluster));
         memory(&cluster);
