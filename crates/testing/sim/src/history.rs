@@ -124,11 +124,12 @@ impl History {
     }
 
     /// A commit is about to be requested. By name, it affects the current topic with this name, even if the client
-    /// means a deleted one and does not know the new one.
+    /// means a deleted one and does not know the new one. A topic whose deletion was not answered may still be the current one.
     pub(crate) fn commit_begins(&mut self, place: &Place, offset: i64, is_by_name: bool) -> CommitId {
-        let mut present = self.topics.iter().filter(|(_, topic)| topic.fate == TopicState::Present);
-        let named = present.find(|(_, topic)| is_by_name && topic.name == place.name);
-        let topic = named.map_or(place.topic, |(id, _)| *id);
+        let named =
+            |fate| self.topics.iter().find(|(_, topic)| topic.fate == fate && topic.name == place.name);
+        let current = named(TopicState::Present).or_else(|| named(TopicState::Uncertain));
+        let topic = current.filter(|_| is_by_name).map_or(place.topic, |(id, _)| *id);
         self.groups.commits.begins(&Place { topic, ..place.clone() }, offset)
     }
 
@@ -282,6 +283,7 @@ mod tests {
         history.created(newer, "t", kind, 1);
         let first = history.commit_begins(&place(newer), 5, false);
         history.groups.commits.acknowledged(first);
+        history.set_fate(newer, TopicState::Uncertain);
         let late = history.commit_begins(&place(older), 7, true);
         history.groups.commits.acknowledged(late);
         let mut is_kept = |offset, id: CommitId| {
