@@ -84,7 +84,7 @@ def compiled(scratch: pathlib.Path) -> pathlib.Path:
         # The headers include "../config.h".
         (scratch / "config.h").write_text(CONFIG)
         (scratch / "include").mkdir()
-        processes.run(
-            ["cc", "-O2", "-I", scratch / "include", "-I", crate / "librdkafka/src", "-o", program, source, "-l:librdkafka.so.1"]
-        )
+        # The library may be too old for the program's share consumer, which no load uses.
+        linking = ("-l:librdkafka.so.1", "-Wl,--unresolved-symbols=ignore-all,-z,lazy")
+        processes.run(["cc", "-O2", "-I", scratch / "include", "-I", crate / "librdkafka/src", "-o", program, source, *linking])
     return program
