@@ -176,7 +176,7 @@ fn text(value: security::der::DerValue<'_>) -> String {
     if value.tag != BMP_STRING {
         return String::from_utf8_lossy(value.content).into_owned();
     }
-    String::from_utf16be_lossy(&value.content)
+    String::from_utf16be_lossy(value.content)
 }
 
 /// The content of a bit string of whole bytes.
