@@ -23,6 +23,9 @@ CONFIG = """#define HAVE_STRNDUP 1
 #define ATOMIC_OP32(A, B, POINTER, VALUE) __atomic_##A##_##B(POINTER, VALUE, __ATOMIC_SEQ_CST)
 #define ATOMIC_OP64 ATOMIC_OP32
 """
+# The library may be too old for the functions of the program's share consumer, which no load uses.
+OPTIONAL = """share_consumer_new share_consumer_close share_subscribe share_poll share_destroy
+messages_count messages_get messages_destroy"""
 
 
 def measured(broker: type[Node], megabytes: int) -> Iterator[Figure]:
@@ -82,9 +85,9 @@ def compiled(scratch: pathlib.Path) -> pathlib.Path:
         [crate] = [pathlib.Path(it["manifest_path"]).parent for it in crates["packages"] if it["name"] == "rdkafka-sys"]
         source = crate / "librdkafka/examples/rdkafka_performance.c"
         # The headers include "../config.h".
-        (scratch / "config.h").write_text(CONFIG)
+        (scratch / "config.h").write_text(CONFIG + "".join(f"#pragma weak rd_kafka_{name}\n" for name in OPTIONAL.split()))
         (scratch / "include").mkdir()
-        # The library may be too old for the program's share consumer, which no load uses.
-        linking = ("-l:librdkafka.so.1", "-Wl,--unresolved-symbols=ignore-all,-z,lazy")
-        processes.run(["cc", "-O2", "-I", scratch / "include", "-I", crate / "librdkafka/src", "-o", program, source, *linking])
+        processes.run(
+            ["cc", "-O2", "-I", scratch / "include", "-I", crate / "librdkafka/src", "-o", program, source, "-l:librdkafka.so.1"]
+        )
     return program
