@@ -1,4 +1,4 @@
-# What takes too long for each change: all suites, new seeds, and programs that the oldest supported Rust has optimised.
+# What takes too long for each change: all suites, new seeds, and the tests of the Iceberg sink.
 name: nightly
 on:
   schedule:
