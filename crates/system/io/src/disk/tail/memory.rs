@@ -9,6 +9,8 @@ use bytes::{BufMut, Bytes};
 use super::BLOCK;
 use super::pool::{Chunk, Chunks};
 
+/// After this many ticks, a tail takes part in the paced writes. These reach all tails of an even load in twice that time.
+const RIPE_TICKS: u32 = 4;
 /// A tail that grows slowly is written after so many ticks.
 const UNWRITTEN_TICKS_MAX: u32 = 10;
 
@@ -16,6 +18,8 @@ const UNWRITTEN_TICKS_MAX: u32 = 10;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Age {
     Young,
+    /// It would soon be old.
+    Ripe,
     /// It grows, but has not been written for seconds.
     Old,
     /// Nothing was appended for a whole tick.
@@ -118,6 +122,7 @@ impl Memory {
         match (self.idle_ticks, self.unwritten_ticks) {
             (2.., _) => Age::Idle,
             (_, UNWRITTEN_TICKS_MAX..) => Age::Old,
+            (_, RIPE_TICKS..) => Age::Ripe,
             _ => Age::Young,
         }
     }

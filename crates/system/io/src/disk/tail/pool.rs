@@ -88,17 +88,18 @@ impl TailPool {
     }
 
     /// Visits the tails in the order of their arrival, which a simulation repeats, and forgets those for which `has_memory` is false.
-    pub(super) fn visit(&self, mut has_memory: impl FnMut(Arc<Tail>) -> bool) {
-        let mut listed = {
+    /// Returns the bytes that tails have taken since the last visit.
+    pub(super) fn visit(&self, mut has_memory: impl FnMut(Arc<Tail>) -> bool) -> usize {
+        let (taken, mut listed) = {
             let mut state = self.0.state.lock();
-            state.taken_lately = 0;
-            state.tails.clone()
+            (std::mem::take(&mut state.taken_lately), state.tails.clone())
         };
         let count = listed.len();
         listed.retain(|tail| tail.upgrade().is_some_and(&mut has_memory));
         if listed.len() < count {
             self.0.state.lock().tails.splice(..count, listed);
         }
+        taken * self.0.chunk_bytes
     }
 
     pub(super) fn free_memory(&self) {

@@ -142,6 +142,26 @@ async fn an_idle_tail_reaches_its_file_within_a_second_and_a_growing_one_within_
 }
 
 #[tokio::test(start_paused = true)]
+async fn tails_that_begin_together_are_written_at_the_rate_of_their_appends() {
+    let (disk, pool) = (Disk::Simulated(SimulatedDisk::default()), TailPool::new(64 << 20));
+    let _task = crate::spawn(pool.clone().run(Blocking::Inline));
+    let paths = Vec::from_iter((0..50).map(|number| std::path::PathBuf::from(number.to_string())));
+    let files = Vec::from_iter(paths.iter().map(|path| create(&disk, path, &pool)));
+    let length = |path| disk.open(path, OpenMode::Read).and_then(|file| file.len()).expect("known");
+    // 5 MB/s for ten seconds.
+    let mut written = Vec::new();
+    for step in 0..100 {
+        for file in &files {
+            file.append_to_tail(&mut [IoSlice::new(&[7; 10_000])], step * 10_000).expect("appended");
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+        written.push(paths.iter().map(|path| length(path)).sum::<u64>());
+    }
+    let burst = written.array_windows().map(|[before, after]| after - before).max();
+    assert!(burst < Some(5_000_000) && written[99] > 35_000_000, "{written:?}");
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_larger_pool_needs_no_higher_load() {
     let pool = TailPool::new(1 << 30);
     assert!(!pool.wants(500_000));

@@ -1,7 +1,8 @@
 //! The task that writes tails to their files, with one thread at a time for each disk.
 //!
 //! A tail is written when it is long enough for an efficient write, when it is among the longest of a crowded pool, or when it is idle or
-//! old. A failed write keeps its bytes, and the file's next append or sync reports the error.
+//! old. Tails that begin together would get old together, and a burst of writes delays the journal. So ripe tails are written earlier, at
+//! the rate of the appends. A failed write keeps its bytes, and the file's next append or sync reports the error.
 
 use std::path::Path;
 use std::sync::atomic::Ordering;
@@ -66,7 +67,7 @@ impl TailPool {
     /// What is due on each disk. It stays due until it is written.
     pub(super) fn plan(&self, is_tick: bool) -> SortedMap<Arc<Path>, Writes> {
         let mut looks = Vec::new();
-        self.visit(|tail| {
+        let mut appended = self.visit(|tail| {
             let mut memory = tail.memory.lock();
             tail.is_watched.store(memory.is_some(), Ordering::Relaxed);
             let Some(memory) = memory.as_mut() else { return false };
@@ -87,10 +88,11 @@ impl TailPool {
             let write = match age {
                 Age::Idle => Write::Last,
                 Age::Old => Write::All,
-                Age::Young if length >= long || length > 0 && unwritten > crowded => Write::Chunks,
-                Age::Young => continue,
+                _ if length >= long || length > 0 && unwritten > crowded => Write::Chunks,
+                Age::Ripe if length > 0 && appended > 0 => Write::Chunks,
+                Age::Young | Age::Ripe => continue,
             };
-            unwritten -= length;
+            (unwritten, appended) = (unwritten - length, appended.saturating_sub(length));
             plan.entry(tail.disk.clone()).or_default().push((Arc::downgrade(&tail), write));
         }
         plan
