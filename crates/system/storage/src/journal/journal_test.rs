@@ -646,6 +646,51 @@ fn a_lap_is_longer_with_many_logs() {
     }
 }
 
+/// Eight logs, whose entries are in the former lap. The current lap has one round.
+fn after_a_lap() -> Node {
+    let mut node = Node::new(8);
+    node.dirs.use_journals(None, 512 << 10);
+    (0..8).for_each(|index| node.journal(index, 1));
+    while !node.dirs.journal(0).expect("it has one").take_release_due() {
+        node.journal(7, 2);
+    }
+    node
+}
+
+fn flushed_logs(node: &Node) -> usize {
+    (0..8).filter(|index| node.log(*index).recovery_point() > Offset(1)).count()
+}
+
+#[test]
+fn the_logs_of_a_lap_are_flushed_one_by_one_in_the_first_half_of_the_next() {
+    let node = after_a_lap();
+    let journal = node.dirs.journal(0).expect("it has one");
+    // A file has 64 blocks, and a round takes one.
+    let rounds = (0..40).filter(|_| {
+        node.journal(7, 3);
+        let (before, is_due) = (flushed_logs(&node), journal.take_release_due());
+        if is_due {
+            journal.release();
+        }
+        assert_eq!(flushed_logs(&node), before + usize::from(is_due));
+        is_due
+    });
+    assert_eq!(Vec::from_iter(rounds), [0, 2, 6, 10, 14, 18, 22, 26]);
+}
+
+#[test]
+fn an_idle_journal_is_freed_log_by_log_and_loses_nothing_in_between() {
+    for releases in 0..=8 {
+        let node = after_a_lap();
+        (0..releases).for_each(|_| node.dirs.release_journals());
+        assert_eq!(flushed_logs(&node), releases);
+        let end = node.log(7).log_end_offset();
+        let node = node.cut_power(releases as u64);
+        (0..7).for_each(|index| assert_eq!(node.marks(index), [0, 1]));
+        assert_eq!(node.log(7).log_end_offset(), end);
+    }
+}
+
 #[test]
 fn a_damaged_journal_withdraws_the_promise_of_the_directory() {
     let damages: [fn(&SimulatedDisk); 4] = [

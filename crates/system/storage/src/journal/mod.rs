@@ -12,22 +12,24 @@ mod files;
 mod format;
 #[cfg(test)]
 mod journal_test;
+mod laps;
 mod member;
 mod replay;
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, MutexGuard, Weak};
+use std::sync::{Arc, MutexGuard};
 
 use ::io::{Disk, Entropy};
-use types::{Mutex, SortedMap};
+use types::Mutex;
 
 use crate::segment::are_intact;
 use crate::view::LogEnd;
 use crate::{IoMode, Log, LogError};
 use files::Files;
 use format::{Place, Round};
+use laps::{FormerLap, Logs, group_size, lap_bytes};
 use member::{Entered, Tail};
 
 pub use files::FILE_NAMES;
@@ -37,11 +39,6 @@ pub(crate) use replay::{give_up, remedy, replay};
 
 /// A log with more new bytes is flushed: writing them twice would cost more than a sync of their own.
 const TAIL_BYTES_MAX: u64 = 128 << 10;
-/// A lap ends with a flush of each of its logs. It has these sizes at least, if the file permits, so that they are worth it.
-const LAP_BYTES_MIN: u64 = 31 << 20;
-const LAP_BYTES_OF_LOG: u64 = 1 << 20;
-/// So many logs begin their flushes together, and share a commit of the file system.
-const GROUP_SIZE_MAX: usize = 32;
 /// After a failure, so many rounds pass without the journal.
 const RESTING_ROUNDS: u32 = 4096;
 
@@ -67,14 +64,19 @@ struct State {
     files: Option<Files>,
     /// The logs with entries in the file that is being written, by their names there.
     current: Logs,
-    /// Those with entries in the other file; `None` if that is free.
-    former: Option<Logs>,
+    /// `None` if the other file is free.
+    former: Option<FormerLap>,
     /// Nothing is written until the files are removed.
     failure: Option<io::ErrorKind>,
     resting_rounds: u32,
 }
 
-type Logs = SortedMap<Arc<str>, Weak<Log>>;
+impl State {
+    /// The logs with entries, for each file that is in use.
+    fn logs(&mut self) -> impl Iterator<Item = &mut Logs> {
+        self.former.iter_mut().map(|lap| &mut lap.logs).chain([&mut self.current])
+    }
+}
 
 /// An entry in the round that is being filled.
 struct Pending<'a> {
@@ -112,6 +114,12 @@ impl Journal {
             && let Err(error) = self.write_entries(&mut state, logs, &mut are_durable)
         {
             self.fail(&mut state, &error);
+        }
+        if let (Some(former), Some(files)) = (&state.former, &state.files)
+            && former.is_due(files.position())
+            && !self.is_stalled()
+        {
+            self.is_release_due.store(true, Ordering::Release);
         }
         are_durable
     }
@@ -189,7 +197,7 @@ impl Journal {
 
     /// While the other file is not free, a lap goes on to the end of its own.
     fn is_lap_over(&self, state: &mut State) -> Result<bool, LogError> {
-        let wanted = LAP_BYTES_MIN.max(state.current.len() as u64 * LAP_BYTES_OF_LOG);
+        let wanted = lap_bytes(state.current.len());
         Ok(state.former.is_none() && self.files(state)?.position() >= wanted)
     }
 
@@ -197,7 +205,7 @@ impl Journal {
     fn make_room(&self, state: &mut State, entry_bytes: usize) -> Result<bool, LogError> {
         if self.is_lap_over(state)? || !self.files(state)?.has_room(entry_bytes) && state.former.is_none() {
             self.files(state)?.turn();
-            state.former = Some(std::mem::take(&mut state.current));
+            state.former = Some(FormerLap::new(std::mem::take(&mut state.current), self.file_bytes));
             self.is_release_due.store(true, Ordering::Release);
         }
         Ok(self.files(state)?.has_room(entry_bytes))
@@ -221,7 +229,7 @@ impl Journal {
     /// Voids the entries of the log with this directory name, durably. Their segments are synced, or deleted.
     pub(crate) fn cancel(&self, name: &str) -> Result<(), LogError> {
         let state = &mut *self.state.lock();
-        let has_entries = state.former.iter().chain([&state.current]).any(|logs| logs.contains_key(name));
+        let has_entries = state.logs().any(|logs| logs.contains_key(name));
         let Some(files) = state.files.as_mut().filter(|_| has_entries) else { return Ok(()) };
         let lap_number = files.lap.number;
         if let Some(failure) = state.failure {
@@ -230,7 +238,7 @@ impl Journal {
         files.round.cancel(name);
         let written = files.write_round().map_err(|error| self.error(lap_number, error));
         written.inspect_err(|error| self.fail(state, error))?;
-        state.former.iter_mut().chain([&mut state.current]).for_each(|logs| _ = logs.remove(name));
+        state.logs().for_each(|logs| _ = logs.remove(name));
         Ok(())
     }
 
@@ -239,9 +247,9 @@ impl Journal {
         self.is_release_due.load(Ordering::Acquire) && self.is_release_due.swap(false, Ordering::AcqRel)
     }
 
-    /// Frees the file that is not being written, by flushing the logs with entries there. After a failure of the journal, it does so for
-    /// both files, and removes them. Rounds go on meanwhile. Blocks on the disk. If that fails, the entries stay for the next call or the
-    /// next start.
+    /// Flushes the next logs with entries in the file that is not being written, and frees it after the last one. After a failure of the
+    /// journal, it flushes all logs, and removes both files. Rounds go on meanwhile. Blocks on the disk. If that fails, the entries stay for
+    /// the next call or the next start.
     pub fn release(&self) {
         let _releasing = self.releasing.lock();
         let released = self.try_release();
@@ -263,10 +271,14 @@ impl Journal {
             *self.state.lock() = State { resting_rounds: RESTING_ROUNDS, ..State::default() };
             return Ok(());
         }
-        let (Some(logs), Some(files)) = (state.former.clone(), &state.files) else { return Ok(()) };
+        let (Some(former), Some(files)) = (&state.former, &state.files) else { return Ok(()) };
+        let (logs, group_size) = (former.next_logs(files.position()), former.group_size());
         let (file, lap) = files.other();
         drop(state);
-        self.flush(&logs)?;
+        self.flush(&logs, group_size)?;
+        if !self.state.lock().former.as_mut().is_some_and(|former| former.note_flushed(&logs)) {
+            return Ok(());
+        }
         let begun = files::begin_lap(&file, lap).map_err(|error| self.error(lap.number, error));
         let mut state = self.state.lock();
         begun.inspect_err(|error| self.fail(&mut state, error))?;
@@ -288,11 +300,11 @@ impl Journal {
 
     /// `releasing` is held, and `failure` is set.
     fn remove_files(&self) -> Result<(), LogError> {
-        let state = self.state.lock();
-        let all: Vec<Logs> = state.former.iter().chain([&state.current]).cloned().collect();
+        let mut state = self.state.lock();
+        let all: Vec<Logs> = state.logs().map(|logs| logs.clone()).collect();
         let last_lap = state.files.as_ref().map(|files| files.lap);
         drop(state);
-        all.iter().try_for_each(|logs| self.flush(logs))?;
+        all.iter().try_for_each(|logs| self.flush(logs, group_size(logs.len())))?;
         last_lap.map_or(Ok(()), |lap| files::empty(&self.disk, &self.directory, lap))?;
         let mut state = self.state.lock();
         *state = State { failure: state.failure, ..State::default() };
@@ -301,15 +313,10 @@ impl Journal {
     }
 
     /// Logs that were deleted need no flush.
-    fn flush(&self, logs: &Logs) -> Result<(), LogError> {
-        let open = |(name, log): (&Arc<str>, &Weak<Log>)| {
-            log.upgrade().filter(|log| log.directory.path().ends_with(&**name))
-        };
-        // The more logs share the load, the longer each stays unchanged between both steps.
-        let (group_size, mut logs) = (logs.len() / 32, logs.iter().filter_map(open));
-        while let group @ [_, ..] =
-            &Vec::from_iter(logs.by_ref().take(group_size.clamp(1, GROUP_SIZE_MAX)))[..]
-        {
+    fn flush(&self, logs: &Logs, group_size: usize) -> Result<(), LogError> {
+        let mut logs = (logs.iter())
+            .filter_map(|(name, log)| log.upgrade().filter(|log| log.directory.path().ends_with(&**name)));
+        while let group @ [_, ..] = &Vec::from_iter(logs.by_ref().take(group_size))[..] {
             if group.len() > 1 {
                 group.iter().for_each(|log| log.begin_flush());
             }

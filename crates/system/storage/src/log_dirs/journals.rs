@@ -103,7 +103,7 @@ impl LogDirs {
         refused.lock().get(&found.name.to_string()).cloned()
     }
 
-    /// Calls [`Journal::release`] for each journal. This is done now and then, because a release that failed is not due again.
+    /// Calls [`Journal::release`] for each journal. This is done now and then, because nothing is due in an idle or stalled journal.
     pub fn release_journals(&self) {
         self.online_journals().for_each(|journal| journal.release());
     }
