@@ -1,6 +1,7 @@
 """The source for MySQL and MariaDB writes Debezium's records, continues at its offsets, and neither loses nor repeats a change.
 
-`MILENA_SCENES=MariaDb,MySql` chooses the servers, and `MILENA_SCENES=beside_debezium,alone,killed,failing_over` the parts.
+`MILENA_SCENES=MariaDb,MySql` chooses the servers, and
+`MILENA_SCENES=beside_debezium,alone,with_ddl,killed,failing_over,at_replicas` the parts.
 """
 
 from collections.abc import Callable
@@ -12,7 +13,18 @@ from harness.scenes import is_named
 from harness.services.mariadb import BINLOG, MariaDb
 from harness.services.mysql import GTIDS, MySql
 from suites.connect.changes import snapshots
-from suites.connect.changes.mysql import failovers, faults, moves, operating, oracle, page, reports
+from suites.connect.changes.mysql import (
+    definitions,
+    failovers,
+    faults,
+    moves,
+    operating,
+    oracle,
+    overtaking,
+    page,
+    replicas,
+    reports,
+)
 from suites.connect.changes.mysql.stage import Stage
 
 BROKER = {"group.min.session.timeout.ms": 2000, "group.initial.rebalance.delay.ms": 0}
@@ -20,10 +32,10 @@ BROKER = {"group.min.session.timeout.ms": 2000, "group.initial.rebalance.delay.m
 
 def run(world: Any) -> None:
     servers: list[tuple[type[MariaDb], dict[str, object], list[Callable[[Any, Stage], None]]]] = [
-        (MariaDb, {}, [beside_debezium, alone, killed, failing_over]),
-        (MySql, GTIDS, [beside_debezium, alone, killed, failing_over]),
+        (MariaDb, {}, [beside_debezium, alone, with_ddl, killed, failing_over, at_replicas]),
+        (MySql, GTIDS, [beside_debezium, alone, with_ddl, killed, failing_over, at_replicas]),
         # Without GTIDs, and with compressed transactions.
-        (MySql, {"binlog-transaction-compression": "ON"}, [alone, killed]),
+        (MySql, {"binlog-transaction-compression": "ON"}, [alone, with_ddl, killed]),
     ]
     for kind, settings, plays in servers:
         chosen = [play for play in plays if is_named(play.__name__) or is_named(kind.__name__)]
@@ -51,6 +63,12 @@ def alone(world: Any, stage: Stage) -> None:
     page.play(stage)
 
 
+def with_ddl(world: Any, stage: Stage) -> None:
+    with stage.worker:
+        definitions.play(stage, steps=world.amount(2000, 200))
+        overtaking.play(stage)
+
+
 def killed(world: Any, stage: Stage) -> None:
     faults.play(stage, kills=world.amount(100, 4))
 
@@ -58,3 +76,8 @@ def killed(world: Any, stage: Stage) -> None:
 def failing_over(_world: Any, stage: Stage) -> None:
     with stage.worker:
         failovers.play(stage)
+
+
+def at_replicas(_world: Any, stage: Stage) -> None:
+    with stage.worker:
+        replicas.play(stage)

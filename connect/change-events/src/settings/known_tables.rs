@@ -49,7 +49,7 @@ impl EventOptions {
     }
 
     /// The captured tables in the last survey.
-    pub(crate) fn surveyed(&self) -> Vec<TableName> {
+    pub fn surveyed(&self) -> Vec<TableName> {
         self.known.lock().topics.values().flatten().cloned().collect()
     }
 

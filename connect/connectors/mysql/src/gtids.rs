@@ -1,4 +1,6 @@
 //! Global transaction ids. They name the same transactions on all servers of a topology, so they outlast a failover.
+//!
+//! In MariaDB, only the numbers of one server always rise. After a write at a replica, the next number from its primary can be lower.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -22,6 +24,8 @@ pub(crate) struct Gtids {
     ranges: BTreeMap<String, Vec<(u64, u64)>>,
     /// The last server and number of each domain.
     domains: BTreeMap<u32, (u32, u64)>,
+    /// By domain and server, the highest number, as in `gtid_binlog_state`.
+    state: BTreeMap<(u32, u32), u64>,
 }
 
 impl Gtids {
@@ -53,8 +57,41 @@ impl Gtids {
     pub(crate) fn add(&mut self, gtid: &Gtid) {
         match gtid {
             Gtid::MySql(source, number) => self.add_range(source, (*number, *number)),
-            Gtid::MariaDb(domain, server, number) => _ = self.domains.insert(*domain, (*server, *number)),
+            Gtid::MariaDb(domain, server, number) => {
+                self.domains.insert(*domain, (*server, *number));
+                self.raise((*domain, *server), *number);
+            }
         }
+    }
+
+    /// Notes that MariaDB's transactions in `earlier` precede this place.
+    pub(crate) fn learn(&mut self, earlier: &Self) {
+        earlier.state.iter().for_each(|(source, number)| self.raise(*source, *number));
+    }
+
+    /// As [`Self::learn`] if nothing tells the order: a lower number counts as an earlier one.
+    pub(crate) fn learn_lower(&mut self, other: &Self) {
+        for ((domain, server), number) in &other.state {
+            if self.domains.get(domain).is_some_and(|(_, last)| number <= last) {
+                self.raise((*domain, *server), *number);
+            }
+        }
+    }
+
+    fn raise(&mut self, source: (u32, u32), number: u64) {
+        let highest = self.state.entry(source).or_default();
+        *highest = number.max(*highest);
+    }
+
+    /// Whether this state belongs to the place `last`, and not to one that a person has replaced.
+    pub(crate) fn is_state_of(&self, last: &Self) -> bool {
+        last.state.iter().all(|(source, number)| self.state.get(source) == Some(number))
+    }
+
+    /// The highest GTID of each server in MariaDB, in the form that [`Self::parse`] reads.
+    pub(crate) fn state(&self) -> Option<String> {
+        let gtids = self.state.iter().map(|((domain, server), number)| format!("{domain}-{server}-{number}"));
+        Some(Vec::from_iter(gtids).join(",")).filter(|text| !text.is_empty())
     }
 
     fn add_range(&mut self, source: &str, (first, last): (u64, u64)) {
@@ -79,7 +116,7 @@ impl Gtids {
             && other
                 .domains
                 .iter()
-                .all(|(domain, last)| self.domains.get(domain).is_some_and(|own| own.1 >= last.1))
+                .all(|(domain, (server, number))| self.state.get(&(*domain, *server)) >= Some(number))
     }
 
     /// MySQL's part, for the request of a stream.
@@ -142,11 +179,14 @@ mod tests {
     }
 
     #[test]
-    fn a_domain_counts_by_its_number_whatever_server_wrote_it() {
-        let gtids = read("1-2-7,0-1-5").unwrap();
-        assert_eq!(gtids.to_string(), "0-1-5,1-2-7");
+    fn a_lower_number_of_another_server_can_come_later() {
+        let before = read("1-2-7,0-2-24").unwrap();
+        let mut after = before.clone();
+        after.add(&Gtid::MariaDb(0, 1, 5));
+        assert_eq!(after.to_string(), "0-1-5,1-2-7");
+        assert!(after.contains(&before) && !before.contains(&after));
         assert_eq!(
-            ["0-3-5", "0-1-6", "2-1-1"].map(|it| gtids.contains(&read(it).unwrap())),
+            ["0-1-4", "0-1-6", "2-1-1"].map(|it| after.contains(&read(it).unwrap())),
             [true, false, false]
         );
     }

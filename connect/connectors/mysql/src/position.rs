@@ -34,6 +34,8 @@ pub(crate) struct Position {
     /// An unfinished snapshot.
     pub(crate) snapshot: Option<Progress>,
     pub(crate) prepared: Prepared,
+    /// Whether the offset has only the last GTID of each domain, as one of Debezium does.
+    pub(crate) lacks_gtid_state: bool,
 }
 
 /// The last reported row of a transaction.
@@ -104,7 +106,10 @@ impl Position {
             None | Some(Value::Null) => Some(None),
             Some(value) => value.as_i64().filter(|number| *number >= 0).map(Some),
         };
-        let gtids = text("gtids").map(Gtids::parse).map_or(Some(None), |gtids| gtids.map(Some))?;
+        let mut gtids = text("gtids").map(Gtids::parse).map_or(Some(None), |gtids| gtids.map(Some))?;
+        let state = text("milena_gtid_state").and_then(Gtids::parse);
+        let state = state.filter(|state| gtids.as_ref().is_some_and(|gtids| state.is_state_of(gtids)));
+        gtids.iter_mut().zip(&state).for_each(|(gtids, state)| gtids.learn(state));
         let (event, row) = (number("event")?.unwrap_or(0), number("row")?.unwrap_or(0));
         let partial =
             Partial { gtid: text("milena_gtid").map(Into::into), event, row, total: number("milena_rows")? };
@@ -124,6 +129,7 @@ impl Position {
             time_s: number("ts_sec")?.unwrap_or(0),
             snapshot: is_in_snapshot.then_some(progress),
             prepared: Prepared::of_offset(offset)?,
+            lacks_gtid_state: state.is_none(),
         })
     }
 
@@ -134,6 +140,7 @@ impl Position {
             ("pos", self.place.pos.cast_signed().into()),
         ];
         members.push(("gtids", self.place.gtids.as_ref().map(Gtids::to_string).into()));
+        members.push(("milena_gtid_state", self.place.gtids.as_ref().and_then(Gtids::state).into()));
         members.push(("milena_server", self.server.clone().into()));
         members.push(("milena_file_time", self.file_time_s.into()));
         members.extend(self.prepared.members());
@@ -165,12 +172,13 @@ mod tests {
     #[test]
     fn an_offset_gives_its_position_back() {
         let position = Position {
-            place: Place { file: "b.000009".into(), pos: 120, gtids: Gtids::parse("0-1-5") },
+            place: Place { file: "b.000009".into(), pos: 120, gtids: Gtids::parse("0-2-9,0-1-5") },
             server: Some("1".into()),
             file_time_s: Some(8),
             partial: Some(Partial { gtid: Some("0-1-6".into()), event: 2, row: 3, total: Some(7) }),
             time_s: 9,
             prepared: Prepared::complete(),
+            lacks_gtid_state: false,
             snapshot: Some(Progress {
                 done: ["a,b.c".into()].into(),
                 order: "o".into(),
@@ -179,6 +187,15 @@ mod tests {
         };
         assert_eq!(Position::read(&position.offset()), Ok(position));
         assert!(Position::read(&Map::from_iter([("pos", 4)])).is_err());
+    }
+
+    #[test]
+    fn an_offset_that_was_set_back_loses_its_gtid_state() {
+        let place = Place { gtids: Gtids::parse("0-2-9,0-1-5"), ..Place::default() };
+        let mut offset = Position { place, ..Position::default() }.offset();
+        *offset.entry("gtids") = "0-1-3".into();
+        let position = Position::read(&offset).unwrap();
+        assert_eq!((position.place.gtids, position.lacks_gtid_state), (Gtids::parse("0-1-3"), true));
     }
 
     #[test]

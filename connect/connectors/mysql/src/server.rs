@@ -20,7 +20,7 @@ const SESSION: &str = "SET NAMES utf8mb4, time_zone = '+00:00', sql_mode = '', a
     net_write_timeout = 2000000, wait_timeout = 2000000, lock_wait_timeout = 30, lc_messages = 'en_US', sql_select_limit = 18446744073709551615";
 const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'log_bin', 'binlog_format', 'binlog_row_image', \
     'binlog_row_value_options', 'gtid_mode', 'server_uuid', 'server_id', 'lower_case_table_names', 'character_set_server', 'read_only', \
-    'show_gipk_in_create_table_and_information_schema', 'innodb_native_foreign_keys')";
+    'show_gipk_in_create_table_and_information_schema', 'innodb_native_foreign_keys', 'log_slave_updates', 'log_replica_updates')";
 
 /// A connection for queries, each within `database.query.timeout.ms`.
 pub(crate) struct Session {
@@ -42,6 +42,8 @@ pub(crate) struct Facts {
     pub(crate) hides_keys: bool,
     /// Whether the binlog has the rows that foreign keys change, as from MySQL 9.6 on.
     pub(crate) logs_cascades: bool,
+    /// Whether the binlog has the changes that the server applies as a replica.
+    pub(crate) logs_replicated: bool,
     /// Why changes cannot be streamed.
     pub(crate) obstacle: Option<Fault>,
 }
@@ -103,6 +105,7 @@ impl Session {
             ignores_case: value("lower_case_table_names") != "0",
             hides_keys: value("show_gipk_in_create_table_and_information_schema") == "OFF",
             logs_cascades: value("innodb_native_foreign_keys") == "OFF",
+            logs_replicated: value("log_slave_updates") == "ON" || value("log_replica_updates") == "ON",
             obstacle: obstacle.map(|(name, wanted)| {
                 Fault::lasting(
                     format!("{name} is {}", value(name)),
@@ -114,15 +117,28 @@ impl Session {
 
     /// The end of the binlog, which can be ahead of what queries see.
     pub(crate) async fn end(&mut self, facts: &Facts) -> Result<Place, Fault> {
-        let [file, pos, _, _, mut gtids] = self.status(facts).await?;
+        let ([file, pos, _, _, mut last], mut earlier) = (self.status(facts).await?, String::new());
         if facts.is_mariadb {
-            [gtids] = self.row("SELECT @@gtid_binlog_pos").await?;
+            // A new replica has applied transactions that its binlog lacks.
+            let sql = "SELECT @@gtid_binlog_pos, CONCAT_WS(',', @@gtid_binlog_state, @@gtid_slave_pos)";
+            [last, earlier] = self.row(sql).await?;
         }
-        Ok(Place {
-            file: file.into(),
-            pos: number(&pos)?,
-            gtids: Gtids::parse(&gtids).filter(|_| facts.has_gtids),
-        })
+        let mut gtids = Gtids::parse(&last).filter(|_| facts.has_gtids);
+        gtids.iter_mut().zip(Gtids::parse(&earlier)).for_each(|(gtids, earlier)| gtids.learn(&earlier));
+        Ok(Place { file: file.into(), pos: number(&pos)?, gtids })
+    }
+
+    /// Whether the server applies the changes of another one now.
+    pub(crate) async fn is_replicating(&mut self, facts: &Facts) -> Result<bool, Fault> {
+        if facts.is_mariadb {
+            // `SHOW SLAVE STATUS` would need another permission.
+            let sql = "SHOW GLOBAL STATUS WHERE Variable_name IN ('Slaves_running', 'wsrep_cluster_size')";
+            let is_fed =
+                |[name, count]: &[String; 2]| count != "0" && (name == "Slaves_running" || count != "1");
+            return Ok(self.query(sql).await?.iter().any(is_fed));
+        }
+        let sql = if facts.version >= (8, 1) { "SHOW REPLICA STATUS" } else { "SHOW SLAVE STATUS" };
+        Ok(self.query::<12>(sql).await?.iter().any(|[.., applies]| applies == "Yes"))
     }
 
     /// The file, the position, `binlog-do-db`, `binlog-ignore-db`, and MySQL's GTIDs.

@@ -36,13 +36,15 @@ OF_MYSQL = {
 
 
 def play(stage: Stage, steps: int, large_rows: int) -> None:
-    with stage.case("after random transactions and DDL, partly while it is stopped, the changes add up to a new snapshot"):
-        random_changes(stage, steps)
-    with stage.case("every type has the same value in the stream as in a snapshot"):
-        both_ways(stage)
+    # Each definition is then compared with all that the server can tell.
+    with stage.variable("binlog_row_metadata", "'FULL'"):
+        with stage.case("after random transactions and DDL, partly while it is stopped, the changes add up to a new snapshot"):
+            random_changes(stage, steps)
+        with stage.case("every type has the same value in the stream as in a snapshot"):
+            both_ways(stage)
     with stage.case(f"a transaction of {large_rows:,} rows passes in bounded memory"):
         large(stage, large_rows)
-    for check in (without_history, purged, sessions, least_rights):
+    for check in (without_history, purged, sessions, indirect_statements, least_rights):
         with stage.case(str(check.__doc__)):
             check(stage)
 
@@ -162,6 +164,36 @@ def sessions(stage: Stage) -> None:
         stage.await_notice("sparse", "another binlog_format")
         stage.sql("set binlog_row_image = 'MINIMAL'; update sparse set item = 'b'")
         true("binlog_row_image=FULL" in stage.rest.await_trace("sparse", "FAILED"), "the remedy")
+
+
+def indirect_statements(stage: Stage) -> None:
+    """a logged statement fails the task if a view, a trigger or a function can lead it to a captured table"""
+    stage.sql("drop database if exists other; create database other; create table other.inbox (id int)")
+    stage.sql("create database if not exists percona; create table if not exists percona.checksums (id int)")
+    ways = {
+        "viewed": ("create view other.lens as select id from shop.viewed", "insert into other.lens values (3)"),
+        "fired": (
+            "create trigger other.copy after insert on other.inbox for each row insert into shop.fired (id) values (new.id)",
+            "insert into other.inbox values (3)",
+        ),
+        "called": (
+            "delimiter //\ncreate function other.put() returns int deterministic "
+            "begin insert into shop.called (id) values (3); return 1; end //",
+            "do other.put()",
+        ),
+    }
+    for name, (definition, change) in ways.items():
+        with stage.following(name):
+            stage.story(name, 1)
+            stage.sql(definition)
+            stage.sql(f"set binlog_format = 'STATEMENT'; replace into percona.checksums select count(*) from {name}")
+            if stage.is_mysql and name == "viewed":
+                stage.sql("set binlog_format = 'STATEMENT'; insert into other.inbox values (1)")
+            stage.sql(f"insert into {name} (id) values (2)")
+            equal(stage.story(name, 2), "r1 c2", "the events after statements that are known to be harmless")
+            stage.sql(f"set binlog_format = 'STATEMENT'; use other; {change}")
+            true("another binlog_format" in stage.rest.await_trace(name, "FAILED"), "the cause")
+    stage.sql("drop database other")
 
 
 def least_rights(stage: Stage) -> None:

@@ -75,14 +75,9 @@ def database_charset(stage: Stage) -> None:
 
 def select_limit(stage: Stage) -> None:
     """the server's limit on the rows of a query cuts no snapshot"""
-    stage.sql(
-        "create table limited (id int primary key); insert into limited values (1), (2), (3); set global sql_select_limit = 2"
-    )
-    try:
-        with stage.following("limited"):
-            equal(stage.story("limited", 3), "r1 r2 r3", "the events")
-    finally:
-        stage.sql("set global sql_select_limit = default")
+    stage.sql("create table limited (id int primary key); insert into limited values (1), (2), (3)")
+    with stage.variable("sql_select_limit", "2"), stage.following("limited"):
+        equal(stage.story("limited", 3), "r1 r2 r3", "the events")
 
 
 def idle_patterns(stage: Stage) -> None:

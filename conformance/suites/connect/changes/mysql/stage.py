@@ -65,6 +65,15 @@ class Stage(AnyStage):
         yield
         self.rest.call("PUT", f"/connectors/{name}/resume")
 
+    @contextlib.contextmanager
+    def variable(self, name: str, value: str) -> Iterator[None]:
+        """Sets a global variable of the server for a while."""
+        self.sql(f"set global {name} = {value}")
+        try:
+            yield
+        finally:
+            self.sql(f"set global {name} = default")
+
     def accept(self, name: str, cause: str) -> None:
         """Waits until the task fails at changes that the binlog lacks, and lets it continue."""
         search(cause, self.rest.await_trace(name, "FAILED"))

@@ -12,17 +12,23 @@ use mysql_common::binlog::events::{
     FormatDescriptionEvent, GtidEvent, QueryEvent, StatusVarVal, TableMapEvent, TransactionPayloadEvent,
 };
 use mysql_common::collations::{Collation, CollationId};
-use mysql_common::constants::ColumnType;
 use mysql_common::io::ParseBuf;
 use mysql_common::proto::MyDeserialize;
 use mysql_common::uuid::Uuid;
 use mysql_connection::{Fields, MESSAGE_BYTES_MAX};
 
+use super::Metadata;
 use crate::gtids::Gtid;
 
 pub(super) const HEADER_BYTES: usize = 19;
 const NO_FOREIGN_KEY_CHECKS: u64 = 1 << 1;
 const NO_BACKSLASH_ESCAPES: u64 = 1 << 20;
+/// The flags of a GTID in MariaDB, and those of its additional byte.
+const STANDALONE: u8 = 1;
+const HAS_COMMIT_ID: u8 = 1 << 1;
+const XA: u8 = 3 << 6;
+const START_ALTER: u8 = 1 << 1;
+const ROLLBACK_ALTER: u8 = 1 << 3;
 
 /// All supported servers have the same lengths of headers.
 static FORMAT: std::sync::LazyLock<FormatDescriptionEvent<'static>> =
@@ -43,6 +49,8 @@ pub(crate) enum Content<'a> {
     Group {
         gtid: Option<Gtid>,
         is_begin: bool,
+        /// Whether its statement changes nothing. With `binlog_alter_two_phase`, MariaDB also logs an `ALTER` when it starts or fails.
+        is_void: bool,
         time_us: Option<i64>,
     },
     Query(Query),
@@ -70,6 +78,10 @@ pub(crate) struct Query {
     pub(crate) server_charset: String,
     pub(crate) has_escapes: bool,
     pub(crate) thread: u32,
+    /// Whether it is DDL that MySQL 8 has committed as a transaction. A statement that has done nothing is none.
+    pub(crate) has_xid: bool,
+    /// The database of all tables that it has used, also through views and triggers. Only MySQL tells it.
+    pub(crate) only_database: Option<String>,
 }
 
 pub(crate) struct Rows<'a> {
@@ -81,12 +93,6 @@ pub(crate) struct Rows<'a> {
     /// Whether the session had `foreign_key_checks`, without which nothing cascades.
     pub(crate) checks_keys: bool,
     pub(crate) data: Cow<'a, [u8]>,
-}
-
-pub(crate) struct TableMap {
-    pub(crate) name: TableName,
-    /// The type of each column with its details; `None` if one is unknown.
-    pub(crate) columns: Option<Vec<(ColumnType, Vec<u8>)>>,
 }
 
 impl Event {
@@ -148,14 +154,18 @@ impl Event {
                 Content::Group {
                     gtid: (self.kind != 34).then(|| Gtid::MySql(source(), event.gno())),
                     is_begin: false,
+                    is_void: false,
                     time_us,
                 }
             }
             162 => {
                 let (number, domain, flags) = (fields.integer(8)?, fields.integer(4)? as u32, fields.u8()?);
+                // The id of an XA transaction would come between them, but DDL has none.
+                let more = fields.0.get(if flags & HAS_COMMIT_ID == 0 { 0 } else { 8 }).copied().unwrap_or(0);
                 Content::Group {
                     gtid: Some(Gtid::MariaDb(domain, self.server_id, number)),
-                    is_begin: flags & 1 == 0,
+                    is_begin: flags & STANDALONE == 0,
+                    is_void: flags & XA == 0 && more & (START_ALTER | ROLLBACK_ALTER) != 0,
                     time_us: None,
                 }
             }
@@ -164,13 +174,11 @@ impl Event {
         })
     }
 
-    pub(crate) fn table_map(&self) -> Option<TableMap> {
+    /// The table of a `TABLE_MAP` event, and its columns unless one has an unknown type.
+    pub(crate) fn table_map(&self, is_mariadb: bool) -> Option<(TableName, Option<Metadata>)> {
         let map: TableMapEvent<'_> = self.parse()?;
-        let column = |at| Some((map.get_column_type(at).ok()??, map.get_column_metadata(at)?.to_vec()));
-        Some(TableMap {
-            name: TableName { schema: map.database_name().into(), table: map.table_name().into() },
-            columns: (0..map.columns_count() as usize).map(column).collect(),
-        })
+        let name = TableName { schema: map.database_name().into(), table: map.table_name().into() };
+        Some((name, Metadata::read(&map, is_mariadb)))
     }
 
     fn query(&self) -> Option<Query> {
@@ -183,10 +191,17 @@ impl Event {
             server_charset: String::new(),
             has_escapes: true,
             thread: event.thread_id(),
+            has_xid: false,
+            only_database: None,
         };
-        for key in [StatusVarKey::SqlMode, StatusVarKey::Charset]
-            .into_iter()
-            .filter(|_| query.text.len() > "ROLLBACK".len())
+        for key in [
+            StatusVarKey::SqlMode,
+            StatusVarKey::Charset,
+            StatusVarKey::DdlLoggedWithXid,
+            StatusVarKey::UpdatedDbNames,
+        ]
+        .into_iter()
+        .filter(|_| query.text.len() > "ROLLBACK".len())
         {
             match event.status_vars().get_status_var(key).as_ref().map(|variable| variable.get_value()) {
                 Some(Ok(StatusVarVal::SqlMode(mode))) => {
@@ -195,6 +210,11 @@ impl Event {
                 Some(Ok(StatusVarVal::Charset { charset_client, collation_server, .. })) => {
                     [query.charset, query.server_charset] = [charset_client, collation_server]
                         .map(|id| Collation::from(CollationId::from(id)).charset().into());
+                }
+                Some(Ok(StatusVarVal::DdlLoggedWithXid(_))) => query.has_xid = true,
+                // The library misreads all names after the first.
+                Some(Ok(StatusVarVal::UpdatedDbNames(names))) if names.len() == 1 => {
+                    query.only_database = Some(names[0].as_str().into_owned()).filter(|name| !name.is_empty())
                 }
                 _ => {}
             }

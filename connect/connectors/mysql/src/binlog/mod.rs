@@ -1,6 +1,9 @@
 //! The stream of a binlog's events, as a replica gets it.
 
 mod event;
+mod metadata;
+#[cfg(test)]
+mod metadata_test;
 
 use std::io::Read;
 use std::time::Duration;
@@ -8,7 +11,8 @@ use std::time::Duration;
 use bytes::{Buf, Bytes};
 use connect_model::Text;
 use connector::Fault;
-pub(crate) use event::{Content, Event, Query, Rows, TableMap};
+pub(crate) use event::{Content, Event, Query, Rows};
+pub(crate) use metadata::Metadata;
 use mysql_common::binlog::events::TransactionPayloadReader;
 use mysql_common::packets::{BinlogDumpFlags, ComBinlogDump, ComBinlogDumpGtid};
 use mysql_common::proto::MySerialize;

@@ -67,10 +67,62 @@ fn alter_table_changes_what_the_server_changes() {
             "a* int, b text latin1, c date, a`b int, period int",
         ),
         ("create table g like t;; alter table g drop b;; rename table t to old, g to t", "a* int, c date"),
+        ("alter table .t modify t.b char(1), change d.t.c t.x date", "a* int, b char latin1, x date"),
+        ("alter table t rename = u;; alter table u rename to .t", "a* int, b text latin1, c date"),
+        (
+            "alter table t convert to charset ascii;; alter table t convert to character set default",
+            "a* int, b text latin1, c date",
+        ),
+        (
+            "alter table t add x int default 1, alter x drop default, add y int, modify y bigint",
+            "a* int, b text latin1, c date, x int, y bigint",
+        ),
+        ("alter table other add x char(1) default 'open", "a* int, b text latin1, c date"),
         ("create table if not exists t (x int);; drop temporary table t", "a* int, b text latin1, c date"),
     ] {
         assert_eq!(outline(statements), wanted, "{statements}");
     }
+}
+
+#[test]
+fn the_key_is_the_index_that_the_server_chooses() {
+    for (indexes, change, wanted) in [
+        ("primary key (a)", "modify b bigint not null partition by key (a) partitions 2", "a"),
+        ("primary key (a)", "add primary key if not exists (b)", "a"),
+        ("primary key (a)", "add column if not exists b int primary key", "a"),
+        ("key (b), unique (b), unique (a)", "drop index b_2", "a"),
+        ("key (b), unique (b), unique (a)", "drop index b", "b"),
+        (
+            "unique (a)",
+            "drop index a;; create index b on t (a);; alter table t add unique (b), drop index b",
+            "b",
+        ),
+        ("unique u (a)", "add unique if not exists u (b);; drop index u on t", ""),
+        ("unique u (a)", "comment '';; create unique index if not exists u on t (b)", "a"),
+        ("unique u (a)", "comment '';; create or replace index u on t (a)", ""),
+        ("foreign key (a) references p (id)", "add unique (a, b);; alter table t drop index a", ""),
+        ("unique (c(3)), unique (b)", "comment ''", "b"),
+        ("unique (c(9)), unique (b)", "comment ''", "c"),
+        ("unique (n), unique (b)", "modify n int not null", "b"),
+    ] {
+        let columns = "a int not null, b int not null, c char(9) not null, n int";
+        let catalog =
+            after(&format!("drop table t;; create table t ({columns}, {indexes});; alter table t {change}"));
+        let table = catalog.get(&name("t")).expect(change);
+        let key = String::from_iter(table.key().into_iter().map(|at| table.columns[at].name.as_str()));
+        assert_eq!(key, wanted, "{indexes}; {change}");
+    }
+}
+
+#[test]
+fn only_an_index_of_an_expression_or_a_hash_explains_a_hidden_column() {
+    let hidden = |index: &str| {
+        after(&format!("alter table t add {index}")).get(&name("t")).unwrap().hidden_columns_max()
+    };
+    assert_eq!(
+        ["index ((a + 1), (a + 2))", "unique (b)", "unique (c)", "unique (b(3))"].map(hidden),
+        [2, 1, 0, 0]
+    );
 }
 
 #[test]
@@ -80,10 +132,11 @@ fn what_does_not_fit_or_cannot_be_read_is_forgotten() {
         "alter table t add b int",
         "alter table t add x int after y",
         "alter table t add x enum(x'41')",
-        "alter table other add x char(1) default 'open",
+        "alter table `T` add x char(1) default 'open",
         "drop table t;; create table t (x int) select 1 y",
         "rename table unknown to t",
-        "alter table t charset = default;; alter table t add x text",
+        "create or replace database d",
+        "alter table t add unique (c);; alter table t drop index c_2",
         "drop database d",
         "drop database d;; create table t (x text)",
     ] {
@@ -109,38 +162,60 @@ fn defaults_and_labels_are_read_as_the_server_reads_them() {
 fn only_ddl_that_can_change_records_touches_a_table() {
     let touches = |sql: &str| Statement::read(sql, "d", true).touches(&name("t"));
     assert!(
-        ["alter table T add x int", "rename table u to t", "drop database d", "drop table u, t"]
-            .iter()
-            .all(|sql| touches(sql))
+        [
+            "alter table T add x int",
+            "rename table u to t",
+            "drop database d",
+            "drop table u, t",
+            "drop index i on t"
+        ]
+        .iter()
+        .all(|sql| touches(sql))
     );
     assert!(
-        !["alter table t add index (a)", "truncate t", "alter table e.t add x int", "grant all on t to u"]
-            .iter()
-            .any(|sql| touches(sql))
+        ![
+            "alter table t add index (a)",
+            "create index i on t (a)",
+            "alter table tt add '",
+            "truncate t",
+            "alter table e.t add x int",
+            "grant all on t to u"
+        ]
+        .iter()
+        .any(|sql| touches(sql))
     );
 }
 
 fn unlogged(sql: &str) -> Vec<TableName> {
-    after("create table u like t").unlogged(&Statement::read(sql, "d", true)).0.into_iter().cloned().collect()
+    Statement::read(sql, "d", true).unlogged().0.to_vec()
 }
 
 #[test]
-fn a_logged_statement_can_change_any_table_of_the_database_that_it_names() {
-    for sql in [
-        "insert into view values (1)",
-        "SELECT `d`.`f`()",
-        "delete from data",
-        "load data local infile 'a' into table t",
+fn a_logged_statement_can_change_any_rows_unless_it_administers_the_server() {
+    for (sql, wanted) in [
+        ("insert into e.view values (1)", true),
+        ("SELECT `d`.`f`()", true),
+        ("delete from data", true),
+        ("load data local infile 'a' into table t", true),
+        ("with x as (select 1) update t set a = 1", true),
+        ("analyze delete from t", true),
+        ("insert into t values ('open", true),
+        ("update mysql.user, t set a = 1", true),
+        ("INSERT INTO mysql.rds_heartbeat2(id, value) values (1, 2)", false),
+        ("REPLACE INTO `percona`.`checksums` (db) select a from t", false),
+        ("analyze table t", false),
+        ("savepoint a", false),
     ] {
-        assert_eq!(unlogged(sql), [name("t"), name("u")], "{sql}");
+        assert_eq!(Statement::read(sql, "d", true).can_change_any_rows(), wanted, "{sql}");
     }
-    for sql in [
-        "replace into e.t (a) select a from t",
-        "load data infile 'a' into table e.t fields escaped by ''",
-        "savepoint a",
-    ] {
-        assert_eq!(unlogged(sql), [], "{sql}");
+}
+
+#[test]
+fn a_table_from_a_logged_query_has_rows_without_events() {
+    for query in ["select 1", "(a int) as (select 1)", "(select 1)", "table t", "as values row(1)"] {
+        assert_eq!(unlogged(&format!("create table u {query}")), [name("u")], "{query}");
     }
+    assert_eq!(unlogged("create table u (a int) partition by list (a) (partition p values in (1))"), []);
 }
 
 #[test]
@@ -149,6 +224,7 @@ fn a_partition_that_comes_or_goes_changes_rows_without_events() {
     assert_eq!(moved("exchange partition p with table u"), [name("t"), name("u")]);
     assert_eq!(moved("convert table u to partition p values in (1)"), [name("t"), name("u")]);
     assert_eq!(moved("drop partition p, q"), [name("t")]);
+    assert_eq!(moved("algorithm = inplace, lock = none, truncate partition p"), [name("t")]);
     assert_eq!(moved("add partition (partition p values in (1))"), []);
     assert_eq!(outline("alter table t drop partition p, change"), outline(""));
 }

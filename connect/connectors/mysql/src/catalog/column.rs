@@ -91,7 +91,7 @@ impl Column {
 pub(super) fn read(tokens: &mut Tokens<'_>) -> Option<Declared> {
     let mut declared = Declared::default();
     let column = &mut declared.column;
-    column.name = tokens.name()?.into();
+    column.name = tokens.column_name()?.into();
     read_type(tokens, column)?;
     (declared.is_unique, column.is_counter, column.is_required) =
         (column.kind == "serial", column.kind == "serial", column.kind == "serial");

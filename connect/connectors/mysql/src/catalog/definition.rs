@@ -1,18 +1,38 @@
 //! The definition of a table, and the changes that `CREATE TABLE` and `ALTER TABLE` make of it.
 
 use super::column::{self, Column, Declared, Literal};
+use super::indexes::{Addition, Index, IndexChanges, Removal, Role};
 use super::tokens::Tokens;
 
-const INDEXES: [&str; 8] =
-    ["key", "index", "fulltext", "spatial", "foreign", "check", "period for", "vector index"];
+/// The words before the name of an index, the longest first.
+const INDEXES: [(Role, &[&str]); 4] = [
+    (Role::Primary, &["primary key"]),
+    (Role::Unique, &["unique key", "unique index", "unique"]),
+    (Role::Implied, &["foreign key"]),
+    (
+        Role::Plain,
+        &[
+            "key",
+            "index",
+            "fulltext key",
+            "fulltext index",
+            "fulltext",
+            "spatial key",
+            "spatial index",
+            "spatial",
+            "vector key",
+            "vector index",
+        ],
+    ),
+];
+/// What else is no column.
+const CLAUSES: [&str; 4] = ["check", "constraint", "period for", "partition"];
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Definition {
     pub(crate) columns: Vec<Column>,
-    /// The names of the columns.
-    pub(crate) primary: Vec<String>,
-    /// The name of each unique index, and those of its columns.
-    unique: Vec<(String, Vec<String>)>,
+    /// In the order of the server.
+    indexes: Vec<Index>,
     pub(crate) charset: String,
     /// MariaDB logs the changes of such a table as those of its history.
     pub(crate) is_versioned: bool,
@@ -22,11 +42,8 @@ pub(crate) struct Definition {
 #[derive(Debug, Default)]
 pub(super) struct Changes {
     columns: Vec<Change>,
-    dropped_indexes: Vec<String>,
-    renamed_indexes: Vec<(String, String)>,
-    /// Without a name, it is the primary key.
-    keys: Vec<(Option<String>, Vec<String>)>,
-    /// Empty for that of the database, which is not known here.
+    pub(super) indexes: IndexChanges,
+    /// Empty for that of the database.
     charset: Option<String>,
     /// Whether all columns get that character set.
     converts: bool,
@@ -53,23 +70,32 @@ enum Action {
 impl Definition {
     /// The places of the key's columns. As in InnoDB, the first unique index without nulls can be the key.
     pub(crate) fn key(&self) -> Vec<usize> {
-        let places = |names: &Vec<String>| {
-            let place =
-                |name: &String| self.columns.iter().position(|column| column.is(name) && column.is_required);
-            names.iter().map(place).collect::<Option<Vec<_>>>().filter(|places| !places.is_empty())
-        };
-        [&self.primary]
-            .into_iter()
-            .chain(self.unique.iter().map(|(_, names)| names))
-            .find_map(places)
-            .unwrap_or_default()
+        let index = self.indexes.iter().find(|index| index.is_key(&self.columns));
+        index.map(|index| index.places(&self.columns)).unwrap_or_default()
+    }
+
+    pub(crate) fn has_primary_key(&self) -> bool {
+        self.indexes.iter().any(|index| index.role == Role::Primary)
+    }
+
+    /// How many additional columns the binlog can have at the end of a row.
+    pub(crate) fn hidden_columns_max(&self) -> usize {
+        self.indexes.iter().map(|index| index.hidden_columns_max(&self.columns)).sum()
     }
 }
 
 impl Changes {
     /// Whether a statement leaves the records of a table as they are.
     pub(super) fn is_empty(&self) -> bool {
-        self.columns.is_empty() && self.keys.is_empty() && !self.converts && self.is_versioned.is_none()
+        self.columns.is_empty()
+            && !self.indexes.can_change_key()
+            && !self.converts
+            && self.is_versioned.is_none()
+    }
+
+    /// Whether all columns get the default character set of a database.
+    pub(super) fn converts_to_default(&self) -> bool {
+        self.converts && self.charset.as_deref() == Some("")
     }
 
     /// Reads a column or an index, of `CREATE TABLE` or after `ADD`.
@@ -79,68 +105,44 @@ impl Changes {
             tokens.eat("if not exists");
             name = tokens.name();
         }
-        let is_primary = tokens.eat("primary key");
-        if is_primary || tokens.eat_any(&["unique key", "unique index", "unique"]) {
-            tokens.eat("if not exists");
-            name = if tokens.is_at(&["using"]) { name } else { tokens.name().or(name) };
-            return self.add_key(name, is_primary, tokens);
-        }
-        if tokens.eat("system versioning") {
+        if let Some(role) = index_role(&mut tokens) {
+            let addition = if tokens.eat("if not exists") { Addition::IfNotExists } else { Addition::Always };
+            let own = if tokens.is_at(&["using"]) { None } else { tokens.name() };
+            let name = if role == Role::Implied { name.or(own) } else { own.or(name) };
+            self.indexes.add(Index::read(name, role, tokens)?, addition);
+        } else if tokens.eat("system versioning") {
             self.is_versioned = Some(true);
-        } else if !tokens.is_at(&INDEXES) && !tokens.is_at(&["partition", "vector key"]) {
+        } else if is_column(tokens) {
             tokens.eat("column");
             let is_optional = tokens.eat("if not exists");
             for mut part in tokens.group().map_or_else(|| vec![tokens], |group| group.parts().collect()) {
-                match part.is_at(&INDEXES) || part.is_at(&["primary", "unique", "constraint"]) {
-                    true => self.add(part)?,
-                    false => self.declare(String::new(), &mut part, is_optional)?,
+                match is_column(part) {
+                    true => self.declare(String::new(), &mut part, is_optional)?,
+                    false => self.add(part)?,
                 }
             }
         }
         Some(())
     }
 
-    /// `tokens` has the columns in its first group. A part that is an expression gets an empty name, which no column has.
-    pub(super) fn add_key(
-        &mut self,
-        name: Option<&str>,
-        is_primary: bool,
-        mut tokens: Tokens<'_>,
-    ) -> Option<()> {
-        let group = loop {
-            match tokens.group() {
-                Some(group) => break group,
-                None => tokens.next()?,
-            };
-        };
-        let columns =
-            Vec::from_iter(group.parts().map(|mut part| part.name().unwrap_or_default().to_owned()));
-        let name = name.unwrap_or(columns.first()?).to_owned();
-        self.keys.push(((!is_primary).then_some(name), columns));
-        Some(())
-    }
-
-    pub(super) fn drop_index(&mut self, name: &str) {
-        self.dropped_indexes.push(name.into());
-    }
-
     fn declare(&mut self, old: String, tokens: &mut Tokens<'_>, is_optional: bool) -> Option<()> {
         let declared = column::read(tokens)?;
-        let name = &declared.column.name;
-        self.keys.extend(declared.is_primary.then(|| (None, vec![name.clone()])));
-        self.keys.extend(declared.is_unique.then(|| (Some(name.clone()), vec![name.clone()])));
+        let role =
+            declared.is_primary.then_some(Role::Primary).or(declared.is_unique.then_some(Role::Unique));
+        if let Some(role) = role {
+            let addition = if is_optional { Addition::IfNotExists } else { Addition::Always };
+            self.indexes.add(Index::of_column(&declared.column.name, role), addition);
+        }
         self.columns.push(Change { old, action: Action::Declare(declared), is_optional });
         Some(())
     }
 
     /// Reads one of the parts of `ALTER TABLE`, except the table's new name.
     pub(super) fn alter(&mut self, mut tokens: Tokens<'_>) -> Option<()> {
-        let is_index =
-            |tokens: Tokens<'_>| tokens.is_at(&INDEXES) || tokens.is_at(&["constraint", "partition"]);
         let column = |tokens: &mut Tokens<'_>| {
             tokens.eat("column");
             let is_optional = tokens.eat("if exists");
-            Some((tokens.clone().name()?.to_owned(), is_optional))
+            Some((tokens.clone().column_name()?.to_owned(), is_optional))
         };
         let ((old, is_optional), action) = if tokens.eat("add") {
             return self.add(tokens);
@@ -148,33 +150,36 @@ impl Changes {
             self.is_versioned = Some(false);
             return Some(());
         } else if tokens.eat("drop primary key") {
-            self.drop_index("primary");
+            self.indexes.remove("primary", Removal::Index);
             return Some(());
-        } else if tokens.eat_any(&["drop key", "drop index", "drop constraint"]) {
+        } else if tokens.eat_any(&["drop key", "drop index"]) {
+            let removal = if tokens.eat("if exists") { Removal::IfExists } else { Removal::Index };
+            self.indexes.remove(tokens.column_name()?, removal);
+            return Some(());
+        } else if tokens.eat("drop constraint") {
             tokens.eat("if exists");
-            self.drop_index(tokens.name()?);
+            self.indexes.remove(tokens.name()?, Removal::Constraint);
             return Some(());
         } else if tokens.eat_any(&["rename key", "rename index"]) {
             tokens.eat("if exists");
-            self.renamed_indexes
-                .push((tokens.name()?.into(), tokens.eat("to").then(|| tokens.name())??.into()));
+            self.indexes.rename(tokens.name()?, tokens.eat("to").then(|| tokens.name())??);
             return Some(());
         } else if tokens.is_at(&["change", "modify"]) {
             let has_new_name = tokens.eat("change") || !tokens.eat("modify");
             let (old, is_optional) = column(&mut tokens)?;
-            has_new_name.then(|| tokens.next());
+            has_new_name.then(|| tokens.column_name());
             return self.declare(old, &mut tokens, is_optional);
         } else if tokens.eat("rename") {
             let old = column(&mut tokens)?;
             (old, Action::Rename(tokens.next().and(tokens.eat("to").then(|| tokens.name())?)?.into()))
         } else if tokens.eat("drop") {
-            if is_index(tokens) {
+            if !is_column(tokens) {
                 return Some(());
             }
             (column(&mut tokens)?, Action::Drop)
-        } else if tokens.eat("alter") && !is_index(tokens) {
+        } else if tokens.eat("alter") && is_column(tokens) {
             let old = column(&mut tokens)?;
-            match tokens.next() {
+            match tokens.column_name() {
                 _ if tokens.eat("set default") => (old, Action::Default(column::literal(&mut tokens))),
                 _ if tokens.eat("drop default") => (old, Action::Default(None)),
                 _ => return Some(()),
@@ -202,40 +207,21 @@ impl Changes {
         }
     }
 
-    /// `None` if the statement does not fit the table, whose definition is then not the server's.
-    pub(super) fn apply(&self, mut table: Definition) -> Option<Definition> {
-        self.charset.iter().for_each(|charset| table.charset.clone_from(charset));
+    /// `None` if the statement does not fit the table, whose definition is then not the server's. `inherited` is the character set of
+    /// its database, or empty if that is unknown.
+    pub(super) fn apply(&self, mut table: Definition, inherited: &str) -> Option<Definition> {
+        if let Some(charset) = &self.charset {
+            table.charset = if charset.is_empty() { inherited } else { charset }.into();
+        }
         table.is_versioned = self.is_versioned.unwrap_or(table.is_versioned);
-        let (columns, names) = self.columns_after(&table.columns)?;
-        let is_dropped =
-            |name: &str| self.dropped_indexes.iter().any(|dropped| dropped.eq_ignore_ascii_case(name));
-        table.primary.retain(|_| !is_dropped("primary"));
-        table.unique.retain(|(name, _)| !is_dropped(name));
-        for key in table.unique.iter_mut().map(|(_, key)| key).chain([&mut table.primary]) {
-            let new_name = |name: &String| {
-                table
-                    .columns
-                    .iter()
-                    .position(|column| column.is(name))
-                    .map_or(Some(name.clone()), |at| names[at].clone())
-            };
-            *key = key.iter().filter_map(new_name).collect();
-        }
-        for (name, _) in &mut table.unique {
-            self.renamed_indexes
-                .iter()
-                .find(|(old, _)| old.eq_ignore_ascii_case(name))
-                .inspect(|(_, new)| name.clone_from(new));
-        }
-        for (name, key) in self.keys.iter().cloned() {
-            match name {
-                Some(name) => table.unique.push((name, key)),
-                None => table.primary = key,
-            }
-        }
+        let (mut columns, names) = self.columns_after(&table.columns)?;
+        let new_name = |name: &str| {
+            let place = table.columns.iter().position(|column| column.is(name));
+            place.map_or_else(|| Some(name.to_owned()), |at| names[at].clone())
+        };
+        table.indexes = self.indexes.apply(&table.indexes, &new_name, &mut columns)?;
         table.columns = columns;
         for column in &mut table.columns {
-            column.is_required |= table.primary.iter().any(|name| column.is(name));
             if column.has_letters()
                 && (column.charset.is_empty() || self.converts && column.charset != "binary")
             {
@@ -267,8 +253,17 @@ impl Changes {
         for Change { old: name, action, is_optional } in &self.columns {
             let is_new = name.is_empty();
             if !is_new && !old.iter().any(|column| column.is(name)) {
-                is_optional.then_some(())?;
-                continue;
+                // MariaDB can change a column that the same statement has added.
+                match (columns.iter_mut().find(|column| column.is(name)), action) {
+                    _ if *is_optional => continue,
+                    (Some(added), Action::Default(default)) => added.default.clone_from(default),
+                    (Some(_), Action::Declare(declared)) if declared.column.is(name) => {
+                        let column = declared.column.clone();
+                        columns.retain(|other| !other.is(name));
+                        columns.push(column);
+                    }
+                    _ => return None,
+                }
             }
             let Action::Declare(Declared { column, after, .. }) = action else { continue };
             match columns.iter().position(|other| other.is(&column.name)) {
@@ -287,4 +282,13 @@ impl Changes {
         }
         Some((columns, names))
     }
+}
+
+/// Reads the words that begin an index.
+fn index_role(tokens: &mut Tokens<'_>) -> Option<Role> {
+    INDEXES.iter().find(|(_, words)| tokens.eat_any(words)).map(|(role, _)| *role)
+}
+
+fn is_column(mut tokens: Tokens<'_>) -> bool {
+    !tokens.is_at(&CLAUSES) && index_role(&mut tokens).is_none()
 }

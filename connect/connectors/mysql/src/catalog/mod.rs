@@ -1,13 +1,15 @@
 //! The definitions of tables at some place in the binlog.
 //!
 //! *Invariant:* a definition is the server's, or it is absent. After DDL that cannot be read or does not fit, the table is forgotten,
-//! and the task asks the server for it.
+//! and the task asks the server for it. The task also compares each definition with the metadata in the binlog.
 
 #[cfg(test)]
 mod catalog_test;
 mod column;
 mod definition;
 mod foreign_keys;
+mod indexes;
+mod reader;
 mod statement;
 mod tokens;
 
@@ -17,8 +19,8 @@ use change_events::TableName;
 pub(crate) use column::{Column, Literal};
 pub(crate) use definition::Definition;
 pub(crate) use foreign_keys::ForeignKey;
-pub(crate) use statement::Statement;
 use statement::{Content, Kind};
+pub(crate) use statement::{Object, Statement};
 
 #[derive(Default)]
 pub(crate) struct Catalog {
@@ -47,28 +49,18 @@ impl Catalog {
         let Kind::Create { content: Content::Columns(changes), .. } = Statement::read(sql, "", true).0 else {
             return None;
         };
-        changes.apply(Definition::default())
+        changes.apply(Definition::default(), "")
     }
 
-    /// The tables whose rows a statement may have changed without events for these rows, and how.
-    pub(crate) fn unlogged(&self, statement: &Statement) -> (Vec<&TableName>, &'static str) {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &TableName> {
+        self.tables.keys()
+    }
+
+    /// The known tables whose definitions DDL of tables can change.
+    pub(crate) fn affected(&self, statement: &Statement) -> Vec<TableName> {
         match &statement.0 {
-            // Views, triggers and functions lead to other tables, and the user need not be allowed to see them.
-            Kind::Rows(names) => {
-                let databases = Vec::from_iter(names.iter().map(|name| self.folded(&name.schema)));
-                (
-                    self.tables
-                        .keys()
-                        .filter(|table| databases.iter().any(|name| table.schema == *name))
-                        .collect(),
-                    "a session with another binlog_format than ROW has changed the database of a captured table",
-                )
-            }
-            Kind::Alter { moved, .. } => (
-                moved.iter().filter_map(|name| Some(self.tables.get_key_value(&self.key(name))?.0)).collect(),
-                "a table has gained or lost the rows of a partition or a file, or rows at ALTER IGNORE, which the binlog lacks",
-            ),
-            _ => (Vec::new(), ""),
+            Kind::Unreadable(_) => self.names().filter(|name| statement.touches(name)).cloned().collect(),
+            _ => statement.names().into_iter().filter(|name| self.get(name).is_some()).cloned().collect(),
         }
     }
 
@@ -87,19 +79,22 @@ impl Catalog {
                 let created = match content {
                     Content::Columns(changes) => {
                         let mut empty = Definition::default();
-                        empty.charset =
-                            self.databases.get(&self.folded(&table.schema)).cloned().unwrap_or_default();
-                        changes.apply(empty)
+                        empty.charset = self.inherited(table).into();
+                        changes.apply(empty, self.inherited(table))
                     }
                     Content::Like(other) => self.get(other).cloned(),
-                    Content::Unknown => None,
+                    Content::Query | Content::Unknown => None,
                 };
                 self.put(table, known.or(created));
             }
             Kind::Alter { table, changes, new_name, .. } => {
-                let altered =
-                    self.take(table).zip(changes.as_ref()).and_then(|(known, changes)| changes.apply(known));
+                let known = self.take(table).zip(changes.as_ref());
+                let altered = known.and_then(|(known, changes)| changes.apply(known, self.inherited(table)));
                 self.put(new_name.as_ref().unwrap_or(table), altered);
+            }
+            Kind::PlainIndex(table, changes) => {
+                let altered = self.take(table).and_then(|known| changes.apply(known, ""));
+                self.put(table, altered);
             }
             Kind::Rename(pairs) => {
                 for (old, new) in pairs {
@@ -115,6 +110,10 @@ impl Catalog {
             }
             Kind::Database { name, charset, is_new } => {
                 let name = self.folded(name);
+                if *is_new == Some(true) {
+                    // `CREATE OR REPLACE`.
+                    self.dropped.extend(self.tables.extract_if(.., |table, _| table.schema == name));
+                }
                 let is_kept = *is_new == Some(false) && self.databases.contains_key(&name);
                 let charset = charset.as_ref().or(is_new.map(|_| &self.charset)).filter(|_| !is_kept);
                 self.databases.extend(charset.cloned().map(|charset| (name, charset)));
@@ -127,9 +126,16 @@ impl Catalog {
             Kind::Reset(charset) => {
                 *self = Self::new(charset.as_ref().unwrap_or(&self.charset), self.ignores_case)
             }
-            Kind::Unreadable => self.tables.clear(),
+            Kind::Unreadable(_) | Kind::Omitted(_) => {
+                self.affected(statement).iter().for_each(|table| _ = self.take(table))
+            }
             Kind::Truncate(_) | Kind::Rows(_) | Kind::Other => {}
         }
+    }
+
+    /// The character set of a table's database; empty if it is unknown.
+    fn inherited(&self, table: &TableName) -> &str {
+        self.databases.get(&self.folded(&table.schema)).map_or("", String::as_str)
     }
 
     fn take(&mut self, name: &TableName) -> Option<Definition> {

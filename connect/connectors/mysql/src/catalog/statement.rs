@@ -2,22 +2,12 @@
 
 use change_events::TableName;
 
-use super::column;
 use super::definition::Changes;
-use super::tokens::{self, Token, Tokens};
+use super::reader::{CHANGES, Reader};
+use super::tokens::{self, Tokens};
 
-const MOVES: [&str; 7] = [
-    "truncate partition",
-    "drop partition",
-    "exchange partition",
-    "convert partition",
-    "discard",
-    "import tablespace",
-    "import partition",
-];
-
-/// The words that can precede the table whose rows change.
-const MODIFIERS: [&str; 7] = ["into", "from", "ignore", "low_priority", "high_priority", "delayed", "quick"];
+/// The databases of the server and of Percona Toolkit. Managed servers and `pt-table-checksum` log statements for tables in them.
+const ADMINISTRATIVE: [&str; 2] = ["mysql", "percona"];
 
 #[derive(Debug)]
 pub(crate) struct Statement(pub(super) Kind);
@@ -37,6 +27,8 @@ pub(super) enum Kind {
         /// The tables that gain or lose a whole partition or file of rows, or lose rows at `ALTER IGNORE`.
         moved: Vec<TableName>,
     },
+    /// `CREATE INDEX` without `UNIQUE`. It only takes a name from later indexes.
+    PlainIndex(TableName, Changes),
     Rename(Vec<(TableName, TableName)>),
     Drop(Vec<TableName>),
     Truncate(TableName),
@@ -51,8 +43,10 @@ pub(super) enum Kind {
     Reset(Option<String>),
     /// Rows have changed, but the binlog has only the statement. With the tables, views and functions that it may name.
     Rows(Vec<TableName>),
-    /// It may have changed any table.
-    Unreadable,
+    /// It may have changed any table whose name is in this text, which is in lower case.
+    Unreadable(String),
+    /// It has changed these tables in an unknown way.
+    Omitted(Vec<TableName>),
     Other,
 }
 
@@ -60,18 +54,56 @@ pub(super) enum Kind {
 pub(super) enum Content {
     Columns(Changes),
     Like(TableName),
+    /// Only a session that logs statements leaves the query in the DDL.
+    Query,
     Unknown,
+}
+
+/// What a statement creates.
+pub(crate) enum Object<'a> {
+    Table(&'a TableName),
+    Database(&'a str),
 }
 
 impl Statement {
     /// `database` is that of the session.
     pub(crate) fn read(sql: &str, database: &str, has_escapes: bool) -> Self {
         let tokens = tokens::split(sql, has_escapes);
-        let is_about_table = || sql.to_ascii_lowercase().contains("table");
-        match tokens.and_then(|tokens| Reader { tokens: Tokens(&tokens), database }.statement()) {
-            Some(kind) => Self(kind),
-            None => Self(if is_about_table() { Kind::Unreadable } else { Kind::Other }),
+        let kind = tokens.and_then(|tokens| Reader { tokens: Tokens(&tokens), database }.statement());
+        Self(kind.unwrap_or_else(|| {
+            let text = sql.to_lowercase();
+            if CHANGES.iter().any(|word| text.trim_start().starts_with(word)) {
+                Kind::Rows(Vec::new())
+            } else if text.contains("table") || text.contains("index") {
+                Kind::Unreadable(text)
+            } else {
+                Kind::Other
+            }
+        }))
+    }
+
+    /// DDL of these tables whose text is lost.
+    pub(crate) fn omitted(tables: Vec<TableName>) -> Self {
+        Self(Kind::Omitted(tables))
+    }
+
+    /// What it creates with `IF NOT EXISTS`. The server can log it although it has done nothing.
+    pub(crate) fn conditional(&self) -> Option<Object<'_>> {
+        match &self.0 {
+            Kind::Create { table, unless_exists: true, .. } => Some(Object::Table(table)),
+            Kind::Database { name, is_new: Some(false), .. } => Some(Object::Database(name)),
+            _ => None,
         }
+    }
+
+    /// The same for an object that may have existed, and about which it then says nothing.
+    pub(crate) fn without_definition(mut self) -> Self {
+        match &mut self.0 {
+            Kind::Create { content, .. } => *content = Content::Unknown,
+            Kind::Database { charset, is_new, .. } => (*charset, *is_new) = (None, None),
+            _ => {}
+        }
+        self
     }
 
     /// Whether the statement belongs into the history.
@@ -81,17 +113,54 @@ impl Statement {
 
     /// Whether the definition under this name can be another one afterwards. Case does not count, as on some servers.
     pub(crate) fn touches(&self, name: &TableName) -> bool {
-        let is_meant =
-            |other: &TableName| other.to_string().to_lowercase() == name.to_string().to_lowercase();
         match &self.0 {
-            Kind::Create { unless_exists: true, .. } | Kind::Truncate(_) => false,
+            Kind::Create { unless_exists: true, .. } | Kind::PlainIndex(..) => false,
             Kind::Alter { changes: Some(changes), new_name: None, .. } if changes.is_empty() => false,
             Kind::DropDatabase(database) => database.eq_ignore_ascii_case(&name.schema),
-            Kind::Rename(pairs) => pairs.iter().any(|(old, new)| is_meant(old) || is_meant(new)),
-            Kind::Alter { table, new_name, .. } => is_meant(table) || new_name.as_ref().is_some_and(is_meant),
-            Kind::Unreadable => true,
-            _ => self.tables().iter().any(|(table, _)| is_meant(table)),
+            Kind::Unreadable(text) => mentions(text, &name.table.to_lowercase()),
+            _ => self.names().into_iter().any(|other| is_same(other, name)),
         }
+    }
+
+    /// Whether another table gets this name, and brings its rows along.
+    pub(crate) fn renames_to(&self, name: &TableName) -> bool {
+        match &self.0 {
+            Kind::Rename(pairs) => pairs.iter().any(|(_, new)| is_same(new, name)),
+            Kind::Alter { new_name: Some(new), .. } => is_same(new, name),
+            _ => false,
+        }
+    }
+
+    /// The tables that it defines, under their old and new names.
+    pub(crate) fn names(&self) -> Vec<&TableName> {
+        match &self.0 {
+            Kind::Create { table, .. } | Kind::PlainIndex(table, _) => vec![table],
+            Kind::Alter { table, new_name, .. } => [table].into_iter().chain(new_name).collect(),
+            Kind::Rename(pairs) => pairs.iter().flat_map(|(old, new)| [old, new]).collect(),
+            Kind::Drop(tables) | Kind::Omitted(tables) => tables.iter().collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// The tables whose rows this DDL changes without events for these rows, and how.
+    pub(crate) fn unlogged(&self) -> (&[TableName], &'static str) {
+        match &self.0 {
+            Kind::Alter { moved, .. } => (
+                moved,
+                "a table has gained or lost the rows of a partition or a file, or rows at ALTER IGNORE, which the binlog lacks",
+            ),
+            Kind::Create { table, content: Content::Query, .. } => (
+                std::slice::from_ref(table),
+                "a session with another binlog_format than ROW has created a table from a query",
+            ),
+            _ => (&[], ""),
+        }
+    }
+
+    /// Whether the binlog has it in the place of changed rows. Through views, triggers and functions, these can be in any table.
+    pub(crate) fn can_change_any_rows(&self) -> bool {
+        let Kind::Rows(targets) = &self.0 else { return false };
+        targets.is_empty() || !targets.iter().all(|name| ADMINISTRATIVE.contains(&name.schema.as_str()))
     }
 
     /// The tables under their new names, each with Debezium's word for what has happened.
@@ -132,170 +201,12 @@ impl Statement {
     }
 }
 
-struct Reader<'a> {
-    tokens: Tokens<'a>,
-    database: &'a str,
+fn is_same(one: &TableName, other: &TableName) -> bool {
+    one.to_string().to_lowercase() == other.to_string().to_lowercase()
 }
 
-impl Reader<'_> {
-    fn statement(&mut self) -> Option<Kind> {
-        if self.tokens.eat("set statement") {
-            while !self.tokens.eat("for") {
-                self.tokens.next()?;
-            }
-        }
-        let tokens = &mut self.tokens;
-        Some(if tokens.eat_any(&["create table", "create or replace table"]) {
-            self.create()?
-        } else if tokens.eat_any(&["alter table", "alter online table"]) {
-            self.alter(false)?
-        } else if tokens.eat_any(&["alter ignore table", "alter online ignore table"]) {
-            self.alter(true)?
-        } else if tokens.eat_any(&["rename table", "rename tables"]) {
-            tokens.eat("if exists");
-            let pair = |tokens| {
-                let mut part = Reader { tokens, database: self.database };
-                Some((part.table()?, part.tokens.eat("to").then(|| part.table())??))
-            };
-            Kind::Rename(self.tokens.parts().map(pair).collect::<Option<_>>()?)
-        } else if tokens.eat_any(&["drop table", "drop tables"]) {
-            tokens.eat("if exists");
-            Kind::Drop(
-                self.tokens
-                    .parts()
-                    .map(|tokens| Reader { tokens, database: self.database }.table())
-                    .collect::<Option<_>>()?,
-            )
-        } else if tokens.eat_any(&["truncate table", "truncate"]) {
-            Kind::Truncate(self.table()?)
-        } else if tokens.is_at(&["create unique index", "create or replace unique index", "drop index"]) {
-            self.index()?
-        } else if tokens.eat_any(&[
-            "create database",
-            "create schema",
-            "create or replace database",
-            "create or replace schema",
-        ]) {
-            let is_new = Some(!tokens.eat("if not exists"));
-            Kind::Database { name: tokens.name()?.into(), charset: charset(*tokens), is_new }
-        } else if tokens.eat_any(&["alter database", "alter schema"]) {
-            let is_unnamed = tokens.is_at(&["default", "character", "charset", "collate"]);
-            Kind::Database {
-                name: if is_unnamed { self.database } else { tokens.name()? }.into(),
-                charset: charset(*tokens),
-                is_new: None,
-            }
-        } else if tokens.eat_any(&["drop database", "drop schema"]) {
-            tokens.eat("if exists");
-            Kind::DropDatabase(tokens.name()?.into())
-        } else if tokens.eat("set character_set_server") {
-            Kind::Reset(tokens.symbol('=').then(|| tokens.name())?.map(Into::into))
-        } else if tokens.eat_any(&["insert", "update", "delete", "replace", "load", "select"]) {
-            Kind::Rows(self.targets())
-        } else {
-            Kind::Other
-        })
-    }
-
-    fn table(&mut self) -> Option<TableName> {
-        let first = self.tokens.name()?;
-        let (schema, table) =
-            if self.tokens.symbol('.') { (first, self.tokens.name()?) } else { (self.database, first) };
-        _ = self.tokens.eat("nowait") || self.tokens.eat("wait") && self.tokens.next().is_some();
-        Some(TableName { schema: schema.into(), table: table.into() })
-    }
-
-    /// The names at the start of a statement that changes rows. The server logs the call of a function as a `SELECT` of its name.
-    fn targets(&mut self) -> Vec<TableName> {
-        if self.tokens.is_at(&["data", "xml"]) {
-            let mut rest = self.tokens;
-            while !rest.eat("into table") && rest.next().is_some() {}
-            if let Some(table) = (Reader { tokens: rest, database: self.database }).table() {
-                return vec![table];
-            }
-        }
-        let mut tables = Vec::new();
-        while !self.tokens.0.is_empty() && !self.tokens.is_at(&["set", "values", "value", "select", "where"])
-        {
-            if !self.tokens.eat_any(&MODIFIERS) {
-                match self.table() {
-                    Some(table) => tables.push(table),
-                    None => _ = self.tokens.next(),
-                }
-            }
-        }
-        tables
-    }
-
-    fn create(&mut self) -> Option<Kind> {
-        let (unless_exists, table) = (self.tokens.eat("if not exists"), self.table()?);
-        let group = self.tokens.group();
-        let mut inner = Reader { tokens: group.unwrap_or(self.tokens), database: self.database };
-        let has_query = self
-            .tokens
-            .0
-            .iter()
-            .any(|token| matches!(token, Token::Word(word) if word.eq_ignore_ascii_case("select")));
-        let mut changes = Changes::default();
-        changes.options(self.tokens);
-        let content = match group {
-            _ if inner.tokens.eat("like") => Content::Like(inner.table()?),
-            Some(group) if !has_query && group.parts().all(|part| changes.add(part).is_some()) => {
-                Content::Columns(changes)
-            }
-            _ => Content::Unknown,
-        };
-        Some(Kind::Create { table, content, unless_exists })
-    }
-
-    /// With `IGNORE`, the server deletes the rows that violate a constraint.
-    fn alter(&mut self, ignores_errors: bool) -> Option<Kind> {
-        self.tokens.eat("if exists");
-        let (table, mut changes, mut new_name) = (self.table()?, Some(Changes::default()), None);
-        let (mut rest, mut moved) = (self.tokens, Vec::new());
-        if rest.eat_any(&MOVES) || rest.is_at(&["convert table"]) {
-            moved.push(table.clone());
-            while !rest.eat("table") && rest.next().is_some() {}
-            moved.extend(Reader { tokens: rest, database: self.database }.table());
-            // Commas separate partitions here.
-            self.tokens.0 = &[];
-        } else if ignores_errors {
-            moved.push(table.clone());
-        }
-        for mut tokens in self.tokens.parts() {
-            if !tokens.is_at(&["rename column", "rename index", "rename key"])
-                && tokens.eat_any(&["rename to", "rename as", "rename"])
-            {
-                new_name = Some(Reader { tokens, database: self.database }.table()?);
-            } else {
-                changes = changes.and_then(|mut changes| changes.alter(tokens).map(|()| changes));
-            }
-        }
-        Some(Kind::Alter { table, changes, new_name, moved })
-    }
-
-    fn index(&mut self) -> Option<Kind> {
-        let is_dropped = self.tokens.eat("drop index")
-            || !self.tokens.eat_any(&["create unique index", "create or replace unique index"]);
-        self.tokens.eat_any(&["if exists", "if not exists"]);
-        let (name, mut changes) = (self.tokens.name()?, Changes::default());
-        while !self.tokens.eat("on") {
-            self.tokens.next()?;
-        }
-        let table = self.table()?;
-        changes.drop_index(name);
-        if !is_dropped {
-            changes.add_key(Some(name), false, self.tokens)?;
-        }
-        Some(Kind::Alter { table, changes: Some(changes), new_name: None, moved: Vec::new() })
-    }
-}
-
-fn charset(mut tokens: Tokens<'_>) -> Option<String> {
-    loop {
-        match column::charset(&mut tokens) {
-            Some(charset) => return Some(charset),
-            None => tokens.next()?,
-        };
-    }
+/// Whether the name can be in the text, as a whole word. A quote within it can be doubled there.
+fn mentions(text: &str, name: &str) -> bool {
+    let words = |text| str::split(text, |letter| !tokens::is_letter(letter)).filter(|word| !word.is_empty());
+    words(name).all(|part| words(text).any(|word| word == part))
 }

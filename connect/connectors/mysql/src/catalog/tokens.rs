@@ -23,8 +23,6 @@ pub(super) struct Tokens<'a>(pub(super) &'a [Token]);
 /// not run as plain ones.
 pub(super) fn split(sql: &str, has_escapes: bool) -> Option<Vec<Token>> {
     let (mut rest, mut tokens, mut outer) = (sql, Vec::new(), Vec::new());
-    let is_letter =
-        |letter: char| letter.is_ascii_alphanumeric() || "_$".contains(letter) || !letter.is_ascii();
     while let Some(first) = rest.chars().next() {
         let mut after = &rest[first.len_utf8()..];
         if let Some(code) = rest.strip_prefix("/*!").or(rest.strip_prefix("/*M!")) {
@@ -61,6 +59,11 @@ pub(super) fn split(sql: &str, has_escapes: bool) -> Option<Vec<Token>> {
         rest = after;
     }
     outer.is_empty().then_some(tokens)
+}
+
+/// Whether a name can have it without quotes.
+pub(super) fn is_letter(letter: char) -> bool {
+    letter.is_ascii_alphanumeric() || "_$".contains(letter) || !letter.is_ascii()
 }
 
 /// Reads up to the closing quote.
@@ -114,6 +117,22 @@ impl<'a> Tokens<'a> {
             return None;
         };
         self.next().map(|_| name.as_str())
+    }
+
+    /// The name of a column, which can follow those of its database and its table.
+    pub(super) fn column_name(&mut self) -> Option<&'a str> {
+        self.symbol('.');
+        let mut name = self.name()?;
+        while self.symbol('.') {
+            name = self.name()?;
+        }
+        Some(name)
+    }
+
+    /// The tokens before these keywords, or all.
+    pub(super) fn before(self, keywords: &str) -> Self {
+        let end = (0..self.0.len()).find(|at| Self(&self.0[*at..]).eat(keywords));
+        Self(&self.0[..end.unwrap_or(self.0.len())])
     }
 
     pub(super) fn group(&mut self) -> Option<Self> {

@@ -8,7 +8,7 @@ use connector::Fault;
 use mysql_connection::{Fields, malformed};
 
 use super::Capture;
-use crate::binlog::{Event, Rows};
+use crate::binlog::{Event, Metadata, Rows};
 use crate::catalog::ForeignKey;
 use crate::values::Wire;
 
@@ -48,19 +48,19 @@ impl Cascades {
             self.keys = Some(keys(capture).await?);
         }
         self.parents.remove(&id);
-        let map = event.table_map().ok_or_else(malformed)?;
         let Capture { site, side, definitions, position, .. } = capture;
+        let (name, metadata) = event.table_map(site.facts.is_mariadb).ok_or_else(malformed)?;
         let keys = Vec::from_iter(
-            self.keys.iter().flatten().filter(|key| definitions.catalog.key(&key.parent) == map.name),
+            self.keys.iter().flatten().filter(|key| definitions.catalog.key(&key.parent) == name),
         );
         if keys.is_empty() {
             return Ok(());
         }
         let names = Vec::from_iter(keys.iter().flat_map(|key| &key.followed_columns));
-        let mut definition = definitions.known(&map.name, &position.place);
+        let mut definition = definitions.known(&name, &position.place);
         if definition.is_none() && !names.is_empty() {
             // The user need not have permissions on the parent.
-            let found = definitions.look_up(*site, side, &map.name, &position.place).await;
+            let found = definitions.look_up(*site, side, &name, &position.place).await;
             definition = found.or_else(|fault| if fault.is_temporary() { Err(fault) } else { Ok(None) })?;
         }
         let columns = definition.iter().flat_map(|definition| definition.columns.iter().enumerate());
@@ -70,8 +70,8 @@ impl Cascades {
                 .filter(|(_, column)| names.iter().any(|name| column.is(name)))
                 .map(|(at, _)| at)
                 .collect(),
-            wires: map.columns.into_iter().flatten().map(Wire::hidden).collect(),
-            name: map.name,
+            wires: metadata.iter().flat_map(Metadata::types).map(Wire::hidden).collect(),
+            name,
         };
         self.parents.insert(id, parent);
         Ok(())

@@ -2,20 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use change_events::{Event as Change, TableName};
 use connect_model::Text;
 use connector::Fault;
 use mysql_connection::{Fields, malformed};
 
 use super::cascades::Cascades;
+use super::mapping::{Mapped, mapped};
 use super::unread::Unread;
-use super::{Capture, Site, definitions, survey};
-use crate::binlog::{Content, Event, Query, Rows, TableMap};
-use crate::catalog::{Definition, Statement};
-use crate::events::{self, Table};
+use super::{Capture, Site, statements};
+use crate::binlog::{Content, Event, Query, Rows};
+use crate::events;
 use crate::gtids::Gtid;
-use crate::history::Entry;
-use crate::position::{Partial, Place, Position};
+use crate::position::{Partial, Position};
 use crate::values::Wire;
 
 /// The server gives a table a new id whenever it opens it again.
@@ -35,13 +33,6 @@ pub(super) struct Decoder {
     unread: Option<Unread>,
 }
 
-enum Mapped {
-    Captured(Box<(Table, Vec<Wire>)>),
-    /// Its changes are dropped, because its definition cannot be found.
-    Unknown(TableName),
-    Other,
-}
-
 /// A transaction, or DDL.
 #[derive(Default)]
 struct Group {
@@ -50,6 +41,8 @@ struct Group {
     is_begun: bool,
     /// Whether it is the transaction of [`Decoder::reported`].
     is_resumed: bool,
+    /// Whether its statement has changed nothing.
+    is_void: bool,
     time_us: Option<i64>,
     /// The number of the event, in which the begin is 0; and the captured rows so far.
     event: i64,
@@ -124,10 +117,10 @@ impl Decoder {
         source.file.clone_from(file);
         match content {
             Content::Heartbeat => return Ok(()),
-            Content::Group { gtid, is_begin, time_us } => {
+            Content::Group { gtid, is_begin, is_void, time_us } => {
                 (source.gtid, source.thread, source.query) =
                     (gtid.as_ref().map(|gtid| gtid.to_string().into()), None, None);
-                self.group = Some(Group { gtid, time_us, ..Group::default() });
+                self.group = Some(Group { gtid, is_void, time_us, ..Group::default() });
                 if is_begin {
                     self.begin(capture);
                 }
@@ -214,95 +207,19 @@ impl Decoder {
             capture.site.options.gap(reason, place, capture.site.notices)?;
         }
         let is_end = query.text == b"COMMIT" || query.text == b"ROLLBACK";
-        if !is_end {
-            Box::pin(self.statement(capture, event, query)).await?;
+        if !is_end && !self.group.as_ref().is_some_and(|group| group.is_void) {
+            let count = capture.events.count();
+            if Box::pin(statements::follow(capture, query, event.end)).await? {
+                self.tables.clear();
+                self.cascades = Cascades::default();
+                // An earlier task has reported the DDL at the start of this transaction.
+                if self.group.as_ref().is_some_and(|group| group.is_resumed) {
+                    capture.events.keep_first(count);
+                }
+            }
         }
         if is_end || !self.group.as_ref().is_some_and(|group| group.is_begun) {
             self.end(capture, event);
-        }
-        Ok(())
-    }
-
-    async fn statement(
-        &mut self,
-        capture: &mut Capture<'_>,
-        event: &Event,
-        query: Query,
-    ) -> Result<(), Fault> {
-        let site @ Site { options, notices, .. } = capture.site;
-        let Capture { side, definitions, events, schema_changes, position, has_new_ddl, .. } = capture;
-        let charset = if query.text.is_ascii() || query.charset == "unknown" { "" } else { &query.charset };
-        let ddl = definitions.charset(side, charset).await?.decode(&query.text).into_owned();
-        let statement = Statement::read(&ddl, &query.database, query.has_escapes);
-        let place = Place { pos: event.end, ..position.place.clone() };
-        // Debezium names the thread only for rows.
-        events.source.thread.take_if(|_| statement.is_ddl() || statement.truncated().is_some());
-        let (unlogged, reason) = definitions.at(&position.place).unlogged(&statement);
-        for name in unlogged {
-            if options.captures(name)? {
-                options.gap(reason, format_args!("{name} at {place}"), notices)?;
-                break;
-            }
-        }
-        let replaced = definitions.catalog.replaced(&statement).map(|(name, known)| (name, known.clone()));
-        let emptied = statement.truncated().or(replaced.as_ref().map(|(name, _)| *name));
-        if let Some(name) = emptied.map(|name| definitions.catalog.key(name))
-            && options.captures(&name)?
-        {
-            events.snapshots.discard();
-            let known = match replaced
-                .map(|(_, known)| known)
-                .or_else(|| definitions.known(&name, &position.place))
-            {
-                None => definitions.look_up(site, side, &name, &place).await?,
-                known => known,
-            };
-            let is_reported = options.reports_truncation(&name, notices).map_err(|fault| {
-                if statement.is_ddl() { fault.about("a table was dropped and created again") } else { fault }
-            })?;
-            match (is_reported, known) {
-                (true, Some(known)) => events.emit(
-                    &Table::new(&name, known, options, notices)?.shape,
-                    Change { operation: "t", ..Change::default() },
-                ),
-                (true, None) => {
-                    options.gap("a table whose definition is unknown was truncated", &name, notices)?
-                }
-                (false, _) => {}
-            }
-        }
-        if statement.is_ddl() {
-            self.tables.clear();
-            self.cascades = Cascades::default();
-            events.snapshots.discard();
-            *has_new_ddl = true;
-            if let Some((table, template)) = statement.copied()
-                && options.describes(table)?
-                && definitions.known(template, &position.place).is_none()
-            {
-                // The user need not have rights on the template.
-                let found = definitions.look_up(site, side, template, &position.place).await;
-                found.map(drop).or_else(|fault| if fault.is_temporary() { Err(fault) } else { Ok(()) })?;
-            }
-            let entry = Entry {
-                place,
-                database: query.database,
-                ddl,
-                is_snapshot: false,
-                has_escapes: query.has_escapes,
-            };
-            // The history lacks the session, whose default a new database gets.
-            let is_inherited =
-                statement.inherits_charset() && !["", "unknown"].contains(&query.server_charset.as_str());
-            let ddl = if is_inherited {
-                format!("{}\nCHARSET {}", entry.ddl, query.server_charset)
-            } else {
-                entry.ddl.clone()
-            };
-            definitions.change(&Entry { ddl, ..entry.clone() }).await?;
-            if !self.group.as_ref().is_some_and(|group| group.is_resumed) {
-                schema_changes.add(events, &entry, &statement, &definitions.catalog, options)?;
-            }
         }
         Ok(())
     }
@@ -365,89 +282,6 @@ impl Decoder {
         }
         Ok(())
     }
-}
-
-/// How the rows of the table in an event `TABLE_MAP` are read.
-async fn mapped(capture: &mut Capture<'_>, file: &Text, event: &Event) -> Result<Mapped, Fault> {
-    let (site, map) = (capture.site, event.table_map().ok_or_else(malformed)?);
-    let name = &map.name;
-    if !site.options.captures(name)? {
-        return Ok(Mapped::Other);
-    }
-    if !site.options.has_surveyed(name) && std::mem::take(&mut capture.has_new_ddl) {
-        Box::pin(survey::run(site, &mut capture.side)).await?;
-    }
-    if map.columns.is_none() {
-        return Err(Fault::lasting(
-            format!("{name} has a column that the binlog stores in an unknown way, such as COMPRESSED"),
-            "leave the table out",
-        ));
-    }
-    let place = Place { file: file.clone(), ..capture.position.place.clone() };
-    let (known, stored) = (capture.definitions.known(name, &place), map.columns.as_ref().map_or(0, Vec::len));
-    if let Some(known) = known.clone().filter(|known| known.columns.len() == stored)
-        && let Some(mapped) = fitted(capture, &map, known).await?
-    {
-        return Ok(mapped);
-    }
-    // A table that the same transaction has created does not change after this event.
-    let place = Place { pos: place.pos.max(event.end), ..place };
-    let present = capture.definitions.look_up(site, &mut capture.side, name, &place).await?;
-    let is_present = present.is_some();
-    if let Some(definition) = present.or(known)
-        && let Some(mapped) = fitted(capture, &map, definition).await?
-    {
-        if !is_present {
-            let text =
-                "the binlog has further columns at the end, which are taken for the hidden ones of indexes";
-            site.notices.warn(&name.to_string(), text);
-        }
-        return Ok(mapped);
-    }
-    let (cause, remedy) = match is_present {
-        true => (
-            format!("the definition of {name} in the server does not fit its rows at {place}"),
-            "set show_gipk_in_create_table_and_information_schema=ON in MySQL; in MariaDB, renew an old format of times with \
-             ALTER TABLE … FORCE, and reset the offsets",
-        ),
-        false => (
-            format!("neither the history nor the server has the definition that {name} had at {place}"),
-            "reset the offsets for a new snapshot; or drop these changes with inconsistent.schema.handling.mode=warn, and then run milena connector snapshot",
-        ),
-    };
-    if site.options.drops_unknown_tables {
-        Ok(Mapped::Unknown(map.name))
-    } else {
-        Err(Fault::lasting(cause, remedy))
-    }
-}
-
-/// `None` if the binlog has other types. It can have further columns at the end, which the server keeps for indexes.
-async fn fitted(
-    capture: &mut Capture<'_>,
-    map: &TableMap,
-    mut definition: Definition,
-) -> Result<Option<Mapped>, Fault> {
-    definitions::restore_labels(capture.site, &mut capture.side, &map.name, &mut definition).await?;
-    let (mut stored, mut wires) = (map.columns.iter().flatten().cloned(), Vec::new());
-    for column in &definition.columns {
-        let charset = capture.definitions.charset(&mut capture.side, &column.charset).await?;
-        let Some(wire) = stored.next().and_then(|stored| Wire::of(stored, column, charset)) else {
-            return Ok(None);
-        };
-        wires.push(wire);
-    }
-    wires.extend(stored.map(Wire::hidden));
-    if capture.site.facts.hides_keys
-        && wires.len() > definition.columns.len()
-        && definition.primary.is_empty()
-    {
-        return Ok(None);
-    }
-    Ok(Some(Mapped::Captured(Box::new((
-        Table::new(&map.name, definition, capture.site.options, capture.site.notices)?,
-        wires,
-    )))))
 }
 
 #[cfg(test)]

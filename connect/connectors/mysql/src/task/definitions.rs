@@ -12,8 +12,8 @@ use tokio::time::timeout;
 use super::Site;
 use crate::binlog::{Binlog, Content};
 use crate::catalog::{Catalog, Definition, Statement};
-use crate::history::{Entry, History};
-use crate::position::Place;
+use crate::history::{DDL_BYTES_MAX, Effect, Entry, History};
+use crate::position::{Place, Position};
 use crate::server::{Facts, Session, identifier};
 use crate::values::Charset;
 
@@ -32,8 +32,8 @@ impl Definitions {
         Self { catalog, history, charsets: BTreeMap::new(), ahead: Vec::new(), searched: Place::default() }
     }
 
-    pub(super) async fn recover(&mut self, place: &Place) -> Result<(), Fault> {
-        self.history.recover(place, &mut self.catalog).await
+    pub(super) async fn recover(&mut self, position: &mut Position) -> Result<(), Fault> {
+        self.history.recover(position, &mut self.catalog).await
     }
 
     /// Begins the history at `place`, with the tables of the server if `has_tables`. Returns the entries that it has written.
@@ -50,6 +50,7 @@ impl Definitions {
             ddl,
             is_snapshot: true,
             has_escapes: true,
+            effect: Effect::AsWritten,
         };
         let (mut entries, mut tables) =
             (vec![entry("", format!("SET character_set_server={}", site.facts.charset))], Vec::new());
@@ -74,6 +75,7 @@ impl Definitions {
                 match side.ddl(&table.name).await {
                     // The user need not have rights on other tables.
                     Err(fault) if !is_captured && !fault.is_temporary() => {}
+                    Ok(Some(ddl)) if !is_captured && ddl.len() > DDL_BYTES_MAX => {}
                     ddl => tables.extend(ddl?.map(|ddl| (table.name, ddl, is_captured))),
                 }
             }
@@ -128,6 +130,7 @@ impl Definitions {
             ddl,
             is_snapshot: true,
             has_escapes: true,
+            effect: Effect::AsWritten,
         };
         self.history.write(&[entry], &mut self.catalog).await?;
         Ok(self.catalog.get(name).cloned())
@@ -138,6 +141,20 @@ impl Definitions {
             self.charsets.insert(name.into(), Box::pin(side.charset(name)).await?);
         }
         Ok(self.charsets[name].clone())
+    }
+
+    /// The DDL between `place` and the end of the binlog.
+    pub(super) async fn since(
+        &mut self,
+        site: Site<'_>,
+        side: &mut Session,
+        place: &Place,
+    ) -> Result<impl Iterator<Item = &Statement> + use<'_>, Fault> {
+        if side.end(site.facts).await?.rank() > self.searched.rank() {
+            self.look_ahead(site, place).await?;
+        }
+        let rank = place.rank();
+        Ok(self.ahead.iter().filter(move |(end, _)| end.rank() > rank).map(|(_, statement)| statement))
     }
 
     fn changes_later(&self, name: &TableName, place: &Place) -> bool {
@@ -152,17 +169,22 @@ impl Definitions {
         }
         let mut binlog = Binlog::open(site.connect().await?, site.facts, &self.searched, None, false).await?;
         let silent = |_| Fault::temporary("the search for DDL gets no answer");
+        let mut is_skipped = false;
         while let Some(event) = timeout(site.options.query_time, binlog.next()).await.map_err(silent)?? {
             let next =
                 event.rotation().unwrap_or_else(|| (binlog.file.clone(), self.searched.pos.max(event.end)));
             (self.searched.file, self.searched.pos) = next;
-            if let Content::Query(query) = event.content().ok_or_else(malformed)? {
-                let statement = Statement::read(
-                    &String::from_utf8_lossy(&query.text),
-                    &query.database,
-                    query.has_escapes,
-                );
-                self.ahead.extend(statement.is_ddl().then(|| (self.searched.clone(), statement)));
+            match event.content().ok_or_else(malformed)? {
+                Content::Group { is_void, .. } => is_skipped = is_void,
+                Content::Query(query) if !is_skipped => {
+                    let statement = Statement::read(
+                        &String::from_utf8_lossy(&query.text),
+                        &query.database,
+                        query.has_escapes,
+                    );
+                    self.ahead.extend(statement.is_ddl().then(|| (self.searched.clone(), statement)));
+                }
+                _ => {}
             }
         }
         Ok(())

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::reading::{Layout, Order, present_table};
 use super::{Capture, Site};
-use crate::position::Place;
+use crate::position::{Place, Position};
 use crate::server::{BEGIN, Session};
 
 const RETRY_TIME: Duration = Duration::from_millis(50);
@@ -31,7 +31,11 @@ impl Incremental {
 
     /// Adds the waiting chunk to the batch, if the stream has reached it.
     pub(super) fn finish(&mut self, capture: &mut Capture<'_>) -> bool {
-        let is_reached = capture.events.snapshots.is_open() && capture.position.place.has_reached(&self.end);
+        let Capture { position: Position { place, server, .. }, site, events, .. } = &*capture;
+        // The last GTID of a new replica can be a local one, which the stream never passes.
+        let has_passed_end =
+            || server.as_ref() == Some(&site.facts.identity) && place.rank() >= self.end.rank();
+        let is_reached = events.snapshots.is_open() && (place.has_reached(&self.end) || has_passed_end());
         if is_reached {
             capture.name_position();
             capture.events.emit_chunk(capture.site.notices);

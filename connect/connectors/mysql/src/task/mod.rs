@@ -7,8 +7,10 @@ mod cascades;
 mod decoding;
 mod definitions;
 mod incremental;
+mod mapping;
 mod reading;
 mod snapshot;
+mod statements;
 mod stream;
 mod survey;
 mod unread;
@@ -167,7 +169,7 @@ impl Capture<'_> {
             SnapshotMode::NoData | SnapshotMode::Never => stored.snapshot = None,
             _ => {}
         }
-        self.definitions.recover(&stored.place).await?;
+        self.definitions.recover(&mut stored).await?;
         self.position = stored;
         Ok(())
     }

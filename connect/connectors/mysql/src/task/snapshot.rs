@@ -1,4 +1,7 @@
 //! Reads the tables as a view shows them, row by row.
+//!
+//! A view keeps the rows of its time, but not the names and definitions of tables. So if DDL has reached a table before the snapshot
+//! does, the snapshot continues in a new view.
 
 use bytes::Bytes;
 use change_events::{Event, TableName, now_us, progress};
@@ -8,6 +11,7 @@ use super::reading::{Layout, Order, present_table};
 use super::unread::Unread;
 use super::view::View;
 use super::{Capture, Site, stream};
+use crate::events::Table;
 use crate::position::Progress;
 use crate::server::Session;
 
@@ -19,10 +23,26 @@ struct Snapshot<'a, 'b> {
     is_first: bool,
 }
 
+/// The table that is another one than in the view.
+struct Overtaken(TableName);
+
 /// Without a view, the snapshot continues in a new one.
-pub(super) async fn run(capture: &mut Capture<'_>, view: Option<View>) -> Result<(), Fault> {
-    let (Site { options, notices, .. }, is_new) = (capture.site, view.is_some());
-    let View { session, place } = match view {
+pub(super) async fn run(capture: &mut Capture<'_>, mut view: Option<View>) -> Result<(), Fault> {
+    while let Some(Overtaken(name)) = read_view(capture, view.take()).await? {
+        tracing::info!(table = ?name.to_string(), "DDL has overtaken the snapshot, which continues in a new view");
+        capture.send(Commit::Boundary).await;
+    }
+    progress::snapshot("", 0, 0, capture.site.notices);
+    capture.events.relabel("last");
+    capture.position.snapshot = None;
+    capture.send(Commit::Now).await;
+    Ok(())
+}
+
+/// Reads the remaining tables, up to the first one that DDL has changed since the view.
+async fn read_view(capture: &mut Capture<'_>, view: Option<View>) -> Result<Option<Overtaken>, Fault> {
+    let (options, is_new) = (capture.site.options, view.is_some());
+    let View { session, mut place } = match view {
         Some(view) => view,
         None => View::take(capture.site, &mut capture.side).await?,
     };
@@ -41,30 +61,23 @@ pub(super) async fn run(capture: &mut Capture<'_>, view: Option<View>) -> Result
     }
     tracing::info!(tables = tables.len(), %place, "reading a snapshot");
     let position = &mut capture.position;
+    place.gtids.iter_mut().zip(&position.place.gtids).for_each(|(gtids, earlier)| gtids.learn(earlier));
     (position.place, position.partial, position.time_s) = (place, None, now_us() / 1_000_000);
     (position.server, position.file_time_s) = (Some(capture.site.facts.identity.clone()), None);
     let progress = position.snapshot.clone().unwrap_or_default();
     capture.name_position();
     let mut snapshot = Snapshot { is_first: progress == Progress::default(), capture, session, progress };
-    for (at, name) in tables.iter().enumerate() {
-        let read = snapshot.read(name, tables.len() - at).await;
-        // The table was dropped or renamed since the view; the next attempt lists the tables again.
-        let read = read.map_err(|fault| {
-            if fault.has_code("1146") && !options.snapshot_queries.contains_key(&name.to_string()) {
-                Fault::temporary(fault.cause)
-            } else {
-                fault
-            }
-        });
-        read.map_err(|fault| fault.about(format!("the snapshot of {name}")))?;
-    }
+    let overtaken = snapshot.read_all(&tables).await?;
     // After a savepoint, MariaDB takes `COMMIT` for a write: it gets a GTID, which stops a replica, and `read_only` rejects it.
     snapshot.session.execute("ROLLBACK").await?;
-    progress::snapshot("", 0, 0, notices);
-    capture.events.relabel("last");
-    capture.position.snapshot = None;
-    capture.send(Commit::Now).await;
-    Ok(())
+    capture.position.snapshot = Some(snapshot.progress);
+    if overtaken.is_some() {
+        return Ok(overtaken);
+    }
+    // A table is missing from the list if that was made between the two renames of a swap.
+    let (added, Capture { site, side, definitions, position, .. }) = (remaining(capture).await?, capture);
+    let ddl = Vec::from_iter(definitions.since(*site, side, &position.place).await?);
+    Ok(added.into_iter().find(|name| ddl.iter().any(|statement| statement.renames_to(name))).map(Overtaken))
 }
 
 /// The tables to read, in the order of `table.include.list`; but the partly read one comes first.
@@ -94,16 +107,40 @@ async fn remaining(capture: &mut Capture<'_>) -> Result<Vec<TableName>, Fault> {
 }
 
 impl Snapshot<'_, '_> {
-    /// A batch is sent only when another row has arrived, because the last rows get other labels.
-    async fn read(&mut self, name: &TableName, tables_left: usize) -> Result<(), Fault> {
-        let (site @ Site { options, notices, .. }, path) = (self.capture.site, name.to_string());
+    async fn read_all(&mut self, tables: &[TableName]) -> Result<Option<Overtaken>, Fault> {
+        for (at, name) in tables.iter().enumerate() {
+            let about = |fault: Fault| fault.about(format!("the snapshot of {name}"));
+            let Some(table) = self.open(name).await.map_err(about)? else {
+                return Ok(Some(Overtaken(name.clone())));
+            };
+            self.read(table, tables.len() - at).await.map_err(about)?;
+        }
+        Ok(None)
+    }
+
+    /// Keeps DDL from a table. `None` if some has come since the view; the server logs it before it releases the table.
+    async fn open(&mut self, name: &TableName) -> Result<Option<Table>, Fault> {
+        let Capture { site, side, definitions, position, .. } = &mut *self.capture;
         self.session.execute("SAVEPOINT unread").await?;
-        let mut table = present_table(site, &mut self.session, name).await?;
+        let table = match present_table(*site, &mut self.session, name).await {
+            // The table is gone, or newer than the view. If the binlog does not tell why, the next attempt lists the tables again.
+            Err(fault) if fault.has_code("1146") || fault.has_code("1412") => {
+                Err(Fault::temporary(fault.cause))
+            }
+            table => Ok(table?),
+        };
+        let mut ddl = definitions.since(*site, side, &position.place).await?;
+        if ddl.any(|statement| statement.touches(name)) { Ok(None) } else { table.map(Some) }
+    }
+
+    /// A batch is sent only when another row has arrived, because the last rows get other labels.
+    async fn read(&mut self, mut table: Table, tables_left: usize) -> Result<(), Fault> {
+        let (Site { options, notices, .. }, path) = (self.capture.site, table.shape.name.to_string());
         let (order, own_query) = (Order::of(&table), options.snapshot_queries.get(&path));
         if order.identity != self.progress.order || self.progress.row.is_empty() {
             if self.progress.is_within(&path) {
                 notices.warn(
-                    &format!("the snapshot of {name}"),
+                    &format!("the snapshot of {path}"),
                     "has begun again, so its first rows are there twice; only a table with a key continues",
                 );
             }

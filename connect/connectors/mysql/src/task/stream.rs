@@ -80,6 +80,7 @@ impl Stream<'_, '_> {
                         return Err(Fault::temporary(format!("the stream has been silent for {silence:?}")));
                     }
                     self.measure().await?;
+                    survey::check_replication(self.capture.site, &mut self.capture.side).await?;
                     if std::mem::take(&mut self.capture.has_new_ddl) {
                         Box::pin(survey::run(self.capture.site, &mut self.capture.side)).await?;
                     }

@@ -11,11 +11,29 @@ use crate::settings::SnapshotMode;
 
 const UNMATCHED: &str = "patterns that match nothing";
 
-/// Fails if the server does not log a captured database.
-pub(super) async fn run(
-    Site { options, facts, notices, .. }: Site<'_>,
+/// Fails if the server applies the changes of another one without logging them. Replication can start at any time.
+pub(super) async fn check_replication(
+    Site { options, facts, .. }: Site<'_>,
     side: &mut Session,
 ) -> Result<(), Fault> {
+    if facts.logs_replicated
+        || options.snapshot_mode == SnapshotMode::InitialOnly
+        || !side.is_replicating(facts).await?
+    {
+        return Ok(());
+    }
+    Err(Fault::lasting(
+        "the server is a replica, and does not write the changes of its primary into its binlog",
+        "set log_slave_updates=ON in the server, or connect to the primary; then reset the offsets for a new snapshot",
+    ))
+}
+
+/// Fails if the server does not log a captured database.
+pub(super) async fn run(
+    site @ Site { options, facts, notices, .. }: Site<'_>,
+    side: &mut Session,
+) -> Result<(), Fault> {
+    check_replication(site, side).await?;
     let mut tables = Vec::new();
     for table in side.tables().await? {
         if options.captures(&table.name)? {

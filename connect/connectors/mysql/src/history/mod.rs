@@ -2,11 +2,14 @@
 //!
 //! *Invariant:* an entry is written before any offset behind it. So the topic can be ahead of the offset, and have an entry twice.
 
+mod entry;
+#[cfg(test)]
+mod history_test;
+
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use change_events::now_us;
 use client::admin::{Admin, NewTopic, OffsetSpec};
 use client::consumer::{Consumer, ConsumerConfig, IsolationLevel, OffsetReset};
 use client::producer::{ProducerConfig, ProducerRecord};
@@ -18,17 +21,21 @@ use connector::OwnCluster;
 use connector::clients::create_missing;
 use connector::writer::new_producer;
 use connector::{Context, Fault};
-use serde_json::{Value as Json, json};
+pub(crate) use entry::{Effect, Entry};
+use mysql_connection::MESSAGE_BYTES_MAX;
+use serde_json::Value as Json;
 use tokio::time::timeout;
 
-use crate::catalog::{Catalog, Statement};
+use crate::catalog::Catalog;
 use crate::gtids::Gtids;
-use crate::position::Place;
+use crate::position::{Place, Position};
 
 pub(crate) const TOPIC: &str = "schema.history.internal.kafka.topic";
 pub(crate) const SERVERS: &str = "schema.history.internal.kafka.bootstrap.servers";
 pub(crate) const PRODUCER: &str = "schema.history.internal.producer.";
 pub(crate) const CONSUMER: &str = "schema.history.internal.consumer.";
+/// Longer DDL is omitted unless it is about a captured table, so that its records stay below the default limit of a topic.
+pub(crate) const DDL_BYTES_MAX: usize = 256 << 10;
 const STALL_TIME_MAX: Duration = Duration::from_secs(30);
 
 pub(crate) struct HistorySettings {
@@ -47,17 +54,6 @@ pub(crate) struct History {
     later: Vec<Entry>,
     /// The [`names`] of the places whose DDL the catalog has got from the topic.
     replayed: BTreeSet<String>,
-}
-
-#[derive(Clone)]
-pub(crate) struct Entry {
-    /// For DDL of the stream, the GTIDs before it, and the position after it.
-    pub(crate) place: Place,
-    pub(crate) database: String,
-    pub(crate) ddl: String,
-    /// Whether it describes the state at its place, and is no event there.
-    pub(crate) is_snapshot: bool,
-    pub(crate) has_escapes: bool,
 }
 
 impl HistorySettings {
@@ -90,48 +86,25 @@ impl HistorySettings {
     }
 }
 
-impl Entry {
-    pub(crate) fn statement(&self) -> Statement {
-        Statement::read(&self.ddl, &self.database, self.has_escapes)
-    }
-
-    fn read(record: &Json) -> Option<Self> {
-        let position = &record["position"];
-        let gtids = position["gtids"].as_str().and_then(Gtids::parse);
-        Some(Self {
-            place: Place { file: position["file"].as_str()?.into(), pos: position["pos"].as_u64()?, gtids },
-            database: record["databaseName"].as_str().unwrap_or_default().into(),
-            ddl: record["ddl"].as_str()?.into(),
-            is_snapshot: !position["snapshot"].is_null() && position["snapshot"] != false,
-            has_escapes: record["milenaNoBackslashEscapes"] != true,
-        })
-    }
-
-    fn json(&self, prefix: &str) -> Json {
-        let Place { file, pos, gtids } = &self.place;
-        let mut record = json!({
-            "source": { "server": prefix },
-            "position": { "file": file.as_str(), "pos": pos },
-            "ts_ms": now_us() / 1000,
-            "databaseName": self.database,
-            "ddl": self.ddl,
-        });
-        gtids.iter().for_each(|gtids| record["position"]["gtids"] = gtids.to_string().into());
-        self.is_snapshot.then(|| record["position"]["snapshot"] = true.into());
-        (!self.has_escapes).then(|| record["milenaNoBackslashEscapes"] = true.into());
-        record
-    }
-}
-
 impl History {
-    /// Reads the topic, and gives the catalog all up to `place`. A topic that lacks its beginning only leaves tables unknown.
-    pub(crate) async fn recover(&mut self, place: &Place, catalog: &mut Catalog) -> Result<(), Fault> {
+    /// Reads the topic, and gives the catalog all up to `position`. A topic that lacks its beginning only leaves tables unknown.
+    pub(crate) async fn recover(
+        &mut self,
+        position: &mut Position,
+        catalog: &mut Catalog,
+    ) -> Result<(), Fault> {
         let entries = Box::pin(self.entries()).await.map_err(|fault| self.about(fault))?;
-        self.restore(entries, place, catalog);
+        self.restore(entries, position, catalog);
         Ok(())
     }
 
-    fn restore(&mut self, mut entries: Vec<Entry>, place: &Place, catalog: &mut Catalog) {
+    fn restore(&mut self, mut entries: Vec<Entry>, position: &mut Position, catalog: &mut Catalog) {
+        if std::mem::take(&mut position.lacks_gtid_state)
+            && let Some(gtids) = &mut position.place.gtids
+        {
+            entries.iter().flat_map(|entry| &entry.place.gtids).for_each(|other| gtids.learn_lower(other));
+        }
+        let place = &position.place;
         let begins = |entry: &Entry| {
             entry.is_snapshot && place.has_reached(&entry.place) && entry.statement().is_reset()
         };
@@ -172,8 +145,11 @@ impl History {
     pub(crate) async fn write(&self, entries: &[Entry], catalog: &mut Catalog) -> Result<(), Fault> {
         let written = Box::pin(async {
             self.create().await?;
-            let (producer, mut deliveries) =
-                (new_producer((self.writer.clone(), ProducerConfig::default())), Vec::new());
+            // Only the topic limits the size of an entry.
+            let config = ProducerConfig::default()
+                .max_request_size(MESSAGE_BYTES_MAX)
+                .buffer_memory(MESSAGE_BYTES_MAX);
+            let (producer, mut deliveries) = (new_producer((self.writer.clone(), config)), Vec::new());
             for entry in entries {
                 let value = entry.json(&self.prefix).to_string();
                 let record = ProducerRecord {
@@ -246,52 +222,4 @@ impl History {
 /// The position of a place, and its GTIDs if it has any.
 fn names(place: &Place) -> impl Iterator<Item = String> + use<> {
     [place.to_string()].into_iter().chain(place.gtids.as_ref().map(Gtids::to_string))
-}
-
-#[cfg(test)]
-mod tests {
-    use change_events::TableName;
-
-    use super::*;
-
-    #[test]
-    fn a_restart_replays_each_statement_once_and_only_up_to_its_offset() {
-        let place = |pos| Place { file: "b.1".into(), pos, gtids: None };
-        let entry = |pos, ddl: &str| {
-            let entry = Entry {
-                place: place(pos),
-                database: "d".into(),
-                ddl: ddl.into(),
-                is_snapshot: pos == 10,
-                has_escapes: true,
-            };
-            Entry::read(&entry.json("shop")).unwrap()
-        };
-        let swap = "alter table t rename column a to b, rename column b to a";
-        let entries = vec![
-            entry(25, "drop table t"),
-            entry(10, "SET character_set_server=latin1"),
-            entry(10, "create table t (a int, b int)"),
-            entry(20, swap),
-            entry(20, swap),
-            entry(30, swap),
-        ];
-        let (client, mut catalog) =
-            (ClientConfig::from_settings([("bootstrap.servers", "b:1")]).unwrap(), Catalog::default());
-        let mut history = History {
-            topic: "h".into(),
-            prefix: "shop".into(),
-            writer: client.clone(),
-            reader: client,
-            later: Vec::new(),
-            replayed: BTreeSet::new(),
-        };
-        let first = |catalog: &Catalog| {
-            catalog.get(&TableName { schema: "d".into(), table: "t".into() }).unwrap().columns[0].name.clone()
-        };
-        history.restore(entries, &place(26), &mut catalog);
-        assert_eq!(first(&catalog), "b");
-        history.advance(&place(30), &mut catalog);
-        assert_eq!((first(&catalog), history.replayed.contains("b.1:30")), ("a".into(), true));
-    }
 }
