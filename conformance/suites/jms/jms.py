@@ -1,12 +1,14 @@
 """What JMS promises beyond JORAM's tests, and how its messages meet Kafka's records, through Qpid JMS."""
 
 import json
+import re
 import time
 
 from harness import processes, scenes
 from harness.checks import equal, guaranteed, true
 from harness.jms.remote import CLIENT, TRANSACTED, WAIT_MS, Jvm, browsed, rest, send, thrown
 from harness.jms.servers import Server, served, until
+from harness.nodes import brokers
 
 PERSISTENT = 2
 
@@ -14,7 +16,7 @@ PERSISTENT = 2
 def run(world):
     with served(world.Node, {"deliveries.max": 3}) as (_, server), Jvm() as jvm:
         about_messages = [records, bodies, names, timed, grouped, poisoned, subscriptions, temporary, refused, failed_commit]
-        about_load = [busy_group, batch, full, needle]
+        about_load = [failing_listeners, late_replies, busy_group, batch, full, needle]
         scenes.play([*about_messages, *about_load, restarted, failed_over, commands], server, jvm)
 
 
@@ -176,6 +178,37 @@ def poisoned(server, jvm):
     until(lambda: server.subscription("queue.poisoned")["backlog"] == 0, "the queue is empty")
 
 
+def failing_listeners(server: Server, jvm: Jvm) -> None:
+    """a message becomes a dead letter if its listener throws, and with the manual's URL also after `recover`"""
+    (options,) = re.findall(r'"\?(jms\.redeliveryPolicy.*?)"', (brokers.ROOT / "docs/jms.md").read_text())
+    with jvm.session(server.url) as session, jvm.session(f"{server.url}?{options}", CLIENT) as recovering:
+        thrower, recovered = session.createQueue("thrower"), session.createQueue("recovered")
+        send(session, thrower, "bad", "good"), send(session, recovered, "bad", "good")
+        with jvm.session(server.url) as listening:
+            listening.createConsumer(thrower).setMessageListener(jvm.own.failingOn("bad"))
+            until(lambda: server.subscription("queue.thrower")["dead"] == 1, "the message of the listener moves")
+        consumer, texts = recovering.createConsumer(recovered), []
+        while len(texts) < 20 and "good" not in texts:
+            texts.append(consumer.receive(WAIT_MS).getText()), recovering.recover()
+        equal(texts, ["bad"] * 10 + ["good"], "the deliveries")
+        for name in ("dlq.thrower", "dlq.recovered"):
+            equal(session.createConsumer(session.createQueue(name)).receive(WAIT_MS).getText(), "bad", name)
+
+
+def late_replies(server: Server, jvm: Jvm) -> None:
+    """messages that no selector matches expire, and one that is sent again waits for its new delay"""
+    with jvm.session(server.url) as session:
+        queue = session.createQueue("replies")
+        consumer, producer = session.createConsumer(queue, "JMSCorrelationID = 'mine'"), session.createProducer(queue)
+        for _ in range(5):
+            producer.send(session.createTextMessage("late"), PERSISTENT, 4, 500)
+        until(lambda: server.subscription("queue.replies")["expired"] == 5, "they expire")
+        message = session.createTextMessage("again")
+        message.setJMSCorrelationID("mine"), message.setLongProperty("_AMQ_SCHED_DELIVERY", 1)
+        producer.setDeliveryDelay(1000), producer.send(message)
+        true(consumer.receive(WAIT_MS).getJMSDeliveryTime() / 1000 <= time.time(), "the delay has passed")
+
+
 def subscriptions(server, jvm):
     """shared subscriptions share, durable ones keep, no-local ones skip their own connection, and client ids are unique"""
     with jvm.session(server.url, client_id="one") as one, jvm.session(server.url) as two, jvm.session(server.url) as three:
@@ -217,6 +250,9 @@ def refused(server, jvm):
             true(reason in thrown(session.createConsumer, session.createTopic(name)), name)
         queue = session.createQueue("refused")
         true("repeats no message" in thrown(lambda: send(session, queue, "x", AMQ_SCHEDULED_CRON="0 * * * *")), "a schedule")
+        true("_AMQ_DUPL_ID" in thrown(lambda: send(session, queue, "x", _AMQ_DUPL_ID="1")), "a property of Artemis")
+        true("cannot select by AMQSize" in thrown(session.createConsumer, queue, "AMQSize > 1"), "a selector of Artemis")
+        true("management" in thrown(session.createProducer, session.createQueue("activemq.management")), "its address")
         true("16777216" in thrown(send, session, queue, "x" * 17_000_000), "a message that is too large")
         send(session, queue, "fine")
         equal(browsed(session, queue), ["fine"], "the queue")

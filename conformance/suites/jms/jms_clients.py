@@ -33,6 +33,12 @@ def run(world):
             subscriber = session.createConsumer(session.createTopic("news"))
             do("rhea", "send", "news", "a"), do("go-amqp", "send", "topic://news", "b")
             equal([subscriber.receive(WAIT_MS).getText() for _ in "ab"], ["a", "b"], "the messages")
+        with case("a subscriber gets the messages of a publisher without a kind that was there first"):
+            do("rhea", "send", "prices", "early")
+            subscriber = session.createConsumer(session.createTopic("prices"))
+            do("rhea", "send", "prices", "late")
+            equal(subscriber.receive(WAIT_MS).getText(), "late", "the message")
+            equal(browsed(session, session.createQueue("prices")), ["early", "late"], "the queue")
         with case("Proton asks through a dynamic source, and commits and aborts"):
             asking = processes.start([*PROTON, server.url, "ask", "questions", "why"], stdout=subprocess.PIPE)
             question = session.createConsumer(session.createQueue("questions")).receive(WAIT_MS)

@@ -20,7 +20,21 @@ MILENA_ONLY = "needs Milena's commands, diskless topics and links"
 
 def run(world):
     with Jvm() as jvm:
-        scenes.play([moved, stored, mirrored, hidden_group, descriptors], jvm)
+        scenes.play([new_queues, moved, unavailable, stored, mirrored, hidden_group, descriptors], jvm)
+
+
+def new_queues(jvm: Jvm) -> None:
+    """the first message to a new queue is accepted, although not every broker knows its topic yet"""
+    with (
+        Cluster(["milena"] * 3, (), combined=3) as cluster,
+        Server(cluster.bootstrap) as server,
+        jvm.session(server.url) as plain,
+        jvm.session(server.url, TRANSACTED) as transacted,
+    ):
+        for at in range(40):
+            send(plain, plain.createQueue(f"plain{at}"), "first")
+            send(transacted, transacted.createQueue(f"transacted{at}"), "first"), transacted.commit()
+        equal(server.said("has been deleted"), [], "the warnings")
 
 
 def moved(jvm):
@@ -41,6 +55,33 @@ def moved(jvm):
         processes.kill(relay.process)
         guaranteed(relayed()[: len(producer.lines())], producer.lines(), "the relayed messages")
         true(not server.said("is refused"), "no client has had an error")
+
+
+def unavailable(jvm: Jvm) -> None:
+    """a queue without a leader, or with too few in-sync replicas, holds up only its own commits, until it returns"""
+    overrides = {"offsets.topic.replication.factor": 1, "broker.session.timeout.ms": 3000, "broker.heartbeat.interval.ms": 300}
+    with Cluster(["milena"] * 2, ("milena",), overrides=overrides) as cluster, contextlib.ExitStack() as stack:
+        for topic in ("__consumer_offsets", "__transaction_state", "_amqp_state"):
+            cluster.create_topic(topic, [[1]], cleanup_policy="compact")
+        for topic, replicas in (("healthy", [1]), ("leaderless", [2]), ("short", [1, 2])):
+            cluster.create_topic(topic, [replicas], retention_ms=-1, min_insync_replicas=len(replicas))
+        server = stack.enter_context(Server(cluster.broker(1).bootstrap))
+        hasty = jvm.own.factory(f"{server.url}?jms.requestTimeout=2000").createConnection()
+        waiting = {name: hasty.createSession(TRANSACTED) for name in ("leaderless", "short")}
+        for name, session in waiting.items():
+            send(session, session.createQueue(name), "late")
+        with cluster.down(cluster.broker(2)):
+            until(lambda: all(server.said(f"the topic {name} has a partition") for name in waiting), "the log says so")
+            for session in waiting.values():
+                true("discharge" in thrown(session.commit), "the commit waits")
+            with jvm.session(server.url, TRANSACTED) as session:
+                session.createConsumer(session.createQueue("leaderless"))
+                send(session, queue := session.createQueue("healthy"), "one"), session.commit()
+                equal(session.createConsumer(queue).receive(WAIT_MS).getText(), "one", "the message of another queue")
+                session.commit()
+        with jvm.session(server.url) as session:
+            for name in waiting:
+                guaranteed(session.createConsumer(session.createQueue(name)).receive(WAIT_MS).getText(), "late", name)
 
 
 def stored(jvm):

@@ -5,6 +5,7 @@ import contextlib
 import os
 import random
 import signal
+from typing import Any
 
 from harness import processes, scenes
 from harness.checks import equal, guaranteed, true
@@ -17,7 +18,7 @@ SECONDS = 180
 
 def run(world):
     PROJECT.build()
-    scenes.play([killed, deposed], world)
+    scenes.play([killed, stopped, deposed], world)
 
 
 class Application:
@@ -66,6 +67,29 @@ def killed(world):
         ]
         guaranteed(unmarked, [], "the repeats without a mark")
         print(f"       {len(accepted)} accepted, {len(texts()) - len(seen)} marked repeats")
+
+
+def stopped(world: Any) -> None:
+    """across orderly stops, producers with failover lose and repeat nothing, also in transactions"""
+    with served(world.Node) as (node, first), Server(node.bootstrap) as second:
+        url = f"failover:({first.url},{second.url})"
+        producers = {verb: Application(first.scratch, url, verb, verb) for verb in ("send", "commit")}
+
+        def progress() -> None:
+            for producer in producers.values():
+                goal = len(producer.lines()) + 40
+                processes.wait_until(lambda it=producer, goal=goal: len(it.lines()) > goal, SECONDS, "sends", producer.process)
+
+        for _ in range(world.amount(20, 3)):
+            progress()
+            with (first if first.state() == "active" else second).away():
+                pass
+        progress()
+        for queue, producer in producers.items():
+            processes.kill(producer.process)
+            stored = processes.run(["kcat", "-b", node.bootstrap, "-C", "-e", "-q", "-t", queue]).decode().split()
+            twice = [text for text, count in collections.Counter(stored).items() if count > 1]
+            guaranteed((set(producer.lines()) - set(stored), twice), (set(), []), f"the lost and the repeated of `{queue}`")
 
 
 def deposed(world):

@@ -4,13 +4,17 @@ import json
 
 from harness import processes, scenes
 from harness.checks import equal, guaranteed, true
-from harness.jms.remote import TRANSACTED, WAIT_MS, Jvm, browsed, rest, send, thrown
+from harness.jms.remote import CLIENT, TRANSACTED, WAIT_MS, Jvm, browsed, rest, send, thrown
 from harness.jms.servers import Server, served, until
 
 
 def run(world):
     with served(world.Node) as (_, server), Jvm() as jvm:
-        scenes.play([retention, recreated, deleted, trimmed, foreign, missing, lost_state, wrong_keys], server, jvm)
+        scenes.play(
+            [retention, prefetched, partitions, recreated, deleted, trimmed, foreign, missing, lost_state, wrong_keys],
+            server,
+            jvm,
+        )
 
 
 def retention(server, jvm):
@@ -31,6 +35,32 @@ def retention(server, jvm):
         processes.run(["kcat", "-b", server.cluster, "-P", "-t", "foreign", "-p", "2"], b"new\n")
         until(lambda: server.subscription("queue.foreign")["delivered"] == 3, "a new partition is read")
         consumer.close()
+
+
+def prefetched(server: Server, jvm: Jvm) -> None:
+    """messages that are deleted while a consumer has them are counted as lost, unless it acknowledges them"""
+    with jvm.session(server.url, CLIENT) as session:
+        send(session, queue := session.createQueue("prefetched"), *range(5))
+        consumer = session.createConsumer(queue)
+        consumer.receive(WAIT_MS).acknowledge()
+        until(lambda: server.subscription("queue.prefetched")["unacknowledged"] == 4, "the consumer has the others")
+        server.milena("partition", "delete-records", "prefetched-0=5")
+    until(lambda: server.subscription("queue.prefetched")["lost"] == 4, "they are counted")
+
+
+def partitions(server: Server, jvm: Jvm) -> None:
+    """a queue with several partitions keeps the order of a session across producers and groups, and a topic spreads its groups"""
+    texts = [str(at) for at in range(20)]
+    for name in ("ordered", "spread"):
+        server.milena("topic", "create", name, "--partitions", 6, "--config", "retention.ms=-1")
+    with jvm.session(server.url) as session:
+        queue, topic = session.createQueue("ordered"), session.createTopic("spread")
+        for at, text in enumerate(texts):
+            for destination in (queue, topic):
+                send(session, destination, text, **({"JMSXGroupID": f"g{at % 7}"} if at % 2 else {}))
+        guaranteed(rest(session.createConsumer(queue)), texts, "the order")
+    used = lambda has_key: {it["partition"] for it in server.records("spread") if bool(it["key"]) == has_key}
+    true(len(used(True)) > 1 and len(used(False)) == 1, "groups are spread, and other messages stay together")
 
 
 def recreated(server, jvm):

@@ -55,12 +55,20 @@ pub(crate) fn is_temporary(name: &str) -> bool {
 /// For names to which other brokers give a meaning, because messages for them would wait where nobody looks.
 pub(crate) fn topic(name: &str) -> Result<String, Error> {
     let is_wildcard = |word: &str| ["*", ">", "#"].contains(&word);
+    let is_below =
+        |parent: &str| name.strip_prefix(parent).is_some_and(|it| it.is_empty() || it.starts_with('.'));
     let unserved = [
         (name.split(['.', '/']).any(is_wildcard), "wildcards"),
         (name.contains(',') && !name.contains(", "), "composite destinations"),
         (name.contains('?') && name.contains('='), "options in the names of destinations"),
         (name.contains("::"), "fully qualified queues; use a shared durable subscription"),
-        (name.starts_with("ActiveMQ.Advisory."), "advisory messages"),
+        (is_below("ActiveMQ.Advisory") || is_below("activemq.notifications"), "advisory messages"),
+        (
+            ["activemq.management", "ActiveMQ.Scheduler", "ActiveMQ.Statistics"].into_iter().any(is_below),
+            "management addresses; use milena jms",
+        ),
+        (is_below("DLQ") || is_below("ActiveMQ.DLQ"), "dead-letter queue with this name; use dlq.NAME"),
+        (is_below("ExpiryQueue"), "queue for expired messages"),
         (
             name.starts_with("Consumer.") && name.contains(".VirtualTopic."),
             "queues of virtual topics; use a shared durable subscription",
@@ -134,6 +142,13 @@ mod tests {
             "q?consumer.exclusive=true",
             "a::b",
             "Consumer.a.VirtualTopic.b",
+            "activemq.management",
+            "activemq.notifications",
+            "ActiveMQ.Statistics.Broker",
+            "ActiveMQ.DLQ",
+            "DLQ",
+            "DLQ.orders",
+            "ExpiryQueue",
             "_schemas",
             "",
         ] {

@@ -82,6 +82,17 @@ impl Output {
         !self.holds.is_empty()
     }
 
+    /// Where the part begins that waits for a later commit than `stored`.
+    pub(crate) fn held_from(&self, stored: u64) -> Option<usize> {
+        self.holds.iter().find(|(_, commit)| *commit > stored).map(|(at, _)| *at)
+    }
+
+    /// Drops that part.
+    pub(crate) fn discard_held(&mut self, stored: u64) {
+        self.bytes.truncate(self.held_from(stored).unwrap_or(usize::MAX));
+        self.holds.clear();
+    }
+
     /// Removes what may be sent, now that the commit with the number `stored` is done.
     pub(crate) fn take(&mut self, stored: u64) -> Vec<u8> {
         self.holds.retain(|(_, commit)| *commit > stored);

@@ -28,7 +28,7 @@ pub use error::{Condition, Error};
 pub use message::{Header, Message, Record, Stored};
 pub use selector::Selector;
 pub use server::{
-    Commit, ConnectionId, DestinationReport, Limits, Need, Opening, Outgoing, Place, Position, Right,
-    Sending, Server, SubscriptionReport, Ticket, TopicFacts, Totals, Written,
+    Commit, ConnectionId, DestinationReport, Limits, Need, Opening, Outages, Outgoing, Place, Position,
+    Right, Sending, Server, SubscriptionReport, Ticket, TopicFacts, Totals, Written,
 };
 pub use store::records::StateRecord;

@@ -87,8 +87,9 @@ impl Client {
             (Vec::new(), READ_BYTES_MIN, Instant::now() + HANDSHAKE_TIME);
         loop {
             // TCP slows the client down.
-            let (is_open, must_wait) =
-                self.hub.look(|it| (it.idle_ms(self.id).is_some(), it.is_full() || it.is_flooded(self.id)));
+            let (is_open, must_wait) = self
+                .hub
+                .look(|it| (it.idle_ms(self.id).is_some(), it.is_full(self.id) || it.is_flooded(self.id)));
             if must_wait {
                 sleep(Duration::from_millis(2)).await;
                 continue;

@@ -9,6 +9,7 @@
 //! | `connection_driver` | one client |
 //! | `topics` | creates and describes topics, and checks rights |
 //! | `writing`, `fetching` | sends and commits; reads |
+//! | `outages` | finds the partitions that take no records |
 //! | `keeping`, `trimming` | notices changes of topics, and shows positions as groups; deletes finished records |
 //! | `api`, `metrics_page` | HTTP for commands, probes and Prometheus |
 //!
@@ -21,6 +22,7 @@ mod fetching;
 mod hub;
 mod keeping;
 mod metrics_page;
+mod outages;
 mod run;
 mod settings;
 mod term;

@@ -191,7 +191,10 @@ async fn follow(
                     () = election.loss(&member) => Err(Fault::temporary("its group no longer confirms it as the active server")),
                     ended = serving => ended,
                 };
-                *term = None;
+                // After a panic, the machine may be half changed.
+                if let Some(term) = term.take().filter(|_| fault.is_temporary()) {
+                    term.abandon().await;
+                }
                 fault
             }
             Role::Standby(active) => {

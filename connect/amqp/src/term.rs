@@ -13,13 +13,13 @@ use connector::Fault;
 use connector::log::{Log, Readers, Table};
 use io::TaskSet;
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use types::SortedMap;
 
 use crate::hub::Hub;
 use crate::settings::Settings;
 use crate::topics::Topics;
-use crate::{connection_driver, fetching, keeping, trimming, writing};
+use crate::{connection_driver, fetching, keeping, outages, trimming, writing};
 
 const STOP_TIME: Duration = Duration::from_secs(5);
 
@@ -75,7 +75,8 @@ impl Term {
         }
         let ((hub, commits), mut tasks) = (Hub::new(server, cluster_id), TaskSet::new());
         tasks.spawn(committer.run(hub.clone(), commits));
-        tasks.spawn(writing::send(hub.clone(), settings.clone()));
+        tasks.spawn(writing::send(hub.clone(), topics.clone()));
+        tasks.spawn(outages::watch(hub.clone(), topics.clone()));
         tasks.spawn(fetching::watch(hub.clone(), topics.clone()));
         (0..fetching::READERS).for_each(|_| _ = tasks.spawn(fetching::read(hub.clone(), topics.clone())));
         tasks.spawn(keeping::tick(hub.clone()));
@@ -116,16 +117,39 @@ impl Term {
         }
     }
 
-    /// Says good-bye to the clients, and stores what they have acknowledged.
-    pub(crate) async fn stop(mut self) {
+    /// Answers the sends and commits that are under way, closes the connections, and stores what clients have acknowledged.
+    pub(crate) async fn stop(self) {
+        self.hub.with(Server::drain);
+        let drained = async {
+            while !self.hub.look(Server::is_drained) {
+                sleep(Duration::from_millis(2)).await;
+            }
+        };
+        if timeout(STOP_TIME, drained).await.is_err() {
+            tracing::warn!(
+                "the brokers have not confirmed the last sends or commits, so their outcome is unknown"
+            );
+        }
         let commit = self.hub.with(Server::stop);
         if timeout(STOP_TIME, self.hub.stored(commit)).await.is_err() {
             tracing::warn!(
                 "the last acknowledgements cannot be stored, so their messages will be delivered again"
             );
         }
-        _ = timeout(STOP_TIME / 5, async { while self.connections.join_next().await.is_some() {} }).await;
+        see_off(self.connections).await;
     }
+
+    /// Ends without the brokers. A client whose commit is under way learns that its outcome is unknown.
+    pub(crate) async fn abandon(self) {
+        drop(self.tasks);
+        self.hub.with(Server::stop);
+        see_off(self.connections).await;
+    }
+}
+
+/// Gives the connections time to write their last frames.
+async fn see_off(mut connections: TaskSet<()>) {
+    _ = timeout(STOP_TIME / 5, async { while connections.join_next().await.is_some() {} }).await;
 }
 
 /// The groups that show positions outlive the state.

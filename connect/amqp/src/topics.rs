@@ -85,6 +85,15 @@ impl Topics {
         }
     }
 
+    /// Whether the controller has a topic. A broker that does not know the topic may only be behind.
+    pub(crate) async fn exists(&self, topic: &str) -> bool {
+        let probe = NewTopic { name: topic.to_owned(), ..NewTopic::default() };
+        let outcomes = self.admin.create_topics(&[probe], Effect::ValidateOnly).await.unwrap_or_default();
+        outcomes
+            .into_values()
+            .any(|it| it.is_err_and(|error| error.code() == Some(ErrorCode::TopicAlreadyExists)))
+    }
+
     /// Not every broker knows a new topic at once, not even its leader.
     async fn await_facts(&self, topic: &str) -> Result<TopicFacts, ClientError> {
         loop {

@@ -6,7 +6,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use amqp_model::{Commit, Outgoing, Record, Server, Written};
+use amqp_model::{Commit, Outgoing, Record, Sending, Server, Written};
 use client::producer::{
     Delivery, HeaderRef, Producer, ProducerConfig, ProducerRecord, TransactionError, TransactionalProducer,
 };
@@ -17,6 +17,7 @@ use connector::writer::producer_on;
 use io::TaskSet;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::time::{Instant, sleep, timeout};
+use types::SortedMap;
 
 use crate::hub::Hub;
 use crate::settings::{Settings, record_bytes_max};
@@ -30,6 +31,7 @@ const LINGER_TIME: Duration = Duration::from_millis(4);
 const LOOK_TIME: Duration = Duration::from_secs(2);
 /// How long the messages for all other topics wait for one that is missing.
 const METADATA_TIME: Duration = Duration::from_secs(2);
+const RETRY_TIME: Duration = Duration::from_millis(20);
 const UNKNOWN: ErrorCode = ErrorCode::UnknownTopicOrPartition;
 
 fn producer(settings: &Settings, transactional_id: Option<String>) -> (NetworkClient, Producer) {
@@ -44,6 +46,7 @@ fn producer(settings: &Settings, transactional_id: Option<String>) -> (NetworkCl
 
 /// Calls `send` with the record of a message, unless its topic is missing. `missing` remembers that for the next messages.
 async fn write<E>(
+    topics: &Topics,
     client: &NetworkClient,
     outgoing: &Outgoing,
     missing: &mut Option<(Arc<str>, ClientError)>,
@@ -55,7 +58,7 @@ async fn write<E>(
             return Err(error.clone());
         }
         let late = ClientError::CallTimeout { what: "finding the topic", after: METADATA_TIME };
-        let found = timeout(METADATA_TIME, Box::pin(client.topic(topic, AutoCreate::Forbidden))).await;
+        let found = timeout(METADATA_TIME, Box::pin(find(topics, client, topic))).await;
         found.unwrap_or(Err(late)).inspect_err(|error| *missing = Some((topic.clone(), error.clone())))?;
     }
     let Record { timestamp_ms, key, value, headers } = outgoing.message.record(topic);
@@ -65,14 +68,26 @@ async fn write<E>(
     Ok(send(ProducerRecord { topic, partition, timestamp: Some(timestamp_ms), key, value, headers }).await)
 }
 
+/// Loads a topic into the cache of a producer's client, whose broker may not know a new topic yet.
+async fn find(topics: &Topics, client: &NetworkClient, topic: &str) -> Result<(), ClientError> {
+    loop {
+        match client.topic(topic, AutoCreate::Forbidden).await {
+            Err(error) if error.code() == Some(UNKNOWN) && topics.exists(topic).await => {
+                sleep(RETRY_TIME).await
+            }
+            found => return found.map(drop),
+        }
+    }
+}
+
 async fn place(delivery: Delivery) -> Result<Written, ClientError> {
     let written = delivery.wait().await?;
     // A broker does not tell the offset of a batch that it has had for long. The reader finds it by itself.
     Ok((written.partition.partition.0 as usize, written.offset.map_or(-1, |offset| offset.0)))
 }
 
-pub(crate) async fn send(hub: Arc<Hub>, settings: Arc<Settings>) -> Fault {
-    let ((client, producer), mut waits) = (producer(&settings, None), TaskSet::new());
+pub(crate) async fn send(hub: Arc<Hub>, topics: Arc<Topics>) -> Fault {
+    let ((client, producer), mut waits) = (producer(&topics.settings, None), TaskSet::new());
     loop {
         while let Some(ended) = waits.try_join_next() {
             if let Err(panic) = ended {
@@ -87,28 +102,33 @@ pub(crate) async fn send(hub: Arc<Hub>, settings: Arc<Settings>) -> Fault {
             Some(false) => _ = timeout(LINGER_TIME, hub.sendings.notified()).await,
             Some(true) => {}
         }
-        let sendings = hub.with(Server::take_sendings);
-        let (mut deliveries, mut missing, hub) = (Vec::with_capacity(sendings.len()), None, hub.clone());
-        for (_, outgoing) in &sendings {
-            deliveries.push(
-                write(&client, outgoing, &mut missing, async |record| producer.send(record).await)
-                    .await
-                    .flatten(),
-            );
+        // Each partition is answered separately, so that none waits for one that is unavailable.
+        let (mut lanes, mut missing) = (SortedMap::<_, Vec<_>>::new(), None);
+        for sending in hub.with(Server::take_sendings) {
+            let outgoing = &sending.1;
+            let delivery =
+                write(&topics, &client, outgoing, &mut missing, async |record| producer.send(record).await)
+                    .await;
+            lanes
+                .entry((outgoing.topic.clone(), outgoing.partition))
+                .or_default()
+                .push((sending, delivery.flatten()));
         }
-        waits.spawn(async move {
-            let mut results = Vec::with_capacity(sendings.len());
-            for (sending, delivery) in sendings.into_iter().zip(deliveries) {
-                let written = async { place(delivery?).await }.await;
-                // The next message then creates the topic again.
-                if written.as_ref().is_err_and(|error| error.code() == Some(UNKNOWN)) {
-                    hub.with(|server| server.miss_topic(&sending.1.topic));
-                }
-                results.push((sending, written.map_err(|error| refused(&error))));
-            }
-            hub.with(|server| server.sent(results));
-        });
+        lanes.into_values().for_each(|lane| _ = waits.spawn(answer(hub.clone(), lane)));
     }
+}
+
+async fn answer(hub: Arc<Hub>, lane: Vec<(Sending, Result<Delivery, ClientError>)>) {
+    let mut results = Vec::with_capacity(lane.len());
+    for (sending, delivery) in lane {
+        let written = async { place(delivery?).await }.await;
+        // The next message then creates the topic again.
+        if written.as_ref().is_err_and(|error| error.code() == Some(UNKNOWN)) {
+            hub.with(|server| server.miss_topic(&sending.1.topic));
+        }
+        results.push((sending, written.map_err(|error| refused(&error))));
+    }
+    hub.with(|server| server.sent(results));
 }
 
 pub(crate) struct Committer {
@@ -136,7 +156,7 @@ impl Committer {
     /// Commits a record that changes nothing.
     pub(crate) async fn touch(&mut self) -> Result<(), String> {
         let alive = Commit { sends: Vec::new(), records: vec![("alive".to_owned(), None)] };
-        self.commit(&alive).await.map(drop).map_err(|error| error.to_string())
+        self.commit(&alive, &|| false).await.map(drop).map_err(|error| error.to_string())
     }
 
     async fn commit_all(
@@ -159,7 +179,7 @@ impl Committer {
             if !commit.sends.is_empty() || !commit.records.is_empty() {
                 used_at = Instant::now();
             }
-            let result = match self.commit(&commit).await {
+            let result = match self.commit(&commit, &|| hub.look(Server::is_commit_blocked)).await {
                 Ok(written) => Ok(written),
                 Err(TransactionError::Abortable(error)) => {
                     looked_at = None;
@@ -192,15 +212,21 @@ impl Committer {
         Ok(())
     }
 
-    async fn commit(&mut self, Commit { sends, records }: &Commit) -> Result<Vec<Written>, TransactionError> {
+    async fn commit(
+        &mut self,
+        Commit { sends, records }: &Commit,
+        is_blocked: &(dyn Fn() -> bool + Sync),
+    ) -> Result<Vec<Written>, TransactionError> {
         if sends.is_empty() && records.is_empty() {
             return Ok(Vec::new());
         }
         let (transaction, mut deliveries) = (self.producer.begin().await?, Vec::new());
         let state_topic = self.topics.settings.state_topic();
         for outgoing in sends {
-            let sent =
-                write(&self.client, outgoing, &mut None, async |record| transaction.send(record).await).await;
+            let sent = write(&self.topics, &self.client, outgoing, &mut None, async |record| {
+                transaction.send(record).await
+            })
+            .await;
             deliveries.push(sent.map_err(TransactionError::Abortable)??);
         }
         for (key, value) in records {
@@ -215,7 +241,7 @@ impl Committer {
         tokio::select! {
             biased;
             () = transaction.flush() => {}
-            error = Box::pin(deletion(&self.topics, sends)) => return Err(TransactionError::Abortable(error)),
+            error = Box::pin(obstacle(&self.topics, sends, is_blocked)) => return Err(TransactionError::Abortable(error)),
         }
         transaction.commit().await?;
         let mut written = Vec::new();
@@ -230,10 +256,17 @@ pub(crate) fn unstored(cause: String) -> Fault {
     Fault::temporary(format!("its state cannot be stored: {cause}"))
 }
 
-/// Returns if a topic of a commit is missing. The producer would wait two minutes for it, and all other commits behind it.
-async fn deletion(topics: &Topics, sends: &[Outgoing]) -> ClientError {
+/// Returns if a topic of a commit is missing or unavailable. The producer would wait two minutes for it, and all other commits behind it.
+async fn obstacle(
+    topics: &Topics,
+    sends: &[Outgoing],
+    is_blocked: &(dyn Fn() -> bool + Sync),
+) -> ClientError {
     loop {
         sleep(METADATA_TIME / 4).await;
+        if is_blocked() {
+            return ClientError::TransactionAborted;
+        }
         if let Some(topic) = missing(topics, sends).await.first() {
             return ClientError::Topic { subject: topic.to_string(), code: UNKNOWN, message: None };
         }
@@ -250,5 +283,11 @@ async fn missing(topics: &Topics, sends: &[Outgoing]) -> Vec<TopicName> {
     let names = Vec::from_iter(types::SortedSet::from_iter(names));
     let errors =
         topics.admin.client().refresh_topics(&names, AutoCreate::Forbidden).await.unwrap_or_default();
-    errors.into_iter().filter(|(_, code)| *code == UNKNOWN).map(|(name, _)| name).collect()
+    let mut missing = Vec::new();
+    for (name, code) in errors {
+        if code == UNKNOWN && !topics.exists(&name).await {
+            missing.push(name);
+        }
+    }
+    missing
 }

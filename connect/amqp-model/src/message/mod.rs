@@ -1,5 +1,6 @@
 //! A message (AMQP 1.0, section 3.2). Its sections stay encoded, so that consumers get the bytes of its producer.
 
+mod artemis;
 mod record;
 
 use std::ops::Range;
@@ -47,7 +48,7 @@ pub struct Message {
     /// No consumer gets it earlier.
     pub(crate) due_ms: i64,
     /// A hash of its group, and whether it is the last message of that group.
-    pub(crate) group: Option<(u16, bool)>,
+    pub(crate) group: Option<(u64, bool)>,
     /// `None`: it is for the queue and the subscribers alike.
     pub(crate) kind: Option<Kind>,
     /// A hash of its producer's client id.
@@ -123,10 +124,11 @@ impl Message {
                     Condition::InvalidField.because(format!("{name} must be a number of milliseconds"))
                 }),
             };
+            // A message that is sent again still has its earlier schedule, so the latest time counts.
             match name {
-                "x-opt-delivery-time" | "_AMQ_SCHED_DELIVERY" => due_ms = number()?,
+                "x-opt-delivery-time" | "_AMQ_SCHED_DELIVERY" => due_ms = number()?.max(due_ms),
                 "x-opt-delivery-delay" | "AMQ_SCHEDULED_DELAY" => {
-                    due_ms = self.arrived_ms.saturating_add(number()?)
+                    due_ms = self.arrived_ms.saturating_add(number()?).max(due_ms)
                 }
                 "AMQ_SCHEDULED_CRON" | "AMQ_SCHEDULED_REPEAT"
                     if !matches!(value, Value::Signed(0) | Value::Text("")) =>
@@ -142,8 +144,7 @@ impl Message {
         if let Some(properties) = self.properties() {
             expires_ms = properties.value(EXPIRY_FIELD).integer().filter(|time| *time > 0);
             let is_last = properties.value(field::GROUP_SEQUENCE) == Value::Unsigned(u32::MAX.into());
-            group =
-                properties.text(field::GROUP_ID)?.map(|id| ((address::hash(id) % 65_521) as u16, is_last));
+            group = properties.text(field::GROUP_ID)?.map(|id| (address::hash(id), is_last));
         }
         let of_ttl = self.ttl_ms.filter(|ttl| *ttl > 0).map(|ttl| self.arrived_ms.saturating_add(ttl.into()));
         (self.expires_ms, self.due_ms, self.group) = (expires_ms.or(of_ttl), due_ms, group);

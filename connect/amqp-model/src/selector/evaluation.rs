@@ -95,16 +95,19 @@ impl<'a> Evaluation<'a> {
             "JMSDeliveryMode" => {
                 Value::Text(if message.is_durable { "PERSISTENT" } else { "NON_PERSISTENT" })
             }
-            "JMSPriority" => Value::Signed(message.priority.min(9).into()),
-            "JMSExpiration" => Value::Signed(message.expires_ms.unwrap_or(0)),
+            "AMQDurable" => Value::Text(if message.is_durable { "DURABLE" } else { "NON_DURABLE" }),
+            "JMSPriority" | "AMQPriority" => Value::Signed(message.priority.min(9).into()),
+            "JMSExpiration" | "AMQExpiration" => Value::Signed(message.expires_ms.unwrap_or(0)),
             "JMSRedelivered" => Value::Bool(self.failed_deliveries > 0),
             "JMSXDeliveryCount" => Value::Signed(i64::from(self.failed_deliveries) + 1),
-            "JMSTimestamp" => Value::Signed(property(field::CREATION_TIME).integer().unwrap_or(0)),
+            "JMSTimestamp" | "AMQTimestamp" => {
+                Value::Signed(property(field::CREATION_TIME).integer().unwrap_or(0))
+            }
             "JMSType" => property(field::SUBJECT),
-            "JMSXGroupID" => property(field::GROUP_ID),
+            "JMSXGroupID" | "AMQGroupID" => property(field::GROUP_ID),
             "JMSXGroupSeq" => property(field::GROUP_SEQUENCE),
             "JMSCorrelationID" => return text(id_text(property(field::CORRELATION_ID))),
-            "JMSMessageID" => {
+            "JMSMessageID" | "AMQUserID" => {
                 let shown = |id: Cow<'a, str>| {
                     if id.starts_with("ID:") { id } else { format!("ID:AMQP_NO_PREFIX:{id}").into() }
                 };

@@ -9,8 +9,12 @@ mod tokens;
 use crate::error::{Condition, Error};
 use crate::message::Message;
 use parser::Expression;
+use tokens::Token;
 
 const TEXT_BYTES_MAX: usize = 32 << 10;
+/// Names with a value in ActiveMQ or Artemis, and without one here.
+const UNSUPPORTED: [&str; 6] =
+    ["AMQAddress", "AMQSize", "JMSActiveMQBrokerInTime", "JMSDeliveryTime", "JMSDestination", "JMSReplyTo"];
 
 /// A checked selector.
 #[derive(Clone, Debug)]
@@ -32,6 +36,20 @@ impl Selector {
         };
         let invalid = |reason| Condition::InvalidField.because(format!("invalid selector: {reason}: {text}"));
         Ok(Some(Self { text: text.to_owned(), condition: parsed.map_err(invalid)? }))
+    }
+
+    /// Rejects the selector of a new consumer if one of its names would never have a value. Stored selectors are not checked.
+    pub(crate) fn check_names(&self) -> Result<(), Error> {
+        for token in tokens::split(&self.text).into_iter().flatten() {
+            // For Artemis, `m.` starts the name of an annotation.
+            if let Token::Name(name) = token
+                && (UNSUPPORTED.contains(&&*name) || name.starts_with("m.x-"))
+            {
+                let text = format!("invalid selector: this server cannot select by {name}: {}", self.text);
+                return Err(Condition::InvalidField.because(text));
+            }
+        }
+        Ok(())
     }
 
     /// Whether the condition is true for a message that has failed in so many deliveries; and the steps, of a few nanoseconds each.

@@ -92,7 +92,7 @@ impl Server {
     fn send_late(&mut self, Waiting { ticket, outgoing, .. }: Waiting) {
         if self.destinations.get(&outgoing.destination).is_some_and(|it| it.is_open) {
             let message = Arc::unwrap_or_clone(outgoing.message);
-            return self.send(ticket, self.outgoing(outgoing.destination, message, ticket.link.0));
+            return self.send(ticket, self.outgoing(outgoing.destination, message));
         }
         let text = "the destination was deleted while the message waited for room";
         self.answer(ticket, Err(Condition::ResourceDeleted.because(text)));

@@ -114,13 +114,15 @@ impl Server {
         if target.flag(DYNAMIC)? {
             let kind = Kind::of_capabilities(capabilities).unwrap_or(Kind::Queue);
             let (id, name) = self.create_temporary(kind, attach.link)?;
-            return Ok((Target::Fixed(id, kind), with_address(&target, &name)));
+            return Ok((Target::Fixed(id, Some(kind)), with_address(&target, &name)));
         }
         let aim = match target.text(ADDRESS)?.map(address::split) {
             None => Target::Any,
             Some((name, prefixed)) => {
                 let id = self.resolve(attach.channel.connection, name, Right::Write)?;
-                Target::Fixed(id, self.use_as(id, Kind::of_capabilities(capabilities).or(prefixed))?)
+                let said = Kind::of_capabilities(capabilities).or(prefixed);
+                self.use_as(id, said)?;
+                Target::Fixed(id, said)
             }
         };
         Ok((aim, attach.fields.encoded(field::TARGET).to_vec()))

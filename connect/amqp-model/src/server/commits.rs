@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use types::{SortedMap, SortedSet};
 
 use super::Server;
-use super::parts::{ConnectionId, Outcome, Outgoing, Settlement, Unit, rolled_back};
+use super::parts::{ConnectionId, Outcome, Outgoing, Settlement, Ticket, Unit, rolled_back};
 use super::receiving::Written;
 use crate::error::Error;
 use crate::frames::Output;
@@ -36,7 +36,9 @@ pub struct Commit {
 
 #[derive(Default)]
 pub(super) struct Commits {
-    waiting: VecDeque<Unit>,
+    pub(super) waiting: VecDeque<Unit>,
+    /// Units for unavailable partitions, and until when they wait.
+    pub(super) postponed: Vec<(Unit, i64)>,
     /// For the next commit, before those of `changed`.
     pub(super) records: Vec<StateRecord>,
     /// Subscriptions that may have changes.
@@ -67,6 +69,19 @@ impl Commits {
         self.is_urgent = true;
     }
 
+    pub(super) fn running_units(&self) -> &[Unit] {
+        self.running.as_ref().map_or(&[], |it| &it.units)
+    }
+
+    /// Removes the transactions of clients that no commit has started to write.
+    pub(super) fn withdraw(&mut self, is_meant: &dyn Fn(Ticket) -> bool) -> Vec<Unit> {
+        let is_meant = |unit: &Unit| unit.ticket.is_some_and(is_meant);
+        let (mut withdrawn, others): (Vec<_>, Vec<_>) = self.waiting.drain(..).partition(is_meant);
+        self.waiting.extend(others);
+        withdrawn.extend(self.postponed.extract_if(.., |(unit, _)| is_meant(unit)).map(|it| it.0));
+        withdrawn
+    }
+
     pub(super) fn waiting_bytes(&self) -> usize {
         self.waiting.iter().map(|unit| unit.charge.bytes()).sum()
     }
@@ -82,7 +97,7 @@ impl Server {
         let is_stored =
             |it: &Settlement| self.subscriptions.get(&it.subscription).is_some_and(|it| it.is_stored);
         match unit.sends.iter().any(|it| !it.topic.is_empty()) || unit.settlements.iter().any(is_stored) {
-            true => self.commits.waiting.push_back(unit),
+            true => self.enqueue(unit),
             false => self.complete(unit, &mut std::iter::empty()),
         }
     }
@@ -186,13 +201,20 @@ impl Server {
         records.append(&mut self.commits.records);
         (self.commits.records, self.commits.is_urgent) = (records, true);
         self.change_finished(&units, Progress::take_back);
-        match &units[..] {
-            [unit] => self.fail(unit, &error),
-            _ => units
-                .into_iter()
-                .rev()
-                .for_each(|unit| self.commits.waiting.push_front(Unit { is_alone: true, ..unit })),
+        let is_blocked = units.iter().any(|unit| self.outages.blocking(unit).is_some());
+        if let ([unit], false) = (&units[..], is_blocked) {
+            self.fail(unit, &error);
+            return Ok(());
         }
+        let later = std::mem::take(&mut self.commits.waiting);
+        for unit in units {
+            match unit.ticket {
+                // Its client has lost the connection, and may take it for rolled back.
+                Some(ticket) if !self.producers.contains_key(&ticket.link) => self.abort(&unit, &error),
+                _ => self.enqueue(Unit { is_alone: unit.is_alone || !is_blocked, ..unit }),
+            }
+        }
+        self.commits.waiting.extend(later);
         Ok(())
     }
 
@@ -221,9 +243,19 @@ impl Server {
         unit.ticket.into_iter().for_each(|ticket| self.answer(ticket, Ok(())));
     }
 
+    /// Rolls a unit back because of its content, which counts as a failed delivery of the messages that it has received.
     pub(super) fn fail(&mut self, unit: &Unit, error: &Error) {
+        self.undo(unit, error, Outcome::Failed);
+    }
+
+    /// Rolls a unit back because of the server or its brokers, which brings no message closer to the dead letters.
+    pub(super) fn abort(&mut self, unit: &Unit, error: &Error) {
+        self.undo(unit, error, Outcome::InDoubt);
+    }
+
+    fn undo(&mut self, unit: &Unit, error: &Error, outcome: Outcome) {
         if let Some(ticket) = unit.ticket {
-            self.roll_back(unit, Outcome::Failed);
+            self.roll_back(unit, outcome);
             return self.answer(ticket, Err(rolled_back(error)));
         }
         for Settlement { subscription, span, .. } in &unit.settlements {

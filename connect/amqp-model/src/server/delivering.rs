@@ -36,13 +36,16 @@ pub(super) struct Consumer {
     pub(super) unsettled: usize,
     /// The messages that it has called undeliverable here.
     pub(super) refused: SortedSet<(usize, i64)>,
+    /// The messages that it has released.
+    pub(super) released: SortedSet<(usize, i64)>,
+    /// Whether it has settled a message in a transaction.
+    pub(super) is_transacted: bool,
     /// A message in its last delivery, and until when no other one follows it. So a bad message takes no good one of its batch to the dead letters.
     pub(super) trial: Option<(Span, i64)>,
 }
 
 impl Consumer {
     pub(super) fn new(channel: Channel, handle: u32, subscription: SubscriptionId, is_settled: bool) -> Self {
-        let refused = SortedSet::new();
         Self {
             channel,
             handle,
@@ -52,7 +55,9 @@ impl Consumer {
             credit: 0,
             drain: None,
             unsettled: 0,
-            refused,
+            refused: SortedSet::new(),
+            released: SortedSet::new(),
+            is_transacted: false,
             trial: None,
         }
     }
@@ -124,6 +129,7 @@ impl Server {
             no_local: subscription.definition.no_local,
             window_weight_max,
             now_ms: self.now_ms,
+            expired: &mut subscription.counts.expired,
             miss: &mut |partition, offset| missed.push((partition, offset)),
         };
         if let Err(error) = view.fill(&destination.logs, &mut subscription.partitions, &mut reading) {
@@ -280,7 +286,7 @@ impl Server {
 fn choose(
     view: &mut View,
     span: Span,
-    group: Option<(u16, bool)>,
+    group: Option<(u64, bool)>,
     consumers: &SortedMap<LinkId, Consumer>,
     connections: &mut SortedMap<ConnectionId, Box<Connection>>,
 ) -> Turn {

@@ -26,7 +26,8 @@ pub struct TopicFacts {
 }
 
 impl Server {
-    /// The destination for a link or a message. A consumer always asks the brokers, because its subscription may begin at the ends.
+    /// The destination for a link or a message. A consumer asks the brokers, because its subscription may begin at the ends,
+    /// unless an outage would make its whole connection wait.
     pub(super) fn resolve(
         &mut self,
         id: ConnectionId,
@@ -69,7 +70,11 @@ impl Server {
         let is_granted =
             !self.limits.has_logins || known.is_some_and(|it| connection.grants.contains(&(it.0, right)));
         match known {
-            Some((known, destination)) if is_granted && destination.is_open && right == Right::Write => {
+            Some((known, destination))
+                if is_granted
+                    && destination.is_open
+                    && (right == Right::Write || self.outages.affects(&destination.record.topic, None)) =>
+            {
                 Ok(known)
             }
             _ => {
@@ -191,9 +196,8 @@ impl Server {
                         log.end
                     ));
                 }
-                let seen = progress.done.within(0..log.start).chain(progress.taken.within(0..log.start));
-                lost += (log.start - seen.map(|it| it.end - it.start).sum::<i64>()).max(0);
-                progress.finish(0..log.start);
+                // A message that is with a consumer is lost only if it returns.
+                lost += progress.finish_untaken(0..log.start);
             }
             if lost > 0 && subscription.role != crate::store::Role::Browser {
                 subscription.counts.lost += lost as u64;
@@ -300,7 +304,7 @@ impl Server {
 
     /// Decides what a client means by a name, and remembers it for clients that do not say so.
     pub(super) fn use_as(&mut self, id: DestinationId, said: Option<Kind>) -> Result<Kind, Stop> {
-        let Destination { record, queue, owner, .. } = &*self.destinations[&id];
+        let Destination { name, record, queue, owner, .. } = &*self.destinations[&id];
         let usual = if record.is_topic && queue.is_none() { Kind::Topic } else { Kind::Queue };
         let kind = said.filter(|_| owner.is_none()).unwrap_or(usual);
         if kind == Kind::Queue {
@@ -309,6 +313,11 @@ impl Server {
         match kind {
             Kind::Queue => _ = self.queue(id),
             Kind::Topic if !record.is_topic => {
+                self.notices.extend(queue.map(|_| {
+                    format!(
+                        "{name} is now both a queue and a topic. If a producer specifies neither, both get its messages; send to topic://{name} to keep them out of the queue"
+                    )
+                }));
                 self.set_record(id, DestinationRecord { is_topic: true, ..record.clone() })
             }
             Kind::Topic => {}

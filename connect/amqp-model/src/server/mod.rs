@@ -6,9 +6,10 @@
 //! | `connection`, `handshake`, `sessions` | the bytes of a client; headers, logins and `open`; `begin`, `flow` and `end` |
 //! | `attaching`, `subscribing`, `detaching` | links |
 //! | `destinations` | names, rights, and what the brokers say about topics |
-//! | `receiving`, `admitting` | from a producer to the brokers; the wait at a full queue |
+//! | `receiving`, `credit`, `admitting` | from a producer to the brokers; how much it may send; the wait at a full queue |
 //! | `reading`, `delivering`, `settling` | from the brokers to a consumer, and its verdict |
 //! | `transactions`, `commits`, `loading` | transactions of clients; those of Kafka, which also store the state; that state at a start |
+//! | `outages`, `stopping` | partitions that take no records; the end of the server |
 //! | `upkeep`, `report` | what time brings; what operators see and do |
 //!
 //! A driver calls [`Server::set_time`], passes on an event, and calls [`Server::advance`]. Then it asks for what is to be done:
@@ -19,17 +20,20 @@ mod attaching;
 mod budget;
 mod commits;
 mod connection;
+mod credit;
 mod delivering;
 mod destinations;
 mod detaching;
 mod handshake;
 mod loading;
+mod outages;
 mod parts;
 mod reading;
 mod receiving;
 mod report;
 mod sessions;
 mod settling;
+mod stopping;
 mod subscribing;
 #[cfg(test)]
 mod tests;
@@ -42,6 +46,7 @@ use types::{SortedMap, SortedSet};
 
 pub use commits::Commit;
 pub use destinations::TopicFacts;
+pub use outages::Outages;
 pub use parts::{ConnectionId, Need, Opening, Outgoing, Right, Ticket};
 pub use reading::Place;
 pub use receiving::{Sending, Written};
@@ -78,6 +83,8 @@ pub struct Server {
     last_id: u64,
     /// No message is delivered while another server may be active.
     is_paused: bool,
+    is_stopping: bool,
+    outages: Outages,
     connections: SortedMap<ConnectionId, Box<parts::Connection>>,
     producers: SortedMap<LinkId, receiving::Producer>,
     consumers: SortedMap<LinkId, delivering::Consumer>,
@@ -110,6 +117,8 @@ impl Server {
             now_ms: 0,
             last_id: 0,
             is_paused: false,
+            is_stopping: false,
+            outages: Outages::default(),
             connections: SortedMap::new(),
             producers: SortedMap::new(),
             consumers: SortedMap::new(),

@@ -1,21 +1,21 @@
-//! Messages from producers: their frames, their way to the brokers, and the credit for more.
+//! Messages from producers: their frames, and their way to the brokers.
 
 use std::sync::Arc;
 
 use super::Server;
 use super::admitting::WaitingRoom;
 use super::budget::Charge;
-use super::parts::{Channel, LinkFlow, Outgoing, Right, Stop, Target, Ticket, accepted, id_in};
+use super::parts::{Channel, ConnectionId, LinkFlow, Outgoing, Right, Stop, Target, Ticket, accepted, id_in};
 use crate::address::{self, Kind};
 use crate::codec::{Fields, Writer, codes};
 use crate::error::{Condition, Error, malformed};
 use crate::message::{Message, field};
 use crate::store::{DestinationId, LinkId, Slot};
 
-/// The messages of one producer that may be on their way.
-const CREDIT: u32 = 1000;
-/// With so many bytes on their way to the brokers, the server reads no frames.
-const SENDING_BYTES_MAX: usize = 16 << 20;
+/// With so many of its bytes on their way to the brokers, a connection is not read.
+const CONNECTION_BYTES_MAX: usize = 16 << 20;
+/// With so many bytes of all connections on their way, only those without any are read.
+const SENDING_BYTES_MAX: usize = 64 << 20;
 
 pub(super) struct Producer {
     pub(super) channel: Channel,
@@ -23,8 +23,10 @@ pub(super) struct Producer {
     pub(super) target: Target,
     delivery_count: u32,
     pub(super) credit: u32,
+    /// Whether it has been told that it has no credit. Messages that were already in transit are still accepted.
+    pub(super) is_paused: bool,
     /// Messages that are not answered yet.
-    under_way: u32,
+    pub(super) under_way: u32,
     /// Above 0 if one of its last messages came before the answer to the one before.
     pipelining: u8,
     incoming: Option<Incoming>,
@@ -57,7 +59,7 @@ pub(super) struct Sendings {
     waiting: Vec<Sending>,
     /// Whether the producer of one of them waits for its answer.
     is_urgent: bool,
-    weight: usize,
+    pub(super) weight: usize,
 }
 
 impl Producer {
@@ -68,6 +70,7 @@ impl Producer {
             target,
             delivery_count,
             credit: 0,
+            is_paused: false,
             under_way: 0,
             pipelining: 0,
             incoming: None,
@@ -79,7 +82,7 @@ impl Producer {
         LinkFlow {
             handle: self.handle,
             delivery_count: self.delivery_count,
-            credit: self.credit,
+            credit: if self.is_paused { 0 } else { self.credit },
             is_drained: false,
         }
     }
@@ -166,7 +169,7 @@ impl Server {
             return Ok(());
         }
         let bytes = incoming.as_ref().map_or(payload, |it| &it.bytes);
-        let routed = match (!is_aborted).then(|| self.route(link, channel, target, bytes)) {
+        let routed = match (!is_aborted).then(|| self.route(channel, target, bytes)) {
             Some(Err(Stop::Need(need))) => {
                 incoming.iter_mut().for_each(|it| it.bytes.truncate(earlier));
                 self.producers.get_mut(&link).into_iter().for_each(|it| it.incoming = incoming.take());
@@ -185,7 +188,11 @@ impl Server {
             (producer.credit, producer.under_way) = (producer.credit - 1, producer.under_way + 1);
             producer.delivery_count = producer.delivery_count.wrapping_add(1);
         }
-        let ticket = Ticket { link, delivery: (!head.is_settled && !is_aborted).then_some(head.delivery) };
+        let ticket = Ticket {
+            connection: channel.connection,
+            link,
+            delivery: (!head.is_settled && !is_aborted).then_some(head.delivery),
+        };
         match (routed, head.transaction) {
             (None, _) => self.answer(ticket, Ok(())),
             (Some(Ok(command)), _) if target == Target::Coordinator => {
@@ -203,27 +210,17 @@ impl Server {
         Ok(())
     }
 
-    fn route(
-        &mut self,
-        link: LinkId,
-        channel: Channel,
-        target: Target,
-        bytes: &[u8],
-    ) -> Result<Outgoing, Stop> {
+    fn route(&mut self, channel: Channel, target: Target, bytes: &[u8]) -> Result<Outgoing, Stop> {
         let mut message = Message::parse(bytes, self.now_ms)?;
-        let (destination, kind) = match target {
-            Target::Coordinator => (DestinationId::default(), Kind::Queue),
-            Target::Fixed(id, kind) => {
-                let destination = self.destinations.get(&id);
-                let unready =
-                    destination.filter(|it| !it.is_open || kind == Kind::Queue && !it.keeps_messages());
-                match unready.map(|it| it.name.clone()) {
-                    Some(name) => {
-                        let id = self.resolve(channel.connection, &name, Right::Write)?;
-                        (id, self.use_as(id, Some(kind))?)
-                    }
-                    None => (id, kind),
-                }
+        let (id, said) = match target {
+            Target::Coordinator => return Ok(self.outgoing(DestinationId::default(), message)),
+            Target::Fixed(id, said) => {
+                let unready = self.destinations.get(&id).filter(|it| !it.is_open || !it.keeps_messages());
+                let id = match unready.map(|it| it.name.clone()) {
+                    Some(name) => self.resolve(channel.connection, &name, Right::Write)?,
+                    None => id,
+                };
+                (id, said)
             }
             Target::Any => {
                 let to = message
@@ -235,24 +232,29 @@ impl Server {
                     .annotations()
                     .find(|(key, _)| *key == "x-opt-jms-dest")
                     .and_then(|it| it.1.integer());
-                let id = self.resolve(channel.connection, name, Right::Write)?;
                 let said = said.map(|it| if it % 2 == 0 { Kind::Queue } else { Kind::Topic });
-                (id, self.use_as(id, said.or(prefixed))?)
+                (self.resolve(channel.connection, name, Right::Write)?, said.or(prefixed))
             }
         };
-        let connection = &self.connections[&channel.connection];
-        (message.kind, message.origin) = (Some(kind), address::hash(&connection.container));
-        Ok(self.outgoing(destination, message, link.0))
+        message.check_properties()?;
+        let said = said.or_else(|| message.routing_type());
+        // Without a kind, a message for a queue is also for the subscribers, whichever came first.
+        message.kind = Some(self.use_as(id, said)?).filter(|kind| said.is_some() || *kind == Kind::Topic);
+        message.origin = address::hash(&self.connections[&channel.connection].container);
+        Ok(self.outgoing(id, message))
     }
 
-    /// The messages with one `lane` and without a group stay in one partition, and so in their order.
-    pub(super) fn outgoing(&self, id: DestinationId, message: Message, lane: u64) -> Outgoing {
+    /// A queue keeps the order of each session and of each group, which only one partition can do. A topic is spread for Kafka's
+    /// consumers: by group, and otherwise by client id.
+    pub(super) fn outgoing(&self, id: DestinationId, message: Message) -> Outgoing {
         let destination = self.destinations.get(&id);
         let (topic, topic_id) =
             destination.map(|it| (it.record.topic.clone(), it.record.topic_id)).unwrap_or_default();
-        let partition = (lane as usize)
-            .checked_rem(destination.map_or(0, |it| it.logs.len()))
-            .filter(|_| message.group.is_none());
+        let lane = match message.kind {
+            Some(Kind::Topic) => message.group.is_none().then_some(message.origin as usize),
+            Some(Kind::Queue) | None => Some(0),
+        };
+        let partition = lane.and_then(|lane| lane.checked_rem(destination?.logs.len()));
         Outgoing { topic, partition, message: Arc::new(message), destination: id, topic_id }
     }
 
@@ -266,7 +268,12 @@ impl Server {
             Some(destination) => {
                 destination.sent += 1;
                 outgoing.partition.into_iter().for_each(|at| destination.logs[at].sent_ms = self.now_ms);
-                self.sendings.weight += outgoing.message.weight();
+                let weight = outgoing.message.weight();
+                self.sendings.weight += weight;
+                self.connections
+                    .get_mut(&ticket.connection)
+                    .into_iter()
+                    .for_each(|it| it.sending_weight += weight);
                 self.sendings.is_urgent |=
                     self.producers.get(&ticket.link).is_none_or(|it| it.pipelining == 0 || it.credit == 0);
                 self.sendings.waiting.push((ticket, outgoing));
@@ -296,9 +303,10 @@ impl Server {
         (!self.sendings.waiting.is_empty()).then_some(self.sendings.is_urgent)
     }
 
-    /// Whether the brokers are so far behind that no frames should be read.
-    pub fn is_full(&self) -> bool {
-        self.sendings.weight > SENDING_BYTES_MAX
+    /// Whether the brokers are so far behind that no frames of this connection should be read.
+    pub fn is_full(&self, id: ConnectionId) -> bool {
+        let own = self.connections.get(&id).map_or(0, |it| it.sending_weight);
+        own > CONNECTION_BYTES_MAX || own > 0 && self.sendings.weight > SENDING_BYTES_MAX
     }
 
     /// The brokers have answered for messages of [`Self::take_sendings`].
@@ -306,7 +314,12 @@ impl Server {
         // One frame accepts a run of deliveries.
         let mut run: Option<(Ticket, u32)> = None;
         for ((ticket, outgoing), result) in results {
-            self.sendings.weight -= outgoing.message.weight();
+            let weight = outgoing.message.weight();
+            self.sendings.weight -= weight;
+            self.connections
+                .get_mut(&ticket.connection)
+                .into_iter()
+                .for_each(|it| it.sending_weight -= weight);
             self.destinations.get_mut(&outgoing.destination).into_iter().for_each(|it| it.answered += 1);
             self.stir(outgoing.destination);
             let continues = |(first, count): &mut (Ticket, u32)| {
@@ -377,29 +390,5 @@ impl Server {
             });
         }
         self.grant(ticket.link);
-    }
-
-    /// Gives a producer more credit, once half of it is used.
-    pub(super) fn grant(&mut self, link: LinkId) {
-        let Some(producer) = self.producers.get(&link).filter(|it| it.credit <= CREDIT / 2) else { return };
-        let room = if let Target::Fixed(destination, kind) = producer.target {
-            self.room(destination, kind)
-        } else {
-            CREDIT
-        };
-        let credit = room.saturating_sub(producer.under_way);
-        if let Some(producer) = self.producers.get_mut(&link).filter(|it| credit > 2 * it.credit) {
-            producer.credit = credit;
-            let (channel, flow) = (producer.channel, producer.flow());
-            self.write_flow(channel, Some(flow));
-        }
-    }
-
-    /// How many more messages a destination takes, up to the credit of one producer.
-    pub(super) fn room(&self, id: DestinationId, kind: Kind) -> u32 {
-        let queue = self.destinations.get(&id).and_then(|it| it.queue).filter(|_| kind == Kind::Queue);
-        queue.map_or(CREDIT, |queue| {
-            (self.limits.queue_messages - self.backlog(queue)).clamp(0, CREDIT.into()) as u32
-        })
     }
 }

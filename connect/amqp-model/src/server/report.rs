@@ -264,13 +264,7 @@ impl Server {
         for (progress, log) in
             subscription.partitions.iter_mut().zip(&self.destinations[&subscription.destination].logs)
         {
-            let mut start = 0;
-            for taken in
-                Vec::from_iter(progress.taken.within(0..log.end).chain(std::iter::once(log.end..log.end)))
-            {
-                progress.finish(start..taken.start);
-                start = taken.end;
-            }
+            progress.finish_untaken(0..log.end);
         }
         self.commits.changed.insert(id);
         self.stirred.insert(id);

@@ -1,6 +1,7 @@
 //! The verdicts of consumers, and dead letters.
 
 use super::Server;
+use super::delivering::Consumer;
 use super::parts::{Channel, Outcome, Settlement, Unit, id_in};
 use crate::address::DEAD_LETTERS;
 use crate::codec::{Fields, codes};
@@ -11,8 +12,20 @@ use crate::store::{Span, SubscriptionId};
 /// The failures of a message that a consumer has rejected.
 const REJECTED: u32 = u32::MAX;
 const REFUSED_MAX: usize = 100_000;
+const RELEASED_MAX: usize = 100_000;
 /// Dead letters wait while their transactions have so many bytes.
 const BURIAL_BYTES_MAX: usize = 8 << 20;
+
+impl Consumer {
+    /// Notes a release. Qpid JMS releases a message each time that its listener throws, which would never end if it did not count as a
+    /// failure. It also releases prefetched messages: once when a consumer closes, and at each rollback of a transacted one.
+    fn releases_again(&mut self, span: Span) -> bool {
+        if self.released.len() > RELEASED_MAX {
+            self.released.clear();
+        }
+        !self.released.insert((span.partition, span.start))
+    }
+}
 
 impl Server {
     pub(super) fn disposition(&mut self, channel: Channel, fields: &Fields<'_>) -> Result<(), Error> {
@@ -34,6 +47,7 @@ impl Server {
             }
             Some(_) => return Err(malformed("a disposition has an unknown state")),
         };
+        let is_release = state.is_some_and(|it| it.descriptor == codes::RELEASED);
         // Delivery ids wrap around.
         let ranges =
             if first <= last { [Some(first..=last), None] } else { [Some(first..=u32::MAX), Some(0..=last)] };
@@ -47,7 +61,10 @@ impl Server {
                 if is_refused && consumer.refused.len() < REFUSED_MAX {
                     consumer.refused.insert((span.partition, span.start));
                 }
-                let subscription = consumer.subscription;
+                consumer.is_transacted |= transaction.is_some();
+                let is_repeated = is_release && !consumer.is_transacted && consumer.releases_again(span);
+                let (subscription, outcome) =
+                    (consumer.subscription, if is_repeated { Outcome::Failed } else { outcome });
                 match transaction {
                     Some(id) => self.settle_within(channel, id, Settlement { subscription, span, outcome }),
                     None => self.settle(subscription, span, outcome),
@@ -79,12 +96,14 @@ impl Server {
                 *if outcome == Outcome::Buried { &mut counts.dead } else { &mut counts.acknowledged } += 1;
                 return progress.finish(span.offsets());
             }
-            // Retention has taken it.
+            // Compaction has removed it.
             _ if progress.done.contains(span.start) => return,
-            Outcome::Rejected if !subscription.definition.destination.starts_with(DEAD_LETTERS) => {
-                progress.set_failures(span.start, REJECTED);
+            // The count starts again, because a client that rejects by the count would never show the message to its application.
+            Outcome::Rejected if subscription.definition.destination.starts_with(DEAD_LETTERS) => {
+                progress.set_failures(span.start, 1);
             }
-            Outcome::Failed | Outcome::Rejected => {
+            Outcome::Rejected => progress.set_failures(span.start, REJECTED),
+            Outcome::Failed => {
                 progress.set_failures(
                     span.start,
                     progress.delivery_count(span.start).saturating_add(1).min(REJECTED - 1),
@@ -115,8 +134,10 @@ impl Server {
             .copied()
             .filter(|it| self.destinations[it].is_open && self.destinations[it].keeps_messages());
         let mut charge = self.budget.charge();
-        let has_room =
-            self.commits.waiting_bytes() < BURIAL_BYTES_MAX && charge.add(message.weight()).is_ok();
+        let has_room = self.commits.waiting_bytes() < BURIAL_BYTES_MAX
+            && graveyard
+                .is_some_and(|it| !self.outages.affects(&self.destinations[&it].record.topic, Some(0)))
+            && charge.add(message.weight()).is_ok();
         let Some(graveyard) = graveyard.filter(|_| has_room) else {
             subscription.burial_failure =
                 Some(format!("{name} cannot take it yet; the log of the server says why"));
@@ -132,7 +153,7 @@ impl Server {
             message.as_dead_letter(&subscription.group(&destination.record.topic), &reason, self.now_ms);
         self.queue(graveyard);
         let (sends, settlement) = (
-            vec![self.outgoing(graveyard, letter, id.0)],
+            vec![self.outgoing(graveyard, letter)],
             Settlement { subscription: id, span, outcome: Outcome::Buried },
         );
         self.commit(Unit { sends, settlements: vec![settlement], ticket: None, is_alone: false, charge });

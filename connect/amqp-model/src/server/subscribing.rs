@@ -256,7 +256,8 @@ fn filters(source: &Fields<'_>) -> Result<(Option<Selector>, bool), Error> {
     for (name, filter) in source.value(FILTER).entries() {
         match filter {
             Value::Described(codes::SELECTOR, text) if let Value::Text(text) = Value::of(text)? => {
-                selector = Selector::parse(text)?
+                selector = Selector::parse(text)?;
+                selector.iter().try_for_each(Selector::check_names)?;
             }
             Value::Described(codes::NO_LOCAL, _) => is_no_local = true,
             Value::Null => {}

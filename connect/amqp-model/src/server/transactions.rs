@@ -5,7 +5,7 @@ use types::SortedSet;
 use super::Server;
 use super::parts::{
     Channel, ConnectionId, Ending, Outcome, Outgoing, Settlement, Ticket, Transaction, Unit, accepted, id_in,
-    no_xa, unknown,
+    no_xa, stopping, unknown,
 };
 use crate::codec::{Fields, Value, codes};
 use crate::error::{Condition, Error, malformed};
@@ -97,6 +97,7 @@ impl Server {
             unit.sends.iter().filter(|it| it.topic.is_empty()).map(|it| it.message.weight()).sum();
         match failure.or_else(|| self.room_in_memory(in_memory).err()) {
             Some(error) => self.fail(&unit, &error),
+            None if self.is_stopping => self.abort(&unit, &stopping()),
             None => self.commit(unit),
         }
     }
@@ -158,6 +159,10 @@ impl Server {
                 &transaction.unit,
                 if ending == Ending::Forced { Outcome::InDoubt } else { Outcome::Failed },
             );
+        }
+        // After a lost connection, Qpid JMS reports a pending commit as rolled back.
+        for unit in self.commits.withdraw(&|ticket| ticket.link == coordinator && ending != Ending::Orderly) {
+            self.roll_back(&unit, Outcome::InDoubt);
         }
     }
 

@@ -1,9 +1,8 @@
-//! What happens because time passes, and the end of a server.
+//! What happens because time passes.
 
 use std::sync::Arc;
 
 use super::Server;
-use super::parts::Ending;
 use crate::error::{Condition, Error};
 use crate::store::Role;
 
@@ -61,6 +60,7 @@ impl Server {
             self.grant(link);
         }
         self.admit_commits();
+        self.resume_commits();
         if !(0..ROUND_MS).contains(&(self.now_ms - self.upkeep.round_ms)) {
             self.upkeep.round_ms = self.now_ms;
             self.consumers
@@ -74,6 +74,8 @@ impl Server {
     fn tend_views(&mut self) {
         for (id, subscription) in &mut self.subscriptions {
             let destination = &self.destinations[&subscription.destination];
+            let expired = subscription.partitions.iter_mut().map(|it| it.expire(self.now_ms)).sum::<i64>();
+            subscription.counts.expired += expired as u64;
             subscription
                 .views
                 .retain(|view| !view.consumers.is_empty() || self.now_ms - view.used_ms < VIEW_IDLE_MS);
@@ -155,20 +157,5 @@ impl Server {
             });
         }
         positions
-    }
-
-    /// Closes all connections. After the commit that this asks for, a successor marks only messages that were with consumers.
-    pub fn stop(&mut self) -> u64 {
-        let error = Condition::ConnectionForced.because("the server stops");
-        let all = Vec::from_iter(self.connections.keys().copied());
-        all.iter().for_each(|id| self.write_close(*id, Some(&error), Ending::Forced));
-        all.iter().for_each(|id| self.close(*id, None, Ending::Forced));
-        for (id, subscription) in &mut self.subscriptions {
-            if self.destinations[&subscription.destination].is_open {
-                subscription.partitions.iter_mut().for_each(|it| it.clear_bound());
-            }
-            self.stirred.insert(*id);
-        }
-        self.store()
     }
 }

@@ -19,6 +19,8 @@ pub(crate) struct Progress {
     /// A consumer may have seen these, but nothing says that they have failed there.
     marked: Ranges,
     failures: SortedMap<i64, u32>,
+    /// Messages that a view has read, by a time at which they have expired.
+    expiring: SortedMap<i64, Ranges>,
     /// A successor marks the open messages before this offset.
     bound: i64,
     /// What the last commit has stored; its bound is never above the present one.
@@ -84,6 +86,36 @@ impl Progress {
         while let Some((&offset, _)) = self.failures.range(offsets.clone()).next() {
             self.failures.remove(&offset);
         }
+    }
+
+    /// Finishes these offsets, except those that are with a consumer. Returns how many were open.
+    pub(crate) fn finish_untaken(&mut self, offsets: Range<i64>) -> i64 {
+        let (before, mut start) = (self.done.count(), offsets.start);
+        let end = std::iter::once(offsets.end..offsets.end);
+        for taken in Vec::from_iter(self.taken.within(offsets).chain(end)) {
+            self.finish(start..taken.start);
+            start = taken.end;
+        }
+        self.done.count() - before
+    }
+
+    /// Schedules a message for [`Self::expire`], up to an eighth of its remaining time late. That keeps the schedule small.
+    pub(crate) fn expire_later(&mut self, offset: i64, expires_ms: i64, now_ms: i64) {
+        let step_ms = 1 << (expires_ms.saturating_sub(now_ms) / 8).max(1).ilog2();
+        self.expiring.entry(expires_ms | (step_ms - 1)).or_default().add(offset..offset + 1);
+    }
+
+    /// Finishes the scheduled messages that have expired, and returns their number. One that is with a consumer expires if it returns.
+    pub(crate) fn expire(&mut self, now_ms: i64) -> i64 {
+        let (finished, mut due) = (0..self.first_open(), Vec::new());
+        self.expiring.retain(|time_ms, offsets| {
+            offsets.remove(finished.clone());
+            if *time_ms <= now_ms {
+                due.extend(offsets.within(0..i64::MAX));
+            }
+            *time_ms > now_ms && offsets.count() > 0
+        });
+        due.into_iter().map(|offsets| self.finish_untaken(offsets)).sum()
     }
 
     pub(crate) fn mark(&mut self, offsets: Range<i64>) {
@@ -178,6 +210,7 @@ impl Progress {
         self.done.remove(log_end..i64::MAX);
         self.marked.remove(log_end..i64::MAX);
         self.failures.split_off(&log_end);
+        self.expiring.clear();
         if is_cut {
             self.change_all();
         }

@@ -63,6 +63,8 @@ pub(crate) struct Reading<'a> {
     pub(crate) no_local: Option<u64>,
     pub(crate) window_weight_max: usize,
     pub(crate) now_ms: i64,
+    /// Counts the messages that have expired before they were read.
+    pub(crate) expired: &'a mut u64,
     /// Gets the partition and the offset of a record that is not in memory.
     pub(crate) miss: &'a mut dyn FnMut(usize, i64),
 }
@@ -137,7 +139,7 @@ impl View {
         mut span: Span,
         message: Option<Arc<Message>>,
         progress: &mut Progress,
-        reading: &Reading<'_>,
+        reading: &mut Reading<'_>,
     ) -> Result<(), Error> {
         let kind = if reading.role == Role::Subscriber { Kind::Topic } else { Kind::Queue };
         let is_meant =
@@ -146,22 +148,32 @@ impl View {
             progress.finish(span.offsets());
             return Ok(());
         };
-        // So the backlog of a queue without consumers, such as one of dead letters, counts no markers.
+        // So the backlog of a queue without consumers, such as one of dead letters, counts no markers, and neither does expiry.
         let markers = span.start + 1..span.end;
-        if !markers.is_empty() && (self.consumers.is_empty() || progress.done.contains(markers.start)) {
+        if !markers.is_empty()
+            && (self.consumers.is_empty()
+                || message.expires_ms.is_some()
+                || progress.done.contains(markers.start))
+        {
             span.end = markers.start;
             progress.finish(markers);
         }
         let matches = |it: &Selector| it.matches(&message, progress.delivery_count(span.start));
         let (is_wanted, steps) = self.selector.as_ref().map_or(Ok((true, 0)), matches)?;
         self.steps += steps;
-        if !is_wanted {
-            if reading.role != Role::Queue {
-                progress.finish(span.offsets());
-            }
-        } else if message.due_ms > reading.now_ms {
+        if !is_wanted && reading.role != Role::Queue {
+            progress.finish(span.offsets());
+            return Ok(());
+        } else if message.is_expired(reading.now_ms) {
+            progress.finish(span.offsets());
+            *reading.expired += 1;
+            return Ok(());
+        } else if let Some(expires_ms) = message.expires_ms {
+            progress.expire_later(span.start, expires_ms, reading.now_ms);
+        }
+        if is_wanted && message.due_ms > reading.now_ms {
             self.delay(span, message.due_ms);
-        } else {
+        } else if is_wanted {
             self.window_weight += message.weight();
             self.window
                 .insert((Reverse(message.priority.min(9)), self.offsets_read), Candidate { span, message });

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use types::{SortedMap, SortedSet};
 
-use super::link::{Opening, Right};
+use super::link::{ConnectionId, Opening, Right};
 use super::unit::Transaction;
 use crate::error::{Condition, Error};
 use crate::frames::Output;
@@ -19,10 +19,6 @@ pub(crate) const CHANNEL_MAX: u16 = 4095;
 pub(crate) const HANDLE_MAX: u32 = 65_535;
 
 const NAME_BYTES_MAX: usize = 512;
-
-/// Names a connection.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ConnectionId(pub(crate) u64);
 
 /// What a connection waits for. After the answer, the driver passes the remaining bytes again.
 pub enum Need {
@@ -77,6 +73,8 @@ pub(crate) struct Connection {
     pub(crate) output: Output,
     /// Whether a delivery waits for room in the output.
     pub(crate) is_congested: bool,
+    /// Of its messages that are on their way to the brokers.
+    pub(crate) sending_weight: usize,
     /// Whether it has changed a stored subscription.
     pub(crate) has_settled: bool,
     pub(crate) sessions: SortedMap<u16, Session>,

@@ -6,6 +6,10 @@ use crate::address::Kind;
 use crate::codec::{Writer, codes};
 use crate::store::{DestinationId, LinkId};
 
+/// Names a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ConnectionId(pub(crate) u64);
+
 /// What a link needs, on the topic of its destination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Right {
@@ -32,7 +36,8 @@ pub struct Opening {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Target {
-    Fixed(DestinationId, Kind),
+    /// With the kind, if the client has specified one.
+    Fixed(DestinationId, Option<Kind>),
     /// Each message has its address.
     Any,
     Coordinator,
@@ -62,6 +67,7 @@ pub(crate) struct LinkFlow {
 /// Names the message that an answer is for.
 #[derive(Clone, Copy, Debug)]
 pub struct Ticket {
+    pub(crate) connection: ConnectionId,
     pub(crate) link: LinkId,
     /// `None` if the client wants no answer.
     pub(crate) delivery: Option<u32>,

@@ -84,3 +84,7 @@ pub(crate) fn rolled_back(cause: &Error) -> Error {
 pub(crate) fn no_xa() -> Error {
     Condition::NotImplemented.because("this server has no XA transactions; use a transacted session")
 }
+
+pub(crate) fn stopping() -> Error {
+    Condition::ConnectionForced.because("the server stops")
+}

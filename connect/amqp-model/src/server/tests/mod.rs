@@ -1,8 +1,12 @@
-//! Seeded runs of the machine with clients and brokers in memory. Commits fail, connections break, and the server crashes.
+//! Seeded runs of the machine with clients and brokers in memory. Commits fail, connections break, a topic is unavailable, and the
+//! server stops or crashes.
 
 mod full_queues;
 mod groups;
+mod outages;
 mod rejections;
+mod semantics;
+mod stops;
 
 use std::sync::Arc;
 
@@ -12,7 +16,8 @@ use crate::codec::{Fields, Value, Writer, codes};
 use crate::frames::{AMQP_HEADER, Frame, Output};
 use crate::message::{Header, Record, Stored};
 use crate::{
-    Commit, Condition, ConnectionId, Limits, Message, Need, Outgoing, Sending, Server, TopicFacts, Written,
+    Commit, Condition, ConnectionId, Limits, Message, Need, Outages, Outgoing, Sending, Server, TopicFacts,
+    Written,
 };
 
 type StoredRecord = (Option<Vec<u8>>, Vec<(Vec<u8>, Option<Vec<u8>>)>);
@@ -31,8 +36,9 @@ impl Brokers {
         let Record { value, headers, .. } = message.record(topic);
         let headers =
             headers.into_iter().map(|(key, value)| (key.to_vec(), value.map(|it| it.into_owned()))).collect();
-        let by_key = || usize::from(message.group.unwrap().0) % (1 + self.further_partitions);
-        let partition = partition.unwrap_or_else(by_key);
+        // Groups are spread as the keys of a Kafka producer would be.
+        let by_key = message.group.map(|(hash, _)| hash as usize % (1 + self.further_partitions));
+        let partition = by_key.or(*partition).unwrap();
         let log = self.logs.entry((topic.clone(), partition)).or_default();
         log.push(Some((value.map(<[u8]>::to_vec), headers)));
         (partition, log.len() as i64 - 1)
@@ -88,6 +94,10 @@ struct Client {
     received: Vec<(u32, u32)>,
     transaction: Option<Vec<u8>>,
     is_asking: bool,
+    /// The numbers in its commit that has no answer yet.
+    committing: Vec<u32>,
+    /// Of its last transaction.
+    outcome: Option<u64>,
 }
 
 struct World {
@@ -154,6 +164,8 @@ impl Client {
             received: Vec::new(),
             transaction: None,
             is_asking: false,
+            committing: Vec::new(),
+            outcome: None,
         }
     }
 
@@ -210,6 +222,7 @@ impl Client {
                 .frame(0, codes::DISPOSITION, &|it| state(it.flag(true).uint(delivery).nulls(1).flag(true)));
             if number != POISON {
                 self.send(RELAY, number, 0);
+                self.committing.push(number);
             }
         }
         self.transfer(COORDINATOR, &|it| {
@@ -288,11 +301,46 @@ impl World {
                     self.server.learn(&opening.name, self.brokers.facts(&opening.topic));
                 }
             }
+            11 if is_fault && self.below(20) == 0 => self.server.drain(),
+            11 if is_fault || !has_faults => {
+                let is_down = has_faults && self.below(4) == 0;
+                self.set_unavailable(is_down.then_some("out"));
+                self.exchange(at);
+            }
             _ => self.exchange(at),
         }
         self.server.advance();
         self.sendings.extend(self.server.take_sendings());
-        self.commit = self.commit.take().or_else(|| self.server.next_commit());
+        if self.commit.is_none() {
+            self.commit = self.server.next_commit();
+            assert!(!self.server.is_commit_blocked(), "no commit starts with an unavailable partition");
+        }
+        if self.server.is_stopping && self.server.is_drained() {
+            self.restart();
+        }
+    }
+
+    fn set_unavailable(&mut self, topic: Option<&str>) {
+        let mut outages = Outages::default();
+        topic.into_iter().for_each(|it| outages.add(it, 0));
+        self.server.set_outages(outages);
+    }
+
+    /// Stops a server that is drained. What its clients will repeat must not be stored.
+    fn restart(&mut self) {
+        self.server.stop();
+        self.server.advance();
+        while let Some(commit) = self.commit.take().or_else(|| self.server.next_commit()) {
+            self.server.committed(Ok(self.brokers.commit(commit))).unwrap();
+        }
+        self.sendings.drain(..).for_each(|it| _ = self.brokers.append(&it.1));
+        (0..self.clients.len()).for_each(|at| self.exchange(at));
+        let [sent, out] = ["in", "out"].map(|topic| self.brokers.numbers(topic));
+        for client in self.clients.drain(..) {
+            assert!(client.sending.values().all(|it| self.accepted.contains(it) == sent.contains(it)));
+            assert!(client.committing.iter().all(|it| !out.contains(it)), "a commit has no answer");
+        }
+        self.server = server(&self.brokers);
     }
 
     fn fetch(&mut self) {
@@ -332,7 +380,7 @@ impl World {
             self.server.opened(client.id, &opening.name, Ok(self.brokers.facts(&opening.topic)));
         }
         let (output, is_last) = self.server.take_output(client.id);
-        assert!(!is_last, "{:?}", self.server.take_notices());
+        assert!(!is_last || self.server.is_stopping, "{:?}", self.server.take_notices());
         let mut rest = output.strip_prefix(AMQP_HEADER).unwrap_or(&output);
         while let Some(Frame { size, performative: Some(fields), mut payload, .. }) =
             Frame::read(rest, usize::MAX).unwrap()
@@ -364,6 +412,7 @@ impl World {
                         let id =
                             state.binary(0).ok().flatten().filter(|_| state.descriptor == codes::DECLARED);
                         (client.transaction, client.is_asking) = (id.map(<[u8]>::to_vec), false);
+                        (client.committing, client.outcome) = (Vec::new(), Some(state.descriptor));
                     }
                 },
                 _ => {}

@@ -3,10 +3,12 @@ import jakarta.jms.JMSException;
 import jakarta.jms.Message;
 import jakarta.jms.Session;
 import jakarta.jms.CompletionListener;
+import jakarta.jms.TransactionRolledBackException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.qpid.jms.JmsConnectionFactory;
 
 /** Work for benchmarks and kills: `Load URL VERB ARGUMENTS`. */
@@ -20,6 +22,8 @@ public class Load {
         switch (arguments[1]) {
             case "pass" -> pass(arguments[2], arguments[3], Integer.parseInt(arguments[4]), Integer.parseInt(arguments[5]));
             case "count" -> count(arguments[2]);
+            case "send" -> insist(arguments[2], Session.AUTO_ACKNOWLEDGE);
+            case "commit" -> insist(arguments[2], Session.SESSION_TRANSACTED);
             case "relay" -> relay(arguments[2], arguments[3]);
             case "print" -> print(arguments[2]);
             default -> throw new IllegalArgumentException(arguments[1]);
@@ -82,6 +86,26 @@ public class Load {
                 System.out.println(number);
             }
         });
+    }
+
+    /** Four producers send numbers without end, and print each. One is sent again only if its transaction was reported as rolled back. */
+    private static void insist(String queue, int mode) throws Exception {
+        var next = new AtomicInteger();
+        Work work = connection -> {
+            var session = connection.createSession(mode);
+            var producer = session.createProducer(session.createQueue(queue));
+            for (int number = next.getAndIncrement(); ; ) {
+                try {
+                    producer.send(session.createTextMessage("" + number));
+                    if (session.getTransacted()) session.commit();
+                    System.out.println(number);
+                    number = next.getAndIncrement();
+                } catch (TransactionRolledBackException rolledBack) {
+                    System.err.println(rolledBack.getMessage());
+                }
+            }
+        };
+        for (Thread thread : List.of(thread(work), thread(work), thread(work), thread(work))) thread.join();
     }
 
     /** Moves messages in transactions. */

@@ -83,6 +83,17 @@ public class Remote {
 
     public byte[] bytesOf(jakarta.jms.Message message) throws Exception { return message.getBody(byte[].class); }
 
+    /** A listener that throws for a message with this text. */
+    public jakarta.jms.MessageListener failingOn(String text) {
+        return message -> {
+            try {
+                if (text.equals(message.getBody(String.class))) throw new IllegalArgumentException(text);
+            } catch (jakarta.jms.JMSException error) {
+                throw new IllegalStateException(error);
+            }
+        };
+    }
+
     public void forget() { objects.subList(1, objects.size()).clear(); }
 
     public String classOf(Object value) { return value.getClass().getSimpleName(); }
