@@ -8,6 +8,7 @@ use futures_util::stream;
 use io::{Clock, Entropy};
 use tokio::time::Instant;
 
+use crate::settings::Cloud;
 use crate::store::complete;
 use crate::{Cause, Key, Object, ObjectStore, Page, StoreError, StoreSettings};
 
@@ -39,16 +40,42 @@ impl Step {
     pub const ALL: [Self; 7] =
         [Self::Write, Self::Read, Self::Upload, Self::ReadRange, Self::Abort, Self::List, Self::Delete];
 
-    /// Its name, and the action that a policy of S3 has to allow for it.
-    pub fn name_and_right(self) -> (&'static str, &'static str) {
+    /// Its name in reports.
+    pub fn name(self) -> &'static str {
         match self {
-            Self::Write => ("write", "s3:PutObject"),
-            Self::Read => ("read", "s3:GetObject"),
-            Self::Upload => ("write in parts", "s3:PutObject"),
-            Self::ReadRange => ("read a range", "s3:GetObject"),
-            Self::Abort => ("abort an upload", "s3:AbortMultipartUpload and s3:ListBucketMultipartUploads"),
-            Self::List => ("list", "s3:ListBucket"),
-            Self::Delete => ("delete", "s3:DeleteObject"),
+            Self::Write => "write",
+            Self::Read => "read",
+            Self::Upload => "write in parts",
+            Self::ReadRange => "read a range",
+            Self::Abort => "abort an upload",
+            Self::List => "list",
+            Self::Delete => "delete",
+        }
+    }
+
+    /// The permissions that it needs, by the cloud's own names.
+    pub fn permissions(self, cloud: &Cloud) -> String {
+        let (s3, gcs, azure) = match self {
+            Self::Write => ("s3:PutObject", "storage.objects.create", "write"),
+            Self::Read | Self::ReadRange => ("s3:GetObject", "storage.objects.get", "read"),
+            Self::Upload => {
+                ("s3:PutObject", "storage.objects.create and storage.multipartUploads.create", "write")
+            }
+            Self::Abort => (
+                "s3:AbortMultipartUpload and s3:ListBucketMultipartUploads",
+                "storage.multipartUploads.abort",
+                "write",
+            ),
+            Self::List => ("s3:ListBucket", "storage.objects.list", "read"),
+            Self::Delete => ("s3:DeleteObject", "storage.objects.delete", "delete"),
+        };
+        match cloud {
+            Cloud::S3(_) => s3.to_owned(),
+            Cloud::Gcs(_) => gcs.to_owned(),
+            Cloud::Azure(it) if it.has_key() => "the SAS token to read, write, delete and list".to_owned(),
+            Cloud::Azure(_) => {
+                format!("Microsoft.Storage/storageAccounts/blobServices/containers/blobs/{azure}")
+            }
         }
     }
 }

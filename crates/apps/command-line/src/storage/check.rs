@@ -4,6 +4,7 @@ use clap::Args;
 use commands::arguments::OutputArguments;
 use io::{Blocking, Clock, Disk};
 use remote_storage::check::{self, Findings, Step};
+use remote_storage::settings::Place;
 use remote_storage::{Cause, SettingError, StoreError, StoreSettings};
 use terminal::failure::{Failure, FailureClass};
 use terminal::output::{Column, Report, Value, View, column, words};
@@ -61,7 +62,7 @@ fn row(step: Step, findings: &Findings) -> Value {
     let outcome = findings.steps.iter().find(|(tried, _)| *tried == step).map(|(_, outcome)| outcome);
     let time = outcome.and_then(|it| i64::try_from(it.as_ref().ok()?.as_millis()).ok());
     Value::object([
-        ("name", step.name_and_right().0.into()),
+        ("name", step.name().into()),
         ("outcome", outcome.map_or("not tried", |it| if it.is_ok() { "works" } else { "fails" }).into()),
         ("time_ms", time.map(Value::duration_ms).into()),
     ])
@@ -77,11 +78,12 @@ fn warnings(settings: &StoreSettings, findings: &Findings) -> impl Iterator<Item
 }
 
 fn failure(step: Step, error: &StoreError, settings: &StoreSettings) -> Failure {
-    let (name, right) = step.name_and_right();
+    let name = step.name();
     let (class, advice) = match error.cause {
-        Cause::Denied if settings.is_s3() => (FailureClass::Denied, format!("allow {right}")),
-        Cause::Denied if settings.is_bucket() => (FailureClass::Denied, "allow to read, write, list and delete objects".to_owned()),
-        Cause::Denied => (FailureClass::Denied, "run this as the user of the node, who has to read and write there".to_owned()),
+        Cause::Denied => match &settings.place {
+            Place::Bucket(bucket) => (FailureClass::Denied, format!("allow {}", step.permissions(&bucket.cloud))),
+            Place::Directory(_) => (FailureClass::Denied, "run this as the user of the node, who has to read and write there".to_owned()),
+        },
         Cause::Credentials => (FailureClass::Denied, "see above where they come from".to_owned()),
         Cause::NoBucket => (FailureClass::NotFound, "create it".to_owned()),
         Cause::WrongRegion => (FailureClass::Refused, "correct storage.s3.region".to_owned()),

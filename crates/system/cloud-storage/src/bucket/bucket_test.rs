@@ -65,7 +65,7 @@ pub(super) fn targets(requests: &Requests) -> Vec<String> {
     requests.lock().iter().filter_map(|(_, head)| Some(head.split_once(" HTTP")?.0.to_owned())).collect()
 }
 
-fn key(text: &str) -> Key {
+pub(super) fn key(text: &str) -> Key {
     Key::new(text).expect("a key")
 }
 

@@ -5,7 +5,7 @@ use object_store::HeaderValue;
 use object_store::client::HttpRequest;
 use remote_storage::StoreError;
 
-use super::frozen::Listing;
+use super::listing::Listing;
 use super::refusal;
 
 /// Corrects a request before it is signed. `bucket_path` is the path of the bucket's address; `root` goes in front of a key.

@@ -30,6 +30,11 @@ pub(super) type Source<T> = Box<dyn Fn() -> object_store::Result<Provider<T>> + 
 pub(super) trait Credential: fmt::Debug + Send + Sync + Sized + 'static {
     /// Removes white space around each value; `None` if a value still cannot be a header.
     fn cleaned(self: Arc<Self>) -> Option<Arc<Self>>;
+
+    /// The access token, if that is what the credentials are.
+    fn token(&self) -> Option<&str> {
+        None
+    }
 }
 
 /// The latest good credentials of a provider.
@@ -44,12 +49,14 @@ struct State<T> {
     renewal: TaskSet<(Result<Arc<T>, StoreError>, Instant)>,
     /// When the running renewal began, or else when the last one ended.
     since: Instant,
+    /// When refused credentials were last dropped.
+    forgotten_at: Option<Instant>,
 }
 
 impl<T: Credential> Kept<T> {
     pub(super) fn new(source: Source<T>) -> object_store::Result<Self> {
-        let (provider, renewal) = (source()?, TaskSet::new());
-        Ok(Self(Mutex::new(State { source, provider, latest: None, renewal, since: Instant::now() })))
+        let (provider, renewal, since) = (source()?, TaskSet::new(), Instant::now());
+        Ok(Self(Mutex::new(State { source, provider, latest: None, renewal, since, forgotten_at: None })))
     }
 
     /// Fails only if there are no earlier credentials. Whether those still hold is for the store to decide.
@@ -71,11 +78,13 @@ impl<T: Credential> Kept<T> {
         }
     }
 
-    /// Drops credentials that the store has `refused`, unless they are replaced already.
+    /// Drops credentials that the store has `refused`, unless they are replaced already. A store that refuses all credentials causes one
+    /// renewal for each [`RENEWAL_PAUSE`], because issuers throttle their clients.
     pub(super) async fn forget(&self, refused: &Arc<T>) {
         let mut state = self.0.lock().await;
-        if matches!(&state.latest, Some(Ok(held)) if Arc::ptr_eq(held, refused)) {
-            state.latest = None;
+        let is_due = state.forgotten_at.is_none_or(|at| at.elapsed() >= RENEWAL_PAUSE);
+        if is_due && matches!(&state.latest, Some(Ok(held)) if Arc::ptr_eq(held, refused)) {
+            (state.latest, state.forgotten_at) = (None, Some(Instant::now()));
             state.clear_cache();
         }
     }
@@ -183,6 +192,10 @@ impl Credential for GcpCredential {
     fn cleaned(self: Arc<Self>) -> Option<Arc<Self>> {
         Some(Arc::new(Self { bearer: for_header(&self.bearer)? }))
     }
+
+    fn token(&self) -> Option<&str> {
+        Some(self.bearer.as_str()).filter(|token| !token.is_empty())
+    }
 }
 
 impl Credential for AzureCredential {
@@ -191,6 +204,10 @@ impl Credential for AzureCredential {
             Self::BearerToken(token) => Some(Arc::new(Self::BearerToken(for_header(token)?))),
             Self::AccessKey(_) | Self::SASToken(_) => Some(self),
         }
+    }
+
+    fn token(&self) -> Option<&str> {
+        if let Self::BearerToken(token) = self { Some(token) } else { None }
     }
 }
 

@@ -5,7 +5,7 @@ use remote_storage::Cause;
 use super::bucket_test::{KEYS, OBJECT, Requests, answer, bucket, bucket_with, get, refusal, serve, targets};
 
 /// The value of a header in each request; empty where it is missing.
-fn values(requests: &Requests, name: &str) -> Vec<String> {
+pub(super) fn values(requests: &Requests, name: &str) -> Vec<String> {
     let value = |head: &str| {
         head.lines().find_map(|line| Some(line.strip_prefix(name)?.strip_prefix(": ")?.to_owned()))
     };

@@ -5,11 +5,12 @@
 //! | `services` | the library's client for each cloud |
 //! | `transport`, `refusal` | its requests over the program's HTTP, and what their answers mean |
 //! | `route` | the endpoint and the region of these requests |
-//! | `frozen` | the storage classes in a listing |
+//! | `listing` | foreign objects and storage classes in a listing |
 //! | `failures`, `pause` | whether a failed attempt is repeated, and when |
+//! | `rewrites` | when GCS takes the next write of a name |
 //! | `corrections` | what is changed in these requests and answers |
 //! | `credentials`, `issuer` | the latest good credentials, and the requests for new ones |
-//! | `signer` | the signature of each attempt for S3 |
+//! | `signer`, `tokens` | the signature of each attempt for S3, and its token for GCS and Azure |
 //! | `deletions` | deletes objects together or one by one |
 //! | `apart` | the thread on which requests are made |
 //! | `uploads` | what the library lacks: the unfinished uploads of S3 |
@@ -17,19 +18,23 @@
 mod apart;
 #[cfg(test)]
 mod bucket_test;
+#[cfg(test)]
+mod clouds_test;
 mod corrections;
 mod credentials;
 mod deletions;
 mod failures;
-mod frozen;
 #[cfg(test)]
 mod identity_test;
 mod issuer;
+mod listing;
 mod pause;
 mod refusal;
+mod rewrites;
 mod route;
 mod services;
 mod signer;
+mod tokens;
 mod transport;
 mod uploads;
 
@@ -51,7 +56,7 @@ use remote_storage::{
 use tokio::sync::Mutex;
 
 use self::apart::Apart;
-use self::frozen::{Frozen, Listing};
+use self::listing::{Frozen, Listing};
 pub use self::pause::Pause;
 use self::services::Service;
 

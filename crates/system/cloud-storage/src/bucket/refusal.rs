@@ -5,6 +5,7 @@ use std::error::Error;
 use object_store::HeaderMap;
 use object_store::client::{HttpError, HttpErrorKind};
 use remote_storage::{Cause, StoreError};
+use serde_json::Value;
 use web::client::{RequestError, StatusCode, Verdict};
 
 const CODES: &[(Cause, &[&str])] = &[
@@ -69,6 +70,18 @@ const CODES: &[(Cause, &[&str])] = &[
     ),
 ];
 
+/// Where the issuers of credentials have the code and the message of an error in JSON: OAuth 2.0, Google, Azure's managed identities, AWS.
+const IN_JSON: [&str; 8] = [
+    "/error",
+    "/error_description",
+    "/error/code",
+    "/error/message",
+    "/code",
+    "/message",
+    "/Code",
+    "/Message",
+];
+
 /// An answer with a status of 300 or more. Only its code and its message are kept: the rest may repeat parts of the request.
 pub(super) fn of_answer(status: u16, headers: &HeaderMap, body: &[u8], region: Option<&str>) -> StoreError {
     let body = String::from_utf8_lossy(body);
@@ -99,8 +112,10 @@ pub(super) fn of_answer(status: u16, headers: &HeaderMap, body: &[u8], region: O
     };
     let cause = by_code.map_or(by_status, |(cause, _)| *cause);
     let region = region.filter(|_| cause == Cause::WrongRegion);
+    let json: Value = serde_json::from_str(&body).unwrap_or_default();
     let words = [element("Code"), element("Message"), region]
         .into_iter()
+        .chain(IN_JSON.map(|pointer| json.pointer(pointer)?.as_str()))
         .flatten()
         .map(|it| format!(", {}", shown(it)));
     cause.because(format!("status {status}{}", words.collect::<String>()))
@@ -153,12 +168,9 @@ pub(super) fn elements<'a>(xml: &'a str, name: &'a str) -> impl Iterator<Item = 
 /// What the transport has found, if the error is one of its own.
 pub(super) fn failed(error: &object_store::Error) -> StoreError {
     let mut chain = std::iter::successors(Some(error as &dyn Error), |it| (*it).source());
-    chain.find_map(|it| it.downcast_ref::<StoreError>().cloned()).unwrap_or_else(|| match error {
-        // One of several keys that Azure was to delete.
-        object_store::Error::NotFound { path, .. } => Cause::NotFound.because(path),
-        // The text may contain the name of a topic, so no word in it is taken for a code.
-        _ => Cause::Other.because(shown(&error.to_string())),
-    })
+    // The text may contain the name of a topic, so no word in it is taken for a code.
+    let other = || Cause::Other.because(shown(&error.to_string()));
+    chain.find_map(|it| it.downcast_ref::<StoreError>().cloned()).unwrap_or_else(other)
 }
 
 /// A short line without control characters.

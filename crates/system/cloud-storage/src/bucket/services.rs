@@ -17,7 +17,7 @@ use remote_storage::settings::{
 };
 
 use super::credentials::{InFile, Kept};
-use super::deletions::Deletions;
+use super::deletions::{Blobs, Deletions};
 use super::issuer::IssuerTransport;
 use super::pause::Pause;
 use super::route::CONNECT_TIMEOUT;
@@ -56,7 +56,7 @@ impl Service {
 
     fn of(client: impl object_store::ObjectStore + PaginatedListStore) -> Self {
         let client = Arc::new(client);
-        let deletions = Deletions::new(client.clone(), None);
+        let deletions = Arc::new(Deletions::OneByOne(client.clone()));
         Self {
             objects: client.clone(),
             pages: client,
@@ -103,13 +103,15 @@ fn s3(
     let (s3, one_by_one) =
         (builder.clone().build()?, Arc::new(builder.with_disable_bulk_delete(true).build()?));
     let deletions = match transport.root {
-        "" => Deletions::new(Arc::new(s3.clone()), Some(one_by_one)),
+        "" => {
+            Deletions::Together { together: Arc::new(s3.clone()), one_by_one, needs_one_by_one: false.into() }
+        }
         // DeleteObjects has the keys in its content, where the transport does not add the root.
-        _ => Deletions::new(one_by_one, None),
+        _ => Deletions::OneByOne(one_by_one),
     };
     let class = settings.storage_class.iter().map(|class| (Attribute::StorageClass, class.clone()));
     let uploads = Some(Arc::new(Uploads { s3: s3.clone(), transport }));
-    Ok(Service { attributes: class.collect(), uploads, deletions, ..Service::of(s3) })
+    Ok(Service { attributes: class.collect(), uploads, deletions: Arc::new(deletions), ..Service::of(s3) })
 }
 
 fn with_credentials(builder: AmazonS3Builder, credentials: &Credentials) -> AmazonS3Builder {
@@ -149,12 +151,13 @@ fn revealed(AwsKeys { id, secret, token }: &AwsKeys) -> AwsCredential {
 
 fn gcs(
     settings: &GcsSettings,
-    transport: Transport,
+    mut transport: Transport,
     issuer: IssuerTransport,
 ) -> object_store::Result<Service> {
     let builder = GoogleCloudStorageBuilder::new()
         .with_bucket_name(&settings.name)
         .with_base_url(&settings.service.to_string())
+        .with_disable_bulk_delete(true)
         .with_skip_signature(matches!(settings.credentials, GcsCredentials::None));
     let source = builder.clone().with_http_connector(issuer).with_retry(retry_at_issuer(&transport));
     let fixed =
@@ -170,14 +173,15 @@ fn gcs(
         GcsCredentials::File(path) => source.with_application_credentials(path),
         GcsCredentials::Default => source,
     };
-    let kept = Kept::new(Box::new(move || Ok(source.clone().build()?.credentials().clone())))?;
-    let builder = builder.with_credentials(Arc::new(kept));
+    let kept = Arc::new(Kept::new(Box::new(move || Ok(source.clone().build()?.credentials().clone())))?);
+    transport.tokens = Some(kept.clone());
+    let builder = builder.with_credentials(kept);
     builder.with_retry(transport.retry.clone()).with_http_connector(transport).build().map(Service::of)
 }
 
 fn azure(
     settings: &AzureSettings,
-    transport: Transport,
+    mut transport: Transport,
     issuer: IssuerTransport,
 ) -> object_store::Result<Service> {
     let builder = MicrosoftAzureBuilder::new()
@@ -188,7 +192,10 @@ fn azure(
     for (name, value) in &settings.credentials {
         source = source.with_config(name.to_lowercase().parse()?, value.reveal());
     }
-    let kept = Kept::new(Box::new(move || Ok(source.clone().build()?.credentials().clone())))?;
-    let builder = builder.with_credentials(Arc::new(kept));
-    builder.with_retry(transport.retry.clone()).with_http_connector(transport).build().map(Service::of)
+    let kept = Arc::new(Kept::new(Box::new(move || Ok(source.clone().build()?.credentials().clone())))?);
+    transport.tokens = Some(kept.clone());
+    let builder = builder.with_credentials(kept).with_retry(transport.retry.clone());
+    let client = builder.with_http_connector(transport.clone()).build()?;
+    let blobs = Blobs { client: client.clone(), account: settings.account.clone(), transport };
+    Ok(Service { deletions: Arc::new(Deletions::Blobs(Box::new(blobs))), ..Service::of(client) })
 }

@@ -9,21 +9,25 @@ use async_trait::async_trait;
 use http_body_util::BodyExt;
 use net::tls::ClientTls;
 use object_store::client::{
-    HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpResponseBody, HttpService,
+    HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpResponseBody,
+    HttpService,
 };
 use object_store::{BackoffConfig, ClientOptions, RetryConfig};
-use remote_storage::settings::BucketSettings;
+use remote_storage::settings::{BucketSettings, Cloud};
 use remote_storage::{Cause, SettingError, StoreError};
+use tokio::time::{Instant, sleep, sleep_until};
 use types::Mutex;
 use web::client::HttpAddress;
 
 use super::corrections::{correct_answer, correct_request};
 use super::failures::{Failures, RETRIES_MAX};
-use super::frozen::{Frozen, Listing};
+use super::listing::{self, Listing};
 use super::pause::Pause;
 use super::refusal::{self, elements, header, is_transient, to_repeat, to_report, unanswered};
+use super::rewrites::Rewrites;
 use super::route::{Route, Routes};
 use super::signer::Signer;
+use super::tokens::Tokens;
 
 #[derive(Clone, Debug)]
 pub(super) struct Transport {
@@ -34,6 +38,10 @@ pub(super) struct Transport {
     pub(super) root: &'static str,
     /// Only for S3.
     pub(super) signer: Option<Arc<Signer>>,
+    /// Only for GCS and Azure.
+    pub(super) tokens: Option<Arc<dyn Tokens>>,
+    /// Only for GCS.
+    rewrites: Option<Arc<Mutex<Rewrites>>>,
     /// With these rules, the library also continues a download that has broken off.
     pub(super) retry: RetryConfig,
     failures: Arc<Mutex<Failures>>,
@@ -57,11 +65,27 @@ impl Transport {
         let backoff =
             BackoffConfig { init_backoff: *retry_backoff, max_backoff: 10 * *retry_backoff, base: 4.0 };
         let retry = RetryConfig { backoff, max_retries: RETRIES_MAX, retry_timeout: cloud.retry_timeout() };
-        Ok(Self { routes, address, root, signer: None, retry, failures: Arc::default(), pause })
+        let (rewrites, failures) = (matches!(cloud, Cloud::Gcs(_)).then(Arc::default), Arc::default());
+        Ok(Self { routes, address, root, signer: None, tokens: None, rewrites, retry, failures, pause })
+    }
+
+    /// Sends a request that the library lacks, within the limits that it has for its own retries.
+    pub(super) async fn send(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        let (retry, began) = (&self.retry, Instant::now());
+        for retries in 0..retry.max_retries {
+            match self.call(request.clone()).await {
+                Err(error)
+                    if error.kind() == HttpErrorKind::Request && began.elapsed() < retry.retry_timeout => {}
+                outcome => return outcome,
+            }
+            sleep(retry.backoff.init_backoff * (1 << retries)).await;
+        }
+        self.call(request).await
     }
 
     /// Returns the answer, whatever its status, with the refusal that this status means.
     async fn exchange(
+        &self,
         route: &Route,
         request: HttpRequest,
     ) -> Result<(HttpResponse, Option<StoreError>), StoreError> {
@@ -87,7 +111,9 @@ impl Transport {
         } else if is_post {
             content = correct_answer(status, &content)?;
         } else if is_listing {
-            head.extensions.insert(Frozen::of_listing(&String::from_utf8_lossy(&content)));
+            let (sifted, frozen) = listing::sift(&String::from_utf8_lossy(&content), self.root);
+            head.extensions.insert(frozen);
+            content = sifted.into();
         }
         Ok((HttpResponse::from_parts(head, content.into()), refusal))
     }
@@ -103,14 +129,28 @@ impl HttpService for Transport {
     /// Makes one attempt.
     async fn call(&self, mut request: HttpRequest) -> Result<HttpResponse, HttpError> {
         correct_request(&mut request, &self.address.path, self.root);
+        let uri = request.uri().clone();
+        // The parts of an upload have a query, and no limit.
+        let rewrites = self.rewrites.as_ref().filter(|_| request.method() == "PUT" && uri.query().is_none());
+        if let Some(due) = rewrites.and_then(|it| it.lock().due(uri.path())) {
+            sleep_until(due).await;
+        }
         let route = self.routes.current();
         let signed = match &self.signer {
             Some(signer) => Some((signer, signer.sign(&mut request, &route).await.map_err(to_report)?)),
             None => None,
         };
-        let uri = request.uri().clone();
+        let token = match &self.tokens {
+            Some(tokens) => tokens.authorize(&mut request).await.map_err(to_report)?,
+            None => None,
+        };
         let (answer, refusal) =
-            Self::exchange(&route, request).await.map_err(|error| self.note_failure(uri.path(), error))?;
+            self.exchange(&route, request).await.map_err(|error| self.note_failure(uri.path(), error))?;
+        if let Some(rewrites) = rewrites
+            && refusal.as_ref().is_none_or(|it| it.cause == Cause::SlowDown)
+        {
+            rewrites.lock().note(uri.path(), Instant::now());
+        }
         let Some(refusal) = refusal else {
             *self.failures.lock() = Failures::default();
             return Ok(answer);
@@ -127,6 +167,12 @@ impl HttpService for Transport {
                 .adapt(&signed, refusal.cause, header(answer.headers(), "date"))
                 .await
                 .map_err(to_report)?
+        {
+            return Err(to_repeat(refusal));
+        }
+        if refusal.cause == Cause::Credentials
+            && let Some((tokens, token)) = self.tokens.as_ref().zip(token)
+            && tokens.replace(&token).await.map_err(to_report)?
         {
             return Err(to_repeat(refusal));
         }

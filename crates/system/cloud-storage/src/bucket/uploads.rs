@@ -3,13 +3,10 @@
 use std::sync::Arc;
 
 use object_store::aws::AmazonS3;
-use object_store::client::{
-    HttpError, HttpErrorKind, HttpRequest, HttpRequestBody, HttpResponse, HttpService,
-};
+use object_store::client::{HttpRequest, HttpRequestBody};
 use object_store::multipart::MultipartStore;
 use object_store::path::Path;
 use percent_encoding::utf8_percent_encode;
-use tokio::time::{Instant, sleep};
 
 use super::refusal::{elements, for_library};
 use super::signer::ESCAPED;
@@ -27,27 +24,20 @@ impl Uploads {
         let mut request = HttpRequest::new(HttpRequestBody::empty());
         *request.uri_mut() =
             format!("{}/?prefix={prefix}&uploads=", self.transport.address).parse().map_err(for_library)?;
-        let listing =
-            self.ask(request).await.map_err(for_library)?.into_body().bytes().await.map_err(for_library)?;
+        let listing = self
+            .transport
+            .send(request)
+            .await
+            .map_err(for_library)?
+            .into_body()
+            .bytes()
+            .await
+            .map_err(for_library)?;
         let ids: Vec<String> =
             elements(&String::from_utf8_lossy(&listing), "UploadId").map(str::to_owned).collect();
         for id in ids {
             self.s3.abort_multipart(&path, &id).await?;
         }
         Ok(())
-    }
-
-    /// Sends a request within the limits that the library has for its own retries.
-    async fn ask(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let (retry, began) = (&self.transport.retry, Instant::now());
-        for retries in 0..retry.max_retries {
-            match self.transport.call(request.clone()).await {
-                Err(error)
-                    if error.kind() == HttpErrorKind::Request && began.elapsed() < retry.retry_timeout => {}
-                outcome => return outcome,
-            }
-            sleep(retry.backoff.init_backoff * (1 << retries)).await;
-        }
-        self.transport.call(request).await
     }
 }

@@ -24,6 +24,8 @@ const IDENTITY: [&str; 5] = [
     "AZURE_FEDERATED_TOKEN_FILE",
     "AZURE_AUTHORITY_HOST",
 ];
+/// Where Container Apps and App Service issue the tokens of a managed identity. The library reads `IDENTITY_HEADER` by itself.
+const IDENTITY_ENDPOINT: &str = "IDENTITY_ENDPOINT";
 /// The library does not know this variable, and would use the identity of the machine in its place.
 const CERTIFICATE: &str = "AZURE_CLIENT_CERTIFICATE_PATH";
 const KEY: &str = "AZURE_STORAGE_ACCOUNT_KEY";
@@ -85,7 +87,13 @@ impl AzureSettings {
                 }
                 let set =
                     IDENTITY.into_iter().filter_map(|name| Some((name, environment(name)?.trim().into())));
-                (set.collect(), "the identity in AZURE_CLIENT_ID, or that of this machine")
+                match environment(IDENTITY_ENDPOINT).filter(|url| !url.trim().is_empty()) {
+                    Some(url) => (
+                        set.chain([(IDENTITY_ENDPOINT, url.trim().into())]).collect(),
+                        "the identity in AZURE_CLIENT_ID, or the one at IDENTITY_ENDPOINT",
+                    ),
+                    None => (set.collect(), "the identity in AZURE_CLIENT_ID, or that of this machine"),
+                }
             }
         };
         let service = plug_in.endpoint(ENDPOINT, endpoint.unwrap_or(&usual))?;
@@ -99,7 +107,7 @@ impl AzureSettings {
     }
 
     /// Whether the credentials are in the settings.
-    pub(super) fn has_key(&self) -> bool {
+    pub(crate) fn has_key(&self) -> bool {
         self.credentials.iter().any(|(name, _)| [KEY, TOKEN].contains(name))
     }
 }
