@@ -38,9 +38,6 @@ pub(crate) async fn put(call: &Call) -> Answer {
             "the entries have more than {EVENTS_BYTES_MAX} bytes together"
         )));
     }
-    if entries.iter().all(|entry| missing(entry).is_some()) {
-        return Err(Failure::invalid("no entry has all of Source, DetailType and Detail"));
-    }
     let (mut results, mut batches) = (Vec::new(), Vec::<Batch<'_>>::new());
     for (place, entry) in entries.iter().enumerate() {
         let id = new_event_id();
@@ -81,7 +78,7 @@ pub(crate) fn pattern(text: &str) -> Outcome<Pattern> {
 
 /// The bus and the record of an entry.
 fn event<'a>(call: &Call, entry: &'a Value, id: &str) -> Answer<(&'a str, Message)> {
-    if let Some(name) = missing(entry) {
+    if let Some(name) = REQUIRED.into_iter().find(|name| entry.filled(name).is_none()) {
         return Err(Failure::invalid(format!("{name} is required")));
     }
     let [source, kind, detail] = REQUIRED.map(|name| entry.text(name));
@@ -97,10 +94,6 @@ fn event<'a>(call: &Call, entry: &'a Value, id: &str) -> Answer<(&'a str, Messag
     let message = Message::of_envelope(id, source, kind, time_ms, &resources, detail.into())
         .with_trace(entry.filled("TraceHeader"));
     Ok((call.bus_of(entry.text("EventBusName"))?, message.with_hops_of(&call.headers)))
-}
-
-fn missing(entry: &Value) -> Option<&'static str> {
-    REQUIRED.into_iter().find(|name| entry.filled(name).is_none())
 }
 
 fn resources(entry: &Value) -> impl Iterator<Item = &str> {

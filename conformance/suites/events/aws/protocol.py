@@ -30,7 +30,6 @@ def play(node: brokers.Node, worker: Worker, aws: Any) -> None:
             (b"", "Validation", "Entries is required"),
             ([], "Validation", "an object"),
             ({"Entries": [None]}, "Validation", "Entries[0]"),
-            ({"Entries": [{}]}, "Validation", "Source"),
             ({"Entries": [entry("a")] * 11}, "Validation", "1 to 10"),
             ({"Entries": [entry("a") | {"Time": 1e300}]}, "Validation", "Time"),
             ({"Entries": [entry("a") | {"TraceHeader": 1}]}, "Validation", "TraceHeader must be"),

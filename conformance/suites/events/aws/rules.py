@@ -140,6 +140,10 @@ def deliveries(node: Node, default: Bus, aws: Any) -> None:
             "the codes",
         )
         equal([it["id"] for it in received(node, "mixed", 2)], [answer["Entries"][at]["EventId"] for at in (0, -1)], "the ids")
+    with case("a request whose only entry is incomplete succeeds, with a failed entry"):
+        for name in ("Source", "DetailType", "Detail"):
+            answer = aws.put_events(Entries=[{key: value for key, value in entry("mixed").items() if key != name}])
+            equal((answer["FailedEntryCount"], answer["Entries"][0]["ErrorCode"]), (1, "InvalidArgument"), f"without {name}")
     with case("a schedule sends EventBridge's event"):
         refused("Validation", "ScheduleExpression", aws.put_rule, Name="tick", ScheduleExpression="rate(2 seconds)")
         arn = aws.put_rule(Name="tick", ScheduleExpression="rate(1 minute)")["RuleArn"]

@@ -48,6 +48,16 @@ fn the_place_of_a_variable_decides_how_it_is_written() {
 }
 
 #[test]
+fn only_the_envelope_has_the_detail_type_in_camel_case() {
+    let event = r#"{"id":"7","detail-type": "order","detail":{"detail-type":1}}"#;
+    let transform = Transform::template("[<aws.events.event>,<aws.events.event.json>]", &[]).unwrap();
+    assert_eq!(
+        transform.apply(event, TRIGGER).unwrap(),
+        format!(r#"[{{"id":"7","detailType":"order"}},{event}]"#)
+    );
+}
+
+#[test]
 fn a_refusal_names_its_subject_and_its_place() {
     let template = |text| Transform::template(text, &VARIABLES);
     for (refused, error) in [

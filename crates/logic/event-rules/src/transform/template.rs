@@ -123,7 +123,7 @@ impl Variable {
             Self::RuleName => quoted(trigger.rule_name),
             Self::RuleArn => quoted(trigger.rule_arn),
             Self::IngestionTime => quoted(&timestamp(trigger.ingested_ms)),
-            Self::Envelope => without_payload(event)?.into(),
+            Self::Envelope => envelope(event)?.into(),
             Self::Event => Reader::new(event).value()?.into(),
         }))
     }
@@ -137,13 +137,16 @@ fn as_text(json: &str, is_in_string: bool) -> Read<Cow<'_, str>> {
     Ok(compact(json).filter(|sign| !is_in_string || *sign != '"').collect())
 }
 
-fn without_payload(event: &str) -> Read<String> {
+/// The event without its payload. In this variable alone, EventBridge writes `detailType` for `detail-type`.
+fn envelope(event: &str) -> Read<String> {
     let mut members = Vec::new();
     Reader::new(event).object(|reader, name, at| {
-        reader.skip()?;
-        members.extend(
-            (!matches!(&*name, "detail" | "data" | "data_base64")).then(|| &event[at..reader.position()]),
-        );
+        let value = reader.value()?;
+        match &*name {
+            "detail" | "data" | "data_base64" => {}
+            "detail-type" => members.push(format!(r#""detailType":{value}"#)),
+            _ => members.push(event[at..reader.position()].to_owned()),
+        }
         Ok(())
     })?;
     Ok(format!("{{{}}}", members.join(",")))
