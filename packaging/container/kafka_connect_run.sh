@@ -16,4 +16,4 @@ export ADVERTISED_HOSTNAME
 
 # Probes come from outside the pod. With this listener, the worker starts only if its brokers can check logins.
 port=$(sed -n 's/^rest\.advertised\.port=//p' $settings)
-exec /usr/bin/milena connect --config $settings --listener "0.0.0.0:${port:-8083}"
+exec /usr/bin/milena connect --config $settings --listener ":${port:-8083}"

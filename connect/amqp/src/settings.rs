@@ -1,6 +1,6 @@
 //! The settings of a server.
 
-use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
+use std::net::{SocketAddr, TcpListener};
 use std::time::Duration;
 
 use amqp_model::Limits;
@@ -277,10 +277,8 @@ impl Address {
         let (host, port) = text.trim_end_matches('/').rsplit_once(':').unwrap_or(("127.0.0.1", text));
         let port: Option<u16> = port.parse().ok().filter(|_| !host.contains('/'));
         let port = port.ok_or_else(|| Problems::of(key, format!("{text}: expected PORT or HOST:PORT")))?;
-        let bare = Some(host.trim_matches(['[', ']'])).filter(|it| !it.is_empty()).unwrap_or("0.0.0.0");
-        let found =
-            (bare, port).to_socket_addrs().map_err(|error| Problems::of(key, format!("{text}: {error}")))?;
-        let resolved = Vec::from_iter(types::SortedSet::from_iter(found));
+        let resolved =
+            web_api::look_up(host, port).map_err(|error| Problems::of(key, format!("{text}: {error}")))?;
         resolved.first().ok_or_else(|| Problems::of(key, format!("{text} has no address")))?;
         Ok(Self { is_of_api: key != "listener", host: host.to_owned(), resolved })
     }

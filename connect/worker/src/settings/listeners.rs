@@ -1,8 +1,7 @@
 //! Where the REST API listens, and whether its users log in.
 
-use std::collections::BTreeSet;
 use std::io::{Error, ErrorKind};
-use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
+use std::net::{SocketAddr, TcpListener};
 
 use connect_model::settings::{Config, Problems, Settings, below};
 use connection::logins::{LoginDemand, LoginLimits, Logins};
@@ -41,7 +40,7 @@ struct Url {
     host: String,
     port: u16,
     /// They decide whether users log in, so the name is not looked up again.
-    addresses: BTreeSet<SocketAddr>,
+    addresses: Vec<SocketAddr>,
     /// For the port 0, which is taken at once, because the worker's id has the port.
     socket: Option<TcpListener>,
 }
@@ -153,25 +152,12 @@ impl Url {
             return Err("expected PORT, HOST:PORT, http://HOST:PORT or https://HOST:PORT".into());
         };
         let look_up = || {
-            let socket = (port == 0).then(|| TcpListener::bind((bare(host), 0))).transpose()?;
+            let addresses = web_api::look_up(host, port)?;
+            let socket = (port == 0).then(|| TcpListener::bind(&addresses[..])).transpose()?;
             let port = socket.as_ref().map_or(Ok(port), |socket| socket.local_addr().map(|it| it.port()))?;
-            Ok(Self {
-                scheme,
-                host: host.to_owned(),
-                port,
-                addresses: (bare(host), port).to_socket_addrs()?.collect(),
-                socket,
-            })
+            Ok(Self { scheme, host: host.to_owned(), port, addresses, socket })
         };
         look_up().map_err(|error: Error| error.to_string())
-    }
-}
-
-/// The host of a URL, in the form for a look-up.
-fn bare(host: &str) -> &str {
-    match host.trim_matches(['[', ']']) {
-        "" => "0.0.0.0",
-        host => host,
     }
 }
 
@@ -181,10 +167,7 @@ impl Listener {
         let Url { host, port, addresses, socket, .. } = &self.url;
         socket
             .as_ref()
-            .map_or_else(
-                || web_api::bind_each(&Vec::from_iter(addresses.clone()), *port),
-                |taken| Ok(vec![taken.try_clone()?]),
-            )
+            .map_or_else(|| web_api::bind_each(addresses, *port), |taken| Ok(vec![taken.try_clone()?]))
             .map_err(|error| {
                 let code = if error.kind() == ErrorKind::AddrInUse { "port-taken" } else { "listen-address" };
                 let help = "name another address with --listener, or in a node with milena.connect.listener";

@@ -46,7 +46,7 @@ pub use hyper::{HeaderMap, Method, StatusCode, header};
 pub use net::tls::ServerTls;
 pub use web::access::{Credentials, LoginError, TrustedProxy};
 
-pub use binding::{bind_all, bind_each};
+pub use binding::{bind_all, bind_each, look_up};
 pub use body::Body;
 pub use event::Event;
 pub use exchange::Service;

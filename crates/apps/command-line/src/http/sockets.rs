@@ -1,7 +1,7 @@
 //! The sockets of the console, the schema registry and the HTTP API.
 
 use std::io::ErrorKind;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+use std::net::{Ipv4Addr, TcpListener};
 
 use config::ConsoleListener;
 use terminal::failure::{Failure, with_help};
@@ -16,13 +16,7 @@ pub(crate) fn loopback(port: u16) -> ConsoleListener {
 /// # Errors
 /// If the address is taken, or is not one of this machine.
 pub(crate) fn bind(listener: &ConsoleListener, verb: &str, title: &str) -> Result<Vec<TcpListener>, Failure> {
-    let port = listener.port;
-    let every_interface: [SocketAddr; 2] =
-        [(Ipv6Addr::UNSPECIFIED, port).into(), (Ipv4Addr::UNSPECIFIED, port).into()];
-    let bound = match &listener.host {
-        Some(host) => web_api::bind_all(host, port),
-        None => TcpListener::bind(&every_interface[..]).map(|socket| vec![socket]),
-    };
+    let bound = web_api::bind_all(listener.host.as_deref().unwrap_or_default(), listener.port);
     bound.map_err(|error| {
         let code = if error.kind() == ErrorKind::AddrInUse { "port-taken" } else { "listen-address" };
         let help =
