@@ -23,10 +23,11 @@ def unpack(scratch: pathlib.Path, name: str, milena: str | None = None) -> None:
     (image / "config.json").write_text(json.dumps(json.loads(blob(manifest["config"]).read_text())["config"]))
     for program, source in (("milena", milena or brokers.Milena.binary()), ("milena-connect", workers.binary())):
         shutil.copy(source, image / "root/usr/bin" / program)
-        # A program that is not static brings its libraries along.
-        for library in re.findall(r"(/\S+) \(0x", processes.finish(["ldd", source]).stdout.decode()):
-            (image / "root" / library[1:]).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(library, image / "root" / library[1:])
+        # A program that is not static brings its libraries. Without ld.so.cache, the loader searches only its own directories.
+        for arrow, library in re.findall(r"(=> )?(/\S+) \(0x", processes.finish(["ldd", source]).stdout.decode()):
+            copy = image / "root" / (f"usr/lib/{pathlib.Path(library).name}" if arrow else library[1:])
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(library, copy)
 
 
 def tag(scratch: pathlib.Path, name: str, other: str, variables: Sequence[str] = ()) -> None:
