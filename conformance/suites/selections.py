@@ -9,6 +9,7 @@ SUITES = [
     "kubernetes_upgrades",
     "kubernetes_scaling",
     "kubernetes_values",
+    "kubernetes_platforms",
     "kubernetes_page",
     "kubernetes_manifests",
     "production",

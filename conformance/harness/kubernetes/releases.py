@@ -4,6 +4,7 @@ import base64
 import contextlib
 import json
 import os
+import pathlib
 import shlex
 import subprocess
 import tomllib
@@ -54,8 +55,8 @@ def namespace(plane: ControlPlane, name: str) -> Iterator[None]:
 class Release:
     """`values` are those of the next command."""
 
-    def __init__(self, plane: ControlPlane, values: dict[str, Any]):
-        self.plane, self.values = plane, values
+    def __init__(self, plane: ControlPlane, values: dict[str, Any], chart: pathlib.Path = CHART):
+        self.plane, self.values, self.chart = plane, values, chart
         current = plane.run("kubectl config view --minify --output 'jsonpath={..namespace}'")
         self.bootstrap = f"{NAME}.{current}.svc.cluster.local:9092"
 
@@ -63,7 +64,7 @@ class Release:
         """Installs or upgrades, with these values over the earlier ones."""
         self.values |= values
         (self.plane.scratch / "values.json").write_text(json.dumps(self.values, ensure_ascii=False))
-        return f"helm upgrade --install events {CHART} --values values.json {options}"
+        return f"helm upgrade --install events {self.chart} --values values.json {options}"
 
     def upgrade(self, options: str = "", **values: Any) -> str:
         """Returns the log of the Job after the upgrade."""
@@ -129,6 +130,17 @@ class Release:
 
     def json(self, words: str) -> Any:
         return json.loads(self.milena(f"{words} -o json"))
+
+
+def many_topics(count: int) -> dict[str, Any]:
+    """Values with so many topics, and two ACLs for each."""
+    names = [f"team.domain.topic-name-{number}" for number in range(count)]
+    rule = lambda name, operation: {"user": "shop", "operations": [operation], "topic": name, "group": "orders-service"}
+    return {
+        "users": [{"name": "shop"}],
+        "topics": [{"name": name, "partitions": 1, "config": {"retention.ms": "3d"}} for name in names],
+        "acls": [rule(name, operation) for name in names for operation in ("read", "write")],
+    }
 
 
 def is_ready(pod: Any) -> bool:

@@ -3,15 +3,16 @@
 import json
 import pathlib
 import re
+from typing import Any
 
 from harness import processes
 from harness.checks import case, equal, true
 from harness.kubernetes import programs
 from harness.kubernetes.control_plane import CHART, ControlPlane
-from harness.kubernetes.releases import IMAGE
+from harness.kubernetes.releases import IMAGE, many_topics
 
 MILENA_ONLY = "tests Milena's chart"
-EVERYTHING = {
+EVERYTHING: dict[str, Any] = {
     "config": {
         "log.retention.bytes": 1_000_000_000,
         "super.users": "User:ann",
@@ -33,6 +34,16 @@ OF_OTHERS = {
     "external": {"enabled": True, "type": "TLSRoute", "host": "kafka-{id}.example.org", "parentRefs": [{"name": "gateway"}]},
 }
 NATIVE = [{}, EVERYTHING, {"development": True, "security": {"enabled": False}}]
+# Each changes a value that only the Jobs read.
+OF_JOBS = [
+    {"topics": [{"name": "other"}]},
+    {"acls": [{"user": "My_Shop", "operations": ["read"], "topic": "orders"}]},
+    {"users": [{"name": "My_Shop"}]},
+    {"objectStore": EVERYTHING["objectStore"] | {"diskless": False}},
+    {"clusterId": "4L6g3nShT-eMCtK--X86sw"},
+    {"upgrade": {"acceptOutage": True}},
+    {"jobs": {"nodeSelector": {"pool": "small"}}},
+]
 MISTAKES = [
     ({"replicaCount": 5}, "replicaCount"),
     ({"nodes": {"persistance": {}}}, "persistance"),
@@ -67,6 +78,10 @@ def rendered(values, options=""):
     return done.stdout.decode()
 
 
+def objects(values: dict[str, Any]) -> list[str]:
+    return str(rendered(values)).split("\n---\n")
+
+
 def run(world):
     with case("the chart passes Helm's lint, and two renderings are equal"):
         for values in (*NATIVE, OF_OTHERS):
@@ -88,6 +103,16 @@ def run(world):
         text = rendered({"global": {"imageRegistry": "example.org", "imagePullSecrets": ["pull"], "storageClass": "fast"}})
         true(all(it in text for it in (f"example.org/{IMAGE}", 'name: "pull"', '"storageClassName":"fast"')), "the global values")
         true("runAsUser" not in rendered({}, "--api-versions security.openshift.io/v1"), "no fixed user")
+    with case("every change of the values changes an object that Argo CD compares"):
+        compared = lambda values: [it for it in objects(values) if "helm.sh/hook" not in it]
+        before = compared(EVERYTHING)
+        for change in OF_JOBS:
+            true(compared(EVERYTHING | change) != before, f"{change} changes only hooks")
+    with case("with 1,000 topics and 2,000 ACLs, each object fits into an annotation, and each Job gets every entry"):
+        texts = objects(many_topics(1000))
+        true(max(len(json.dumps(it)) for it in texts) < 200_000, "the largest object")
+        for kind, count in (("topics", 1000), ("acls", 2000)):
+            equal(sum(it.count(f'{{"{kind}":') for it in texts), 2 * count, f"the {kind}")
     with case("the alerts are those of this release, and keep their own templates"):
         text = rendered(OF_OTHERS)
         true(

@@ -172,7 +172,8 @@ def synced(plane):
             call_unready(plane, pod)
         true(not release.sync(security={"enabled": False}), "the change of security fails")
         true("security.enabled has to stay true" in release.log("prepare"), release.log("prepare"))
-        plane.run(f"kubectl patch secret {NAME}-user-admin --patch '{json.dumps({'stringData': {'password': 'wrong'}})}'")
+        for secret, key in (("user-admin", "password"), ("passwords", "admin-password")):
+            plane.run(f"kubectl patch secret {NAME}-{secret} --patch '{json.dumps({'stringData': {key: 'wrong'}})}'")
         true(not release.sync(("apply",), security={}, image={}), "the Job with a refused login fails")
         guaranteed(release.uids(), before, "pods and claims")
 

@@ -63,7 +63,18 @@ certificates:
     names: {{ concat $ofServices $more | uniq | toJson }}
 upgrade: {{ set (deepCopy .Values.upgrade) "acceptOutage" (or .Values.upgrade.acceptOutage .Values.development) | toJson }}
 features: {{ .Values.objectStore.diskless | ternary (dict "milena.tiering" 1 "milena.diskless" 1) dict | toJson }}
-topics: {{ toJson .Values.topics }}
-users: {{ toJson .Values.users }}
-acls: {{ toJson .Values.acls }}
+{{- end }}
+
+{{/*
+The topics, users and ACLs, one entry a line, in parts of 100 kB, as JSON. kubectl apply and Argo CD copy each object into an annotation,
+which can have 256 KiB.
+*/}}
+{{- define "milena.lists" -}}
+{{- $parts := list }}{{ $lines := list }}{{ $bytes := 0 -}}
+{{- range $list := list "topics" "users" "acls" }}{{ range get $.Values $list -}}
+{{- $line := toJson (dict $list .) -}}
+{{- if gt (add $bytes (len $line)) 100000 }}{{ $parts = append $parts (join "\n" $lines) }}{{ $lines = list }}{{ $bytes = 0 }}{{ end -}}
+{{- $lines = append $lines $line }}{{ $bytes = add $bytes (len $line) -}}
+{{- end }}{{ end -}}
+{{ append $parts (join "\n" $lines) | toJson }}
 {{- end }}

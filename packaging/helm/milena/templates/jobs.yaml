@@ -2,8 +2,14 @@
 {{- $plan := include "milena.plan" . | fromYaml }}
 {{- with $plan.Error }}{{ fail . }}{{ end }}
 {{- $read := list $plan.passwords.name (include "milena.nodesSecret" .) (include "milena.servicesSecret" .) (print $name "-authority") }}
-{{- $read = append $read (print $name "-user-admin") }}
-{{- range .Values.users }}{{ $read = concat $read (list (include "milena.userSecret" (list $ .name)) .existingSecret) | compact }}{{ end }}
+{{- $ofUsers := list (print $name "-user-admin") }}
+{{- range .Values.users }}
+{{- $ofUsers = append $ofUsers (include "milena.userSecret" (list $ .name)) }}
+{{- with .existingSecret }}{{ $read = append $read . }}{{ end }}
+{{- end }}
+{{- $parts := include "milena.lists" . | fromJsonArray }}
+{{- /* Argo CD compares no hooks. With this checksum in a ConfigMap, it runs the Jobs also for values that only they read. */}}
+{{- $_ := set $plan "checksum" (list $plan $parts .Values.jobs | toJson | sha256sum) }}
 {{- range $verb, $phase := dict "prepare" "pre" "apply" "post" }}
 {{- $own := print $name "-" $verb }}
 {{- $hook := dict "helm.sh/hook" (printf "%[1]s-install,%[1]s-upgrade,%[1]s-rollback" $phase) }}
@@ -12,6 +18,19 @@
 {{- if eq $phase "pre" }}
 {{- $early = merge (dict "helm.sh/hook-weight" "-1" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded") $hook }}
 {{- end }}
+{{- $lists := list }}
+{{- range $index, $part := $parts }}
+{{- $lists = append $lists (printf "%s-%d" $own $index) }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "milena.metadata" (list $ (last $lists) "job") | nindent 2 }}
+  annotations: {{ toJson $early }}
+data:
+  {{- dict "checksum" $plan.checksum "entries" $part | toYaml | nindent 2 }}
+{{- end }}
+{{- $_ := set $plan "lists" $lists }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -28,6 +47,8 @@ rules:
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [{{ $name }}], verbs: [get, update]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-cluster], verbs: [get, update]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: {{ toJson $lists }}, verbs: [get]}
+  - {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson $ofUsers }}, verbs: [get, update]}
   - {apiGroups: [""], resources: [pods], verbs: [list]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [list]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch]}

@@ -8,6 +8,9 @@ use super::api::{Api, CONFIG_MAPS, text};
 use super::plan::{AclRule, Fixed, Plan};
 use super::stopped;
 
+/// The share of users and ACLs in the ConfigMap, which can have 1 MiB.
+const RIGHTS_BYTES_MAX: usize = 900_000;
+
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 pub(super) struct Memory {
@@ -35,6 +38,26 @@ impl Memory {
         Ok(Some(Self { cluster_id: text(&found, "/data/cluster-id").to_owned(), ..memory }))
     }
 
+    /// The users and the ACLs that have left the values.
+    pub(super) fn gone(&self, plan: &Plan) -> (Vec<String>, Vec<AclRule>) {
+        let users = self.users.iter().filter(|name| plan.users.iter().all(|user| user.name != **name));
+        (users.cloned().collect(), self.acls.iter().filter(|it| !plan.acls.contains(it)).cloned().collect())
+    }
+
+    /// Fails if the users and ACLs of the values do not fit into the ConfigMap, together with those that have yet to be deleted.
+    pub(super) fn expect_room(&self, plan: &Plan) -> Result<(), Failure> {
+        let users = Vec::from_iter(plan.users.iter().map(|user| &user.name));
+        // The API server sends them as a string within JSON.
+        let bytes = Value::from(json!([users, plan.acls, self.gone(plan)]).to_string()).to_string().len();
+        if bytes > RIGHTS_BYTES_MAX {
+            return Err(stopped(format!(
+                "users and acls take {bytes} bytes, including the entries that this upgrade removes, and the limit is \
+                 {RIGHTS_BYTES_MAX}. Combine entries with prefix: true, or remove and add entries in separate upgrades"
+            )));
+        }
+        Ok(())
+    }
+
     pub(super) fn write(&self, api: &Api, plan: &Plan) -> Result<(), Failure> {
         let mut object: Value = api
             .get(CONFIG_MAPS, &name(plan))?
@@ -46,4 +69,24 @@ impl Memory {
 
 pub(super) fn name(plan: &Plan) -> String {
     format!("{}-cluster", plan.name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_acls_of_both_revisions_have_to_fit() {
+        let rule = |number| AclRule {
+            user: "shop".to_owned(),
+            topic: Some(format!("{number:0200}")),
+            ..AclRule::default()
+        };
+        let memory = Memory { acls: (0..2000).map(rule).collect(), ..Memory::default() };
+        let fits = |first| {
+            let plan = Plan { acls: (first..first + 2000).map(rule).collect(), ..Plan::default() };
+            memory.expect_room(&plan).is_ok()
+        };
+        assert_eq!((fits(100), fits(2000)), (true, false));
+    }
 }

@@ -3,10 +3,11 @@
 //! | file | content |
 //! |---|---|
 //! | `prepare`, `apply` | the Jobs before and after Helm changes its objects |
-//! | `plan` | what the values ask for |
+//! | `plan`, `lists` | what the values ask for |
 //! | `memory` | what a release remembers between its Jobs |
-//! | `secrets`, `volumes` | certificates and passwords; larger claims, and their protection from pruning |
-//! | `restart`, `scaling`, `resources` | outdated pods; brokers that come and go; topics, users and ACLs |
+//! | `secrets`, `node_secrets`, `client_secrets` | certificates and passwords |
+//! | `volumes` | larger claims, and their protection from pruning |
+//! | `restart`, `scaling`, `topics`, `resources` | outdated pods; brokers that come and go; topics; users and ACLs |
 //! | `containers` | what runs before a node or a service starts, and `helm test` |
 //! | `api`, `lease`, `pods` | Kubernetes |
 //! | `cluster` | Milena's cluster |
@@ -16,10 +17,13 @@
 
 mod api;
 mod apply;
+mod client_secrets;
 mod cluster;
 mod containers;
 mod lease;
+mod lists;
 mod memory;
+mod node_secrets;
 mod plan;
 mod pods;
 mod prepare;
@@ -27,6 +31,7 @@ mod resources;
 mod restart;
 mod scaling;
 mod secrets;
+mod topics;
 mod volumes;
 
 use std::fmt::Display;
@@ -34,6 +39,9 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use terminal::failure::Failure;
+
+use self::api::Api;
+use self::plan::Plan;
 
 /// The verbs.
 #[derive(Clone, Debug, Subcommand)]
@@ -63,13 +71,19 @@ pub struct PlanArguments {
 /// Runs the command.
 pub fn perform(verb: &KubernetesVerb) -> Result<(), Failure> {
     match verb {
-        KubernetesVerb::Prepare(arguments) => prepare::prepare(&plan::Plan::read(&arguments.plan)?),
-        KubernetesVerb::Apply(arguments) => apply::apply(&plan::Plan::read(&arguments.plan)?),
+        KubernetesVerb::Prepare(arguments) => with_plan(arguments, prepare::prepare),
+        KubernetesVerb::Apply(arguments) => with_plan(arguments, apply::apply),
         KubernetesVerb::Restart(arguments) => restart::restart(arguments),
         KubernetesVerb::Place(arguments) => containers::place(arguments),
         KubernetesVerb::Grant(arguments) => containers::grant(arguments),
         KubernetesVerb::Test(arguments) => containers::test(arguments),
     }
+}
+
+fn with_plan(arguments: &PlanArguments, job: fn(&Api, &Plan) -> Result<(), Failure>) -> Result<(), Failure> {
+    let (mut plan, api) = (Plan::read(&arguments.plan)?, Api::of_pod()?);
+    lists::read(&api, &mut plan)?;
+    job(&api, &plan)
 }
 
 /// Why a Job ends before its work is done.

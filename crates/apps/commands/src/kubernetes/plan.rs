@@ -40,8 +40,15 @@ pub(super) struct Plan {
     pub(super) certificates: Vec<Certificate>,
     pub(super) upgrade: Upgrade,
     pub(super) features: BTreeMap<String, i16>,
+    /// The ConfigMaps with the topics, users and ACLs.
+    pub(super) lists: Vec<String>,
+    /// Each of them has it, if it belongs to the same values.
+    pub(super) checksum: String,
+    #[serde(skip)]
     pub(super) topics: Vec<Topic>,
+    #[serde(skip)]
     pub(super) users: Vec<User>,
+    #[serde(skip)]
     pub(super) acls: Vec<AclRule>,
 }
 
@@ -114,11 +121,17 @@ pub(super) struct User {
 pub(super) struct AclRule {
     pub(super) user: String,
     pub(super) operations: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) topic: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) group: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) transactional_id: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) cluster: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) prefix: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) deny: bool,
 }
 

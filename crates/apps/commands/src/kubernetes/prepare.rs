@@ -6,12 +6,11 @@ use super::api::{self, Api, CLAIMS, PODS, STATEFUL_SETS};
 use super::memory::{self, Memory};
 use super::plan::{Fixed, Plan};
 use super::scaling::Scaling;
-use super::secrets::{self, Secrets};
-use super::{lease, pods, stopped, volumes};
+use super::secrets::Secrets;
+use super::{client_secrets, lease, node_secrets, pods, stopped, volumes};
 
-pub(super) fn prepare(plan: &Plan) -> Result<(), Failure> {
+pub(super) fn prepare(api: &Api, plan: &Plan) -> Result<(), Failure> {
     plan.check().map_err(stopped)?;
-    let api = &Api::of_pod()?;
     if let Some(set) = api.list(STATEFUL_SETS, &plan.renamed_selector)?.first() {
         return Err(stopped(format!(
             "this release has the StatefulSet {}. Under the name {}, an empty cluster would replace its nodes: keep nameOverride and \
@@ -35,10 +34,12 @@ pub(super) fn prepare(plan: &Plan) -> Result<(), Failure> {
                  would delete users, and could shorten the retention. upgrade.acceptDefaults=true accepts that",
             ));
         }
+        memory.expect_room(plan)?;
         volumes::enlarge(api, plan, true)?;
         let mut secrets = Secrets::new(api);
         if plan.fixed.secured {
-            secrets::provide(&mut secrets, plan, has_nodes)?;
+            node_secrets::provide(&mut secrets, plan, has_nodes)?;
+            client_secrets::provide(&mut secrets, plan)?;
         }
         // Otherwise the cluster is not asked: this upgrade may be the one that repairs it.
         if has_leaving {

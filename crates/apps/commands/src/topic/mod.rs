@@ -9,7 +9,7 @@ pub(crate) mod extent;
 mod list;
 mod replication_factor;
 mod storage;
-mod storage_plan;
+pub(crate) mod storage_plan;
 mod tier;
 mod tier_costs;
 

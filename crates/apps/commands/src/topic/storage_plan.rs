@@ -13,14 +13,14 @@ const POLICY: &str = "cleanup.policy";
 
 /// The settings that decide where a topic keeps its records.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Storage {
+pub(crate) struct Storage {
     own: TopicOverrides,
     /// `cleanup.policy`, if the topic is compacted.
     compaction: Option<String>,
 }
 
 impl Storage {
-    pub(super) fn of(settings: &[ConfigEntry]) -> Self {
+    pub(crate) fn of(settings: &[ConfigEntry]) -> Self {
         let own = settings.iter().filter(|it| it.source == ConfigSource::DynamicTopic);
         let own: TopicOverrides =
             own.filter_map(|it| Some((it.name.clone(), it.value.clone()?))).cold_collect();
@@ -35,7 +35,7 @@ impl Storage {
     }
 
     /// The mode that the topic reaches by itself.
-    pub(super) fn target(&self) -> StorageMode {
+    pub(crate) fn target(&self) -> StorageMode {
         match self.mode() {
             mode if !mode.is_switching() => mode,
             _ if self.is_on(RECALL) => StorageMode::Local,
