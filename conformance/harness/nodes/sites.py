@@ -1,6 +1,7 @@
 """Clusters that are saved in a bucket, erased and restored."""
 
 import contextlib
+import json
 import re
 import shutil
 import subprocess
@@ -8,11 +9,12 @@ from collections.abc import Iterator
 from typing import Any
 
 from harness import processes
+from harness.checks import equal, true
 from harness.clients import kcat
 from harness.nodes import moves
 from harness.nodes.clusters import random_id
 from harness.nodes.diskless import DisklessCluster
-from harness.nodes.tiers import Bucket, await_value
+from harness.nodes.tiers import SECONDS, Bucket, await_value
 from harness.services.seaweed import BUCKET
 
 SETTINGS = {
@@ -20,6 +22,16 @@ SETTINGS = {
     "super.users": "User:ANONYMOUS",
     "milena.backup.tail.interval.ms": 500,
 }
+
+
+def restore_report(line: list[str], environment: Any = None) -> Any:
+    """Runs a restore with `-o json`, whose exit code has to say whether it is complete."""
+    done = processes.finish(line, seconds=SECONDS, environment=environment)
+    true(done.stdout, f"the restore has a report: {done.stderr.decode()}")
+    report = json.loads(done.stdout)
+    is_complete = report["complete"] or "--require-all" in line
+    equal(done.returncode, 0 if is_complete else 1, f"the exit code of the restore: {done.stderr.decode()}")
+    return report
 
 
 class Site(DisklessCluster):
@@ -36,9 +48,14 @@ class Site(DisklessCluster):
     def do(self, line: str) -> Any:
         return moves.milena(self, *line.split())
 
+    def report(self, options: str = "") -> Any:
+        """The report of a restore, which may be incomplete unless the options have --require-all."""
+        line, environment = moves.command(self, *f"{self.restoring} {options} -o json".split())
+        return restore_report(line, environment)
+
     def restore(self, options: str = "") -> dict[str, dict[str, Any]]:
         """The report by partition."""
-        report = self.do(f"{self.restoring} {options}")
+        report = self.report(options)
         return {f"{it['topic']}-{it['partition']}": it for it in report["partitions"]}
 
     def keys(self) -> list[str]:

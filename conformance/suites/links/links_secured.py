@@ -87,11 +87,16 @@ def play(source: Any, target: Any, file: Any) -> None:
     with case("an ACL that the source removes is removed, and one that was made here stays"):
         acl("--remove", *denial)
         processes.wait_until(lambda: principals(target) == {"User:link", "User:bob"}, SECONDS, "the removal", pause=0.2)
-    with case("the link needs no file after a restart, keeps its password to itself, and is promoted"):
+    with case(
+        "the link needs no file after a restart, keeps its password to itself, and is promoted once it can check the groups"
+    ):
         link.refuses("has to be given again", "alter", "--from", target.bootstrap)
         true(source.scratch.name not in link.do("describe", "--all", "-o", "json"), "neither the password nor a path is shown")
         with target.away(target.kill):
             kcat.produce(source, "orders", lines(5))
+        link.refuses("needs DESCRIBE on the topic __consumer_offsets", "promote")
+        grant("Describe", "--topic", "__consumer_offsets")
+        link.until("the permission counts", lambda it: "__consumer_offsets" not in json.dumps(it["findings"]))
         link.do("promote")
         same_bytes(source.data, [target.data], "orders")
 

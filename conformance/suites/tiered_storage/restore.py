@@ -21,7 +21,7 @@ from harness.nodes import brokers, moves
 from harness.nodes.clusters import random_id
 from harness.nodes.diskless import USERS, DisklessCluster, pointers
 from harness.nodes.registries import Registry
-from harness.nodes.sites import Site
+from harness.nodes.sites import Site, restore_report
 from harness.nodes.tiers import SECONDS, TIERED, Bucket, TieredCluster, await_value, records
 from harness.scenes import play
 from harness.security import protection
@@ -233,8 +233,9 @@ def secured(store: Bucket) -> None:
         old.erase()
     with SecuredSite(2, store, old) as new:
         is_denied(new, new.restoring)
-        notes = "\n".join(new.do(new.restoring)["notes"])
-        search("passwords and secret settings that the catalog lacks", notes)
+        report = new.report()
+        notes = "\n".join(report["notes"])
+        search("passwords and secret settings that the catalog lacks", "\n".join(report["shortfall"]))
         search("ACLs for groups of users have no effect", notes)
         equal((new.do("acl list"), new.positions("readers")), (acls, [("guarded", "0", "2")]), "the ACLs and offsets")
         new.is_read("guarded", 0, 3, *alice)
@@ -322,10 +323,10 @@ def mixed(store: Bucket) -> None:
         await_value(lambda: sum(key.endswith("manifest") for key in old.keys()), 12, "three segments of each partition")
         old.erase()
     with Site(1, store, old) as new:
-        report = new.do(f"{new.restoring} --dry-run")
+        report = new.report("--dry-run")
         equal((report["missing"], report["left_out"]), (None, ["late"]), "the missing records and topics")
         equal(new.restore("--dry-run")["early-1"]["missing"], None, "what a partition lacks that is in no catalog")
-        new.restore(search("late is left out.*(--topic late)", "\n".join(new.do(new.restoring)["notes"]))[1])
+        new.restore(search("late is left out.*(--topic late)", "\n".join(new.report()["notes"]))[1])
         for topic, partition in (("early", 0), ("early", 1), ("switched", 0), ("late", 0)):
             new.is_read(topic, 0, 3, partition=partition)
         equal(new.positions("readers"), [("early", "0", "1")], "the offsets")
@@ -360,7 +361,7 @@ def undeletable(store: Bucket) -> None:
 
 
 def hidden(store: Bucket) -> None:
-    """a broker that may not list all groups warns when it writes a regular catalog"""
+    """a broker that may not list all groups warns when it writes a regular catalog, whose restore is incomplete"""
     site = Site(1, store)
     site.overrides |= {"super.users": "User:nobody", "allow.everyone.if.no.acl.found": "true", "milena.backup.interval.ms": 1000}
     with site:
@@ -370,6 +371,8 @@ def hidden(store: Bucket) -> None:
         for rule, operation in (("--allow-principal", "All"), ("--deny-principal", "Describe")):
             site.tool("kafka-acls", "--add", "--cluster", rule, "User:ANONYMOUS", "--operation", operation)
         await_value(lambda: bool(site.broker(1).said("may not DESCRIBE the cluster")), True, "whether the broker warns")
+        shortfall = lambda: "groups may not be saved" in "".join(site.report("--dry-run")["shortfall"])
+        await_value(shortfall, True, "whether a restore knows it")
 
 
 def from_kafka(store: Bucket) -> None:
@@ -383,7 +386,8 @@ def from_kafka(store: Bucket) -> None:
     new = Site(1, store)
     new.features, new.overrides["milena.restore.sources"] = (), source
     with new:
-        equal(new.do(f"restore --from {source}")["objects"], "copied", "what became of the objects")
+        report = restore_report(*moves.command(new, "restore", "--from", source, "-o", "json"))
+        equal((report["objects"], report["complete"]), ("copied", False), "the objects, and the outcome without a catalog")
         for key in objects():
             store.ask("DELETE", key)
         new.send("orders", 4, 6)
@@ -436,7 +440,8 @@ def many(_: Bucket) -> None:
                 for suffix, content in files.items():
                     (root / f"{directory}/{partition}/{offset:020}-{name}.{suffix}").write_bytes(content)
         (line, environment), began = moves.command(new, "restore", "--from", f"file://{root}"), time.monotonic()
-        processes.run(line, seconds=10 * SECONDS, environment=environment)
+        done = processes.finish(line, seconds=10 * SECONDS, environment=environment)
+        search(b"unknown what is missing there; everything else is restored", done.stderr)
         cpu, megabytes = processes.cpu_seconds(new.broker(1).pid), processes.resident_megabytes(new.broker(1).pid, "VmHWM")
         print(
             f"       {100 * each} segments: {time.monotonic() - began:.1f} s, {cpu:.1f} s of CPU, {megabytes:.0f} MB", flush=True

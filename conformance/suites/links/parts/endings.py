@@ -8,7 +8,7 @@ from harness import processes
 from harness.checks import equal, guaranteed, true
 from harness.clients import kcat, wire
 from harness.nodes import brokers
-from harness.nodes.links import SECONDS, Link, committed, lines, linked, milena, same_bytes
+from harness.nodes.links import SECONDS, Link, Transactions, committed, lines, linked, milena, same_bytes
 from suites.connect.parts import plain
 
 
@@ -96,12 +96,30 @@ def unfinished(source: Any, link: Link) -> None:
         wire.create_topic(source.port, topic, 1, {})
     for topic, index in (("anew", 0), ("new", 0), ("t", 1)):
         kcat.produce(source, topic, lines(1), "-p", str(index))
-    named = lambda it: {name for each in it["findings"] for name in each["finding"].rpartition(": ")[2].split(", ")}
+    named = lambda it: {each["topic"] for each in it["findings"]}
     link.until("the late topics", lambda it: named(it) == {"anew", "new", "t"})
 
 
+def interrupted(source: Any, link: Link) -> None:
+    """A transaction that a failover has aborted cannot commit its rest after the way back, and one in another topic can"""
+    linked(source, link, "t")
+    with Transactions(source) as there:
+        there.do("open a a 600000", "begin a", "send a t 0 debit")
+        link.await_ends("t", [11])
+        link.do("failover", "--yes")
+        wire.create_topic(source.port, "own", 1, {})
+        there.do("open b b 600000", "begin b", "send b own 0 kept")
+        reversed_link = Link(source, "back")
+        said = reversed_link.do("reverse", "--from", link.target.bootstrap, "--yes")
+        true("their producers are fenced: a\n" in said, said)
+        reversed_link.do("promote")
+        true([there.attempt("send a t 0 credit"), there.attempt("commit a")][1] != "ok", "the commit fails")
+        there.do("commit b")
+    guaranteed(len(committed(source, "t")), 10, "the committed records")
+
+
 def connectors(source: Any, link: Link) -> None:
-    """A worker in the standby waits, and goes on with the connectors after a failover"""
+    """A worker in the standby waits, and goes on with the connectors after a failover; one in the source holds up a reversal"""
     wire.create_topic(source.port, "t", 1, {})
     kcat.produce(source, "t", lines(3))
     with plain.worker(source) as first:
@@ -121,6 +139,8 @@ def connectors(source: Any, link: Link) -> None:
         kcat.produce(link.target, "t", [b"new"])
         processes.wait_until(is_read(link.target, 4), SECONDS, "the sink in the standby", pause=0.1)
         guaranteed((link.target.scratch / "out").read_bytes(), b"new\n", "what it has written")
+    with plain.worker(source):
+        Link(source, "back").refuses("stop the Connect workers", "reverse", "--from", link.target.bootstrap, "--yes")
 
 
-SCENES = (back, diverged, unfinished, connectors)
+SCENES = (back, diverged, unfinished, interrupted, connectors)

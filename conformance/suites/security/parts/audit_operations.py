@@ -7,6 +7,7 @@ from typing import Any
 from harness import processes
 from harness.checks import equal, search, true
 from harness.nodes import brokers
+from harness.nodes.sites import restore_report
 
 TOPIC, KINDS = "__milena_audit", "milena.audit.kinds"
 
@@ -60,7 +61,7 @@ def restore() -> None:
             processes.wait_until(lambda: ask(old, "backup")["complete"], 60, "a backup is complete", pause=0.2)
         with brokers.Milena(overrides=settings) as new:
             await_text(new, "audit", "started")
-            report = ask(new, "restore", "--from", f"file://{store}")
+            report = restore_report([new.binary(), "restore", "--from", f"file://{store}", "-b", new.bootstrap, "-o", "json"])
             equal(([it["topic"] for it in report["partitions"]], report["left_out"]), (["orders"], [TOPIC]), "topics")
             options = search(r"--topic \S+ --as old-audit", " ".join(report["notes"]))[0]
             ask(new, "restore", "--from", f"file://{store}", *options.split())

@@ -36,7 +36,7 @@ def comes_back(old: Site, store: Bucket, end: int) -> None:
     await_saved(old, end)
     # A catalog that has the group is newer than all records.
     old.do(f"group reset readers --execute -t {TOPIC} --to-offset 2")
-    await_value(lambda: old.do(f"{old.restoring} --dry-run")["groups"], 1, "the saved groups")
+    await_value(lambda: old.report("--dry-run")["groups"], 1, "the saved groups")
     true(old.do("backup --verify")["intact"], "the backup is intact")
     expected = old.read(TOPIC)
     old.erase()

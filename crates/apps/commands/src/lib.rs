@@ -62,6 +62,7 @@ pub mod schema;
 pub mod security;
 mod separator;
 mod services;
+mod shortfall;
 pub mod snapshot;
 mod tiering;
 pub mod token;

@@ -11,6 +11,7 @@ use crate::backup::{ARCHIVING_COMMAND, Steps, failure, tiering_command};
 use crate::caller::Caller;
 use crate::moves::some_of;
 use crate::past_time;
+use crate::shortfall::Shortfall;
 
 const FACTS: &[Column] = &[
     column("from", "from"),
@@ -23,6 +24,7 @@ const FACTS: &[Column] = &[
     column("users", "users"),
     column("groups", "groups"),
     column("missing offsets", "missing"),
+    column("complete", "complete"),
 ];
 
 const PARTITIONS: &[Column] = &[
@@ -67,7 +69,7 @@ pub struct RestoreArguments {
     #[arg(long, value_name = "RULE")]
     pub at_gap: Option<GapRule>,
 
-    /// Exit with 1 if any record is left out, such as those of local topics, or if an object is missing or damaged.
+    /// Always in effect: the command exits with 1 if anything is missing, or cannot be checked.
     #[arg(long)]
     pub require_all: bool,
 
@@ -96,8 +98,7 @@ fn parse_url(text: &str) -> Result<String, &'static str> {
 
 /// Runs the command.
 pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let RestoreArguments { from, topic, new_name, until, source, at_gap, require_all, change } =
-        arguments.clone();
+    let RestoreArguments { from, topic, new_name, until, source, at_gap, change, .. } = arguments.clone();
     let at_gap = match at_gap {
         None => AtGap::Refuse,
         Some(GapRule::KeepOlder) => AtGap::KeepOlder,
@@ -120,9 +121,10 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
             }
         })
     })?;
-    let has_damage = !restored.losses.is_empty();
-    let shortfall = shortfall(&restored)
-        .or_else(|| has_damage.then(|| "objects in the store are missing or damaged".to_owned()));
+    let damage =
+        (!restored.losses.is_empty()).then(|| "objects in the store are missing or damaged".to_owned());
+    let records = missing_records(&restored).summary().or(damage);
+    let shortfall = Shortfall::from_iter(records.into_iter().chain(restored.omissions.clone()));
     let objects = match (restored.partitions.is_empty(), restored.is_in_place) {
         (true, _) => "unchanged",
         (false, true) => "adopted",
@@ -149,25 +151,28 @@ pub fn restore(arguments: &RestoreArguments, caller: &Caller<'_>) -> Result<(), 
     ]);
     caller.show(
         &change.ask,
-        Report::one(report, View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] }),
+        Report::one(
+            shortfall.added_to(report),
+            View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] },
+        ),
     )?;
-    restored.notes.into_iter().for_each(|note| caller.warn(note));
+    restored
+        .notes
+        .into_iter()
+        .filter(|it| !restored.omissions.contains(it))
+        .for_each(|note| caller.warn(note));
     if !restored.partitions.is_empty() && until.is_none() {
         caller.advise(
             "records that the source took after its last catalog may be missing without being counted",
         );
     }
-    let Some(shortfall) = shortfall else { return Ok(()) };
-    if !require_all {
-        caller.warn(shortfall);
-        return Ok(());
-    }
-    let outcome = if change.dry_run { "nothing was changed" } else { "the restore is finished" };
+    let Some(shortfall) = shortfall.summary() else { return Ok(()) };
+    let outcome = if change.dry_run { "nothing was changed" } else { "everything else is restored" };
     Err(Failure::runtime("restore", format!("{shortfall}; {outcome}")))
 }
 
-/// Which records are missing or cannot be counted; `None` if there are none.
-pub(crate) fn shortfall(report: &RestoreReport) -> Option<String> {
+/// Which records are missing or cannot be counted.
+pub(crate) fn missing_records(report: &RestoreReport) -> Shortfall {
     let RestoreReport { partitions, left_out, .. } = report;
     let lacking = some_of(partitions.iter().filter(|it| missing(it) > 0).map(|it| &it.name));
     let advice = partitions.iter().find_map(help).filter(|_| report.losses.is_empty()).map(|command| {
@@ -185,7 +190,7 @@ pub(crate) fn shortfall(report: &RestoreReport) -> Option<String> {
     if !left_out.is_empty() {
         losses.push(format!("topics in the store are left out: {}", some_of(left_out)));
     }
-    (!losses.is_empty()).then(|| losses.join(". Also, "))
+    Shortfall::from_iter(losses)
 }
 
 /// A number of missing offsets, or null where 0 would claim too much.

@@ -13,6 +13,7 @@
 //! | `source` | whose catalog is restored |
 //! | `topic` | the id and the settings of a restored topic |
 //! | `history`, `route`, `survey` | which segments and which pieces are the log of a partition |
+//! | `reversal` | which saved records a reversed link has removed from a log on purpose |
 //! | `stretch` | many pieces as one entry in memory |
 //! | `coverage` | whether the archive has all that the catalogs call saved |
 //! | `extent` | which offsets and leader epochs the source had |
@@ -29,6 +30,7 @@ mod deletion;
 mod extent;
 mod history;
 mod ownership;
+mod reversal;
 mod route;
 mod safeguards;
 mod selection;
@@ -47,6 +49,7 @@ pub use deletion::{Candidate, Ground};
 pub use extent::{EPOCH_LEAP, dividing_epoch, source_offsets};
 pub use history::{AtGap, History, newest_segment};
 pub use ownership::{Evidence, Replacement, Standing};
+pub use reversal::Reversal;
 pub use route::{Route, uncovered};
 pub use safeguards::{check_records, has_topics_of, live_acls};
 pub use selection::{Content, Selection, Treatment};

@@ -182,7 +182,7 @@ pub fn complete(catalog: &mut Catalog, previous: &Catalog, cut: Catalog, led: &[
             }
         }
     }
-    catalog.groups = cut.groups;
+    (catalog.groups, catalog.omissions) = (cut.groups, cut.omissions);
     let since_ms = previous.written_ms.saturating_sub(period_ms).saturating_sub(REMEMBERED_MS);
     let remembered = previous.deleted.iter().filter(|it| it.last_catalog_ms >= since_ms).cloned();
     let known = previous.topics.iter().map(|it| DeletedTopic {

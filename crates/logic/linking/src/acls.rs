@@ -1,6 +1,6 @@
 //! The ACLs that a link copies: all that apply to its topics and groups, also prefixed and denying ones.
 
-use security::acl::{Acl, PatternType, ResourceType};
+use security::acl::{Acl, PatternType, PermissionType, ResourceType};
 use types::{SortedSet, Uuid};
 
 use crate::settings::LinkSettings;
@@ -27,10 +27,23 @@ pub struct AclPlan {
     pub new: Vec<Acl>,
     /// Those that the link has made, and that the source no longer has.
     pub removed: Vec<Uuid>,
+    /// Those that the source no longer has, and that stay on mirrors because they also apply to promoted topics.
+    pub outdated: Vec<Acl>,
     /// Copied ACLs that also apply to other topics of this cluster.
     pub far_reaching: Vec<Acl>,
     /// How many ACLs are for the cluster, transactional ids or tokens, and are never copied.
     pub other_kinds: usize,
+}
+
+/// What a reversed link does with the ACLs that its cluster has from its time as the source.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Adoption {
+    /// The link treats these as its own copies, and removes them when the source lacks them.
+    pub adopted: Vec<Uuid>,
+    /// Those of them that the source lacks already.
+    pub revoked: Vec<Acl>,
+    /// The source lacks these, and they stay: they deny something, or may never have been copied.
+    pub kept: Vec<Acl>,
 }
 
 /// Compares the ACLs of the source with those of this cluster, of which the link has `made` some.
@@ -41,26 +54,24 @@ pub fn plan(
     own: &[(Uuid, Acl)],
     made: &[Uuid],
 ) -> AclPlan {
-    // A group may have ACLs before it has offsets.
-    let is_wanted = |acl: &&Acl| match acl.resource_type {
-        ResourceType::Topic => applies_to(acl, names.topics),
-        ResourceType::Group => applies_to(acl, names.groups) || settings.groups.has(&acl.resource_name),
-        _ => false,
-    };
-    let included = source.iter().filter(|acl| settings.acls.iter().any(|rule| rule.matches(acl)));
-    let wanted: SortedSet<&Acl> = included.filter(is_wanted).collect();
+    let wanted: SortedSet<&Acl> = source.iter().filter(|acl| is_copied(settings, names, acl)).collect();
     let (present, in_source): (SortedSet<&Acl>, SortedSet<&Acl>) =
         (own.iter().map(|(_, acl)| acl).collect(), source.iter().collect());
     let made: SortedSet<&Uuid> = made.iter().collect();
     let is_of_topics =
         |acl: &Acl, topics| acl.resource_type == ResourceType::Topic && applies_to(acl, topics);
-    let is_gone = |(id, acl): &&(Uuid, Acl)| {
-        made.contains(id) && !in_source.contains(acl) && !is_of_topics(acl, names.promoted)
-    };
+    let gone = own.iter().filter(|(id, acl)| made.contains(id) && !in_source.contains(acl));
+    let (staying, removed): (Vec<_>, Vec<_>) = gone.partition(|(_, acl)| is_of_topics(acl, names.promoted));
     AclPlan {
         copied: wanted.len(),
         new: wanted.iter().filter(|acl| !present.contains(*acl)).map(|acl| (*acl).clone()).collect(),
-        removed: own.iter().filter(is_gone).map(|(id, _)| *id).collect(),
+        removed: removed.iter().map(|(id, _)| *id).collect(),
+        outdated: staying
+            .iter()
+            .map(|(_, acl)| acl)
+            .filter(|acl| is_of_topics(acl, names.topics))
+            .cloned()
+            .collect(),
         far_reaching: wanted
             .iter()
             .filter(|acl| is_of_topics(acl, names.own_topics))
@@ -73,6 +84,41 @@ pub fn plan(
     }
 }
 
+/// Sorts out the ACLs of a former source. `earlier` has the settings of the links by which the other cluster has copied from this one,
+/// unless they are deleted: only an ACL that they have copied can have been revoked there.
+pub fn adopt(
+    settings: &LinkSettings,
+    earlier: &[LinkSettings],
+    names: Names<'_>,
+    source: &[Acl],
+    own: &[(Uuid, Acl)],
+) -> Adoption {
+    let (in_source, mut adoption) = (SortedSet::from_iter(source), Adoption::default());
+    for (id, acl) in own.iter().filter(|(_, acl)| is_copied(settings, names, acl)) {
+        if in_source.contains(acl) {
+            adoption.adopted.push(*id);
+        } else if acl.permission_type == PermissionType::Allow
+            && earlier.iter().any(|it| is_copied(it, Names { groups: &[], ..names }, acl))
+        {
+            adoption.adopted.push(*id);
+            adoption.revoked.push(acl.clone());
+        } else {
+            adoption.kept.push(acl.clone());
+        }
+    }
+    adoption
+}
+
+fn is_copied(settings: &LinkSettings, names: Names<'_>, acl: &Acl) -> bool {
+    let applies = match acl.resource_type {
+        ResourceType::Topic => applies_to(acl, names.topics),
+        // A group may have ACLs before it has offsets.
+        ResourceType::Group => applies_to(acl, names.groups) || settings.groups.has(&acl.resource_name),
+        _ => false,
+    };
+    applies && settings.acls.iter().any(|rule| rule.matches(acl))
+}
+
 fn applies_to(acl: &Acl, names: &[&str]) -> bool {
     names.iter().any(|name| match acl.pattern_type {
         PatternType::Prefixed => name.starts_with(&acl.resource_name),
@@ -80,47 +126,89 @@ fn applies_to(acl: &Acl, names: &[&str]) -> bool {
     })
 }
 
-#[test]
-fn only_what_the_link_has_made_is_removed() {
-    use security::acl::{AclOperation, PermissionType};
-    let acl = |resource_type, pattern_type, name: &str| Acl {
-        resource_type,
-        pattern_type,
-        resource_name: name.to_owned(),
-        principal: "User:ann".to_owned(),
-        host: "*".to_owned(),
-        operation: AclOperation::Read,
-        permission_type: PermissionType::Deny,
-    };
-    let topic = |name| acl(ResourceType::Topic, PatternType::Literal, name);
-    let prefixed = acl(ResourceType::Topic, PatternType::Prefixed, "ord");
-    let source = [
-        topic("orders"),
-        topic("other"),
-        prefixed.clone(),
-        acl(ResourceType::TransactionalId, PatternType::Literal, "orders"),
-    ];
-    let own: Vec<_> = (1..)
-        .map(|it| Uuid::from_halves(9, it))
-        .zip(["orders", "gone", "promoted", "by-hand"].map(topic))
-        .collect();
-    let names =
+#[cfg(test)]
+mod tests {
+    use security::acl::AclOperation;
+
+    use super::*;
+
+    fn acl(resource_type: ResourceType, pattern_type: PatternType, name: &str) -> Acl {
+        Acl {
+            resource_type,
+            pattern_type,
+            resource_name: name.to_owned(),
+            principal: "User:ann".to_owned(),
+            host: "*".to_owned(),
+            operation: AclOperation::Read,
+            permission_type: PermissionType::Deny,
+        }
+    }
+
+    fn topic(name: &str) -> Acl {
+        acl(ResourceType::Topic, PatternType::Literal, name)
+    }
+
+    fn with_ids<const N: usize>(acls: [Acl; N]) -> Vec<(Uuid, Acl)> {
+        (1..).map(|it| Uuid::from_halves(9, it)).zip(acls).collect()
+    }
+
+    fn settings(rules: &str) -> LinkSettings {
+        let values = [("bootstrap.servers", "old:1"), ("acls.include", rules)];
+        LinkSettings::new(values.map(|(key, value)| (key.to_owned(), value.to_owned())).into()).unwrap()
+    }
+
+    const NAMES: Names<'_> =
         Names { topics: &["orders"], groups: &[], own_topics: &["ordinary"], promoted: &["promoted"] };
-    let planned = |rules: &str| {
-        let values = [("bootstrap.servers", "old:1"), ("acls.include", rules)]
-            .map(|(key, value)| (key.to_owned(), value.to_owned()));
-        plan(&LinkSettings::new(values.into()).unwrap(), names, &source, &own, &[own[1].0, own[2].0])
-    };
-    let expected = AclPlan {
-        copied: 2,
-        new: vec![prefixed.clone()],
-        removed: vec![own[1].0],
-        far_reaching: vec![prefixed],
-        other_kinds: 1,
-    };
-    assert_eq!(planned("*"), expected);
-    assert_eq!(
-        ["TOPIC;orders;READ;DENY;User:a.*", "*;*;*;ALLOW", ""].map(|rules| planned(rules).copied),
-        [1, 0, 0]
-    );
+
+    #[test]
+    fn only_what_the_link_has_made_is_removed() {
+        let prefixed = acl(ResourceType::Topic, PatternType::Prefixed, "ord");
+        let source = [
+            topic("orders"),
+            topic("other"),
+            prefixed.clone(),
+            acl(ResourceType::TransactionalId, PatternType::Literal, "orders"),
+        ];
+        let own = with_ids(["orders", "gone", "promoted", "by-hand", "*"].map(topic));
+        let planned =
+            |rules: &str| plan(&settings(rules), NAMES, &source, &own, &[own[1].0, own[2].0, own[4].0]);
+        let expected = AclPlan {
+            copied: 2,
+            new: vec![prefixed.clone()],
+            removed: vec![own[1].0],
+            outdated: vec![topic("*")],
+            far_reaching: vec![prefixed],
+            other_kinds: 1,
+        };
+        assert_eq!(planned("*"), expected);
+        assert_eq!(
+            ["TOPIC;orders;READ;DENY;User:a.*", "*;*;*;ALLOW", ""].map(|rules| planned(rules).copied),
+            [1, 0, 0]
+        );
+    }
+
+    #[test]
+    fn a_reversal_revokes_only_permissions_that_the_earlier_link_has_copied() {
+        let allow = |user: &str, name| Acl {
+            principal: user.to_owned(),
+            permission_type: PermissionType::Allow,
+            ..topic(name)
+        };
+        let (shared, revoked) = (allow("User:ann", "orders"), allow("User:bob", "orders"));
+        let own = with_ids([shared.clone(), revoked.clone(), topic("orders"), allow("User:bob", "ordinary")]);
+        let adopted = |earlier: &[LinkSettings]| {
+            adopt(&settings("*"), earlier, NAMES, std::slice::from_ref(&shared), &own)
+        };
+        assert_eq!(
+            adopted(&[settings("*")]),
+            Adoption {
+                adopted: vec![own[0].0, own[1].0],
+                revoked: vec![revoked.clone()],
+                kept: vec![topic("orders")]
+            }
+        );
+        let cautious =
+            Adoption { adopted: vec![own[0].0], revoked: Vec::new(), kept: vec![revoked, topic("orders")] };
+        assert_eq!([adopted(&[settings("")]), adopted(&[])], [cautious.clone(), cautious]);
+    }
 }

@@ -7,6 +7,7 @@
 //! | [`epochs`] | the leader epochs of mirrors |
 //! | [`Progress`] | how far a partition is behind |
 //! | [`topic_settings`], [`acls`] | which settings and ACLs are copied |
+//! | [`group_offsets`] | whether the offset of a group follows the source, or belongs to consumers in this cluster |
 //!
 //! *Invariant:* a mirror is a prefix of its source, or has a [`Fault`].
 //! *Boundary:* no IO and no clock. `controller` writes the records of links, and `links` talks to the source.
@@ -18,6 +19,9 @@ pub mod copy;
 mod copy_test;
 pub mod epochs;
 mod fault;
+pub mod group_offsets;
+#[cfg(test)]
+mod group_offsets_test;
 mod progress;
 pub mod selection;
 pub mod settings;

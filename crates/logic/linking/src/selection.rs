@@ -46,7 +46,12 @@ impl Selection {
 
     /// Whether the patterns match this name.
     pub fn has(&self, name: &str) -> bool {
-        self.included.iter().any(|it| it.matches(name)) && !self.excluded.iter().any(|it| it.matches(name))
+        self.included.iter().any(|it| it.matches(name)) && !self.excludes(name)
+    }
+
+    /// Whether an operator has expressly left this name out.
+    pub fn excludes(&self, name: &str) -> bool {
+        self.excluded.iter().any(|it| it.matches(name))
     }
 
     /// Whether it has a topic, whose name may be reserved.

@@ -100,6 +100,17 @@ pub fn to_set<'a>(
     missing.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
 }
 
+/// The keys among a mirror's `own` that its source no longer has. The other copied keys always have a value there.
+pub fn to_remove<'a>(copied: &[&str], own: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    own.filter(|key| OF_TOPIC.contains(key) && !copied.contains(key)).collect()
+}
+
+#[test]
+fn a_setting_that_the_source_has_removed_is_removed() {
+    let own = ["flush.ms", "min.insync.replicas", "segment.ms", "unclean.leader.election.enable"];
+    assert_eq!(to_remove(&["flush.ms"], own.into_iter()), ["unclean.leader.election.enable"]);
+}
+
 #[test]
 fn effective_values_are_copied_and_the_rest_is_listed() {
     let described = [

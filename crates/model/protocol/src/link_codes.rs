@@ -79,7 +79,7 @@ codes! {
         Alter = 2,
         /// Stops copying for a while.
         Pause = 3,
-        /// Copies again, also the failed mirrors.
+        /// Copies again, also the failed mirrors, and the named topics, which were promoted and then deleted.
         Resume = 4,
         /// Makes mirrors writable once they have everything.
         Promote = 5,
@@ -89,7 +89,8 @@ codes! {
         Delete = 7,
         /// Creates a link back from a cluster that has mirrored this one.
         Reverse = 8,
-        /// What the metadata says about all links. Any broker answers, and asks no other.
+        /// What the metadata says about all links. Any broker answers, and asks no other. With `IncludesDeleted`, a last entry in the
+        /// state `Deleted` has the promoted topics of deleted links.
         List = 9,
         /// A registry reports a round for the named link, if any, and learns the links whose schemas it copies, with their logins.
         Schemas = 10,
@@ -99,11 +100,11 @@ codes! {
 codes! {
     /// What the controller does: the field `Step` of `LinkChange`. Each step can be repeated.
     LinkStep {
-        /// Creates a link, or replaces its settings.
+        /// Creates a link, or replaces its settings. It may later remove the `AdoptedAcls`.
         Put = 0,
         /// Pauses a link.
         Pause = 1,
-        /// Resumes a link and its failed mirrors.
+        /// Resumes a link and its failed mirrors, and lets it copy the named topics again.
         Resume = 2,
         /// Deletes a link.
         Delete = 3,
@@ -123,5 +124,7 @@ codes! {
         Cut = 10,
         /// Makes mirrors of topics that are cut. `Epoch` is the partition epoch at which all replicas were ready.
         Follow = 11,
+        /// Stores the findings and the own groups of the link record in `Remembered`, so that they outlive the source and the coordinator.
+        Remember = 12,
     }
 }

@@ -1,6 +1,7 @@
 //! What a link tells its operator.
 
 use protocol::private_messages::link_response::LinkFinding;
+use security::acl::{Acl, PatternType};
 
 /// Something that keeps the link from copying everything. `topic` is empty if it is about the whole link.
 pub(crate) fn problem(topic: &str, text: impl ToString, remedy: impl ToString) -> LinkFinding {
@@ -15,6 +16,21 @@ pub(crate) fn note(topic: &str, text: impl ToString, remedy: impl ToString) -> L
         remedy: remedy.to_string(),
         ..Default::default()
     }
+}
+
+/// Records that the source has taken after a topic was promoted.
+pub(crate) fn late_writes(link: &str, topic: &str, text: impl ToString) -> LinkFinding {
+    let remedy = format!(
+        "move its last producers, and copy the records by hand; milena link alter {link} -c topics.exclude={topic} ends the watch"
+    );
+    problem(topic, text, remedy)
+}
+
+/// An ACL in a few words.
+pub(crate) fn acl_text(acl: &Acl) -> String {
+    let Acl { permission_type, principal, operation, resource_type, resource_name, .. } = acl;
+    let prefix = if acl.pattern_type == PatternType::Prefixed { "*" } else { "" };
+    format!("{permission_type} {principal} {operation} on {resource_type} {resource_name}{prefix}")
 }
 
 /// The first few of a list, and how many more there are.

@@ -7,10 +7,11 @@
 //! | `syncing` | the coordinator | topics, partitions, settings, ACLs and the offsets of groups; also `milena link check` |
 //! | `schemas` | the coordinator | the reports of the registry, which copies schemas |
 //! | `replicas`, `settling` | every broker; the coordinator | reports of partitions; the end of stops and cuts |
+//! | `transactions` | the coordinator | aborts the transactions of this cluster that a cut has broken |
 //! | `actions` | the coordinator | the verbs of `milena link` |
 //!
-//! The *coordinator* is the active broker with the lowest id. It keeps nothing that another would need: wanted states are in the metadata
-//! log, and a mirror's position is the end of its log.
+//! The *coordinator* is the active broker with the lowest id. It keeps nothing that another would need: wanted states and the last
+//! findings are in the metadata log, and a mirror's position is the end of its log.
 //!
 //! *Invariant:* no request to a source changes anything there, and none goes on over a connection to another cluster than the pinned one.
 
@@ -26,6 +27,7 @@ mod schemas;
 mod settling;
 mod source;
 mod syncing;
+mod transactions;
 
 use std::fmt;
 use std::path::PathBuf;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use broker::partition::Partition;
+use linking::group_offsets::Tracked;
 use linking::settings::Values;
 use linking::topic_settings::Copied;
 use linking::{Fault, Progress};
@@ -11,7 +12,7 @@ use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_response::{LinkFinding, LinkedGroup};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
-use types::{LeaderEpoch, Mutex, Offset, SortedMap, SortedSet, TopicIdPartition, TopicPartition, Uuid};
+use types::{LeaderEpoch, Mutex, Offset, SortedMap, TopicIdPartition, TopicPartition, Uuid};
 
 use crate::Links;
 use crate::refusal::Refusal;
@@ -38,6 +39,8 @@ pub(crate) struct Link {
     pub(crate) schemas: watch::Sender<Schemas>,
     /// The last reports about a stop or a cut that is not complete.
     pub(crate) unsettled: Mutex<Option<Arc<Reports>>>,
+    /// Why the transactions that a cut has broken are not aborted yet.
+    pub(crate) abort_failure: Mutex<Option<Refusal>>,
 }
 
 /// A partition of a mirror that this broker leads.
@@ -67,8 +70,10 @@ pub(crate) struct Memory {
     pub(crate) applied: SortedMap<Uuid, Copied>,
     /// Since when the source says that the topics of these mirrors do not exist.
     pub(crate) missing_since: SortedMap<Uuid, Instant>,
-    /// Groups that were seen with members in this cluster.
-    pub(crate) own_groups: SortedSet<String>,
+    /// The offsets of groups in both clusters.
+    pub(crate) offsets: SortedMap<String, SortedMap<TopicPartition, Tracked>>,
+    /// When the unchanged offsets of each group were last committed again, so that they do not expire.
+    pub(crate) renewed_at: SortedMap<String, Instant>,
 }
 
 /// What a round has found.
@@ -77,6 +82,8 @@ pub(crate) struct Synced {
     /// When it ended; `None` before the first one on this broker.
     pub(crate) at: Option<Instant>,
     pub(crate) findings: Vec<LinkFinding>,
+    /// Whether it has compared the clusters. Otherwise the findings in the link's record are the latest.
+    pub(crate) has_compared: bool,
     pub(crate) groups: Vec<LinkedGroup>,
     pub(crate) acls: usize,
     /// The log starts of the source; only from a check.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use linking::PARTITIONS_MAX;
-use metadata::PartitionImage;
+use metadata::{MetadataImage, PartitionImage};
 use protocol::link_codes::{LinkState, LinkStep};
 use protocol::private_messages::link_change::{ChangedPartition, ChangedTopic, LinkChange};
 use tokio::time::sleep;
@@ -46,6 +46,9 @@ async fn settle(links: &Links, link: &Link) -> Result<(), Refusal> {
     let image = links.image();
     let reports = links.reports(link.id, true).await;
     for (state, step) in [(LinkState::Stopping, LinkStep::Open), (LinkState::Cutting, LinkStep::Follow)] {
+        if state == LinkState::Cutting && !are_transactions_aborted(links, link, &image).await {
+            continue;
+        }
         let ready = mirrors(&image, link.id).filter(|it| it.state == state).filter_map(|mirror| {
             let partitions = mirror
                 .topic
@@ -62,6 +65,15 @@ async fn settle(links: &Links, link: &Link) -> Result<(), Refusal> {
     }
     *link.unsettled.lock() = Some(Arc::new(reports));
     Ok(())
+}
+
+/// The topics that are being cut are closed, so no later transaction has records in them.
+async fn are_transactions_aborted(links: &Links, link: &Link, image: &MetadataImage) -> bool {
+    let cut = mirrors(image, link.id).filter(|it| it.state == LinkState::Cutting);
+    let cut = Vec::from_iter(cut.map(|it| &*it.topic.name));
+    let outcome = if cut.is_empty() { Ok(true) } else { links.abort_transactions(&cut).await };
+    *link.abort_failure.lock() = outcome.clone().err();
+    outcome == Ok(true)
 }
 
 /// A stop needs the leader. A cut needs every replica: both clusters may have used the same later epochs, so a replica that comes back

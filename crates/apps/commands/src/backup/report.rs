@@ -9,6 +9,7 @@ use super::seen::{Seen, State};
 use super::{ARCHIVING_COMMAND, BackupArguments, WITHHELD_REMEDIES, tiering_command};
 use crate::caller::Caller;
 use crate::moves::some_of;
+use crate::shortfall::Shortfall;
 
 const FACTS: &[Column] = &[column("store", "store"), column("complete", "complete")];
 const PARTITIONS: &[Column] = &[
@@ -20,42 +21,34 @@ const PARTITIONS: &[Column] = &[
 ];
 
 pub(super) fn show(backup: Backup, arguments: &BackupArguments, caller: &Caller<'_>) -> Result<(), Failure> {
-    let (mut reasons, of_local) = (defects(&backup), local_topics(&backup));
+    let (reasons, of_local) = (defects(&backup), local_topics(&backup));
     let withheld = topics_in(&backup, State::Withheld).into_iter();
     let withheld = withheld
         .map(|topic| format!("{topic} is not saved, because it may have secrets; {WITHHELD_REMEDIES}"));
     let omissions: Vec<_> = backup.omissions.iter().cloned().chain(withheld).collect();
     let Backup { status, partitions, losses, .. } = backup;
+    let shortfall =
+        Shortfall::from_iter(reasons.iter().chain(&of_local).chain(&omissions).chain(&losses).cloned());
     let report = Value::object([
         ("store", status.store.into()),
-        (
-            "complete",
-            (reasons.is_empty() && of_local.is_none() && omissions.is_empty() && losses.is_empty()).into(),
-        ),
         ("omissions", Value::list(omissions.clone())),
         ("losses", Value::list(losses.clone())),
         ("partitions", Value::list(partitions.iter().map(|(name, seen)| row(name, seen)))),
     ]);
     let view = View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] };
-    caller.show(&arguments.ask, Report::one(report, view))?;
+    caller.show(&arguments.ask, Report::one(shortfall.added_to(report), view))?;
     let failures = status.failures.values().map(ToString::to_string);
     failures.chain(status.problems).for_each(|problem| caller.warn(problem));
-    let mut losses = losses.into_iter();
-    if reasons.is_empty() {
-        reasons.extend(losses.next());
-    }
-    for reason in of_local.into_iter().chain(omissions).chain(losses) {
-        match arguments.require_all {
-            true => reasons.push(reason),
-            false => caller.warn(reason),
-        }
-    }
-    match reasons.is_empty() {
-        true => Ok(()),
-        false => Err(Failure::runtime(
-            "backup",
-            format!("the catalog is written, but {}", reasons.join(". Also, ")),
-        )),
+    let required = match arguments.require_all {
+        true => shortfall.clone(),
+        false if reasons.is_empty() => losses.into_iter().take(1).collect(),
+        false => Shortfall::from_iter(reasons),
+    };
+    let tolerated = shortfall.sentences().iter().filter(|it| !required.sentences().contains(it));
+    tolerated.for_each(|it| caller.warn(it.clone()));
+    match required.summary() {
+        None => Ok(()),
+        Some(missing) => Err(Failure::runtime("backup", format!("the catalog is written, but {missing}"))),
     }
 }
 

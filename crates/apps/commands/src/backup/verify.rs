@@ -44,7 +44,7 @@ pub(super) async fn verify(admin: &Admin, ask: &AskArguments, caller: &Caller<'_
         ask,
         Report::one(report, View::Pages { facts: FACTS, tables: &[("partitions", PARTITIONS)] }),
     )?;
-    if let Some(shortfall) = restore::shortfall(&found).filter(|_| found.losses.is_empty()) {
+    if let Some(shortfall) = restore::missing_records(&found).summary().filter(|_| found.losses.is_empty()) {
         caller.warn(shortfall);
     }
     let losses: Vec<_> = named(&found.losses).collect();

@@ -20,6 +20,18 @@ pub struct NameArguments {
 }
 
 #[derive(Args, Clone, Debug)]
+pub struct ResumeArguments {
+    /// The name of the link.
+    pub name: String,
+
+    /// Also copy these topics again, which were promoted and then deleted here.
+    pub topics: Vec<String>,
+
+    #[command(flatten)]
+    pub ask: AskArguments,
+}
+
+#[derive(Args, Clone, Debug)]
 pub struct AlterArguments {
     /// The name of the link.
     pub name: String,
@@ -42,6 +54,11 @@ pub(super) fn simply(
     caller: &Caller<'_>,
 ) -> Result<(), Failure> {
     send(action, named(&arguments.name), outcome, &arguments.ask, caller)
+}
+
+pub(super) fn resume(arguments: &ResumeArguments, caller: &Caller<'_>) -> Result<(), Failure> {
+    let request = LinkRequest { topics: arguments.topics.clone(), ..named(&arguments.name) };
+    send(LinkAction::Resume, request, "resumed", &arguments.ask, caller)
 }
 
 pub(super) fn alter(arguments: &AlterArguments, caller: &Caller<'_>) -> Result<(), Failure> {

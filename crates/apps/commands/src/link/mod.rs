@@ -34,7 +34,7 @@ pub enum LinkVerb {
     /// Stop copying for a while
     Pause(change::NameArguments),
     /// Copy again, and try the failed topics again
-    Resume(change::NameArguments),
+    Resume(change::ResumeArguments),
     /// Make the copies writable, once the source is quiet and nothing is missing
     Promote(stop::PromoteArguments),
     /// Make the copies writable without the source; what is not copied yet is missing
@@ -55,7 +55,7 @@ pub fn perform(verb: &LinkVerb, caller: &Caller<'_>) -> Result<(), Failure> {
         LinkVerb::Describe(arguments) => describe::describe(arguments, caller),
         LinkVerb::Alter(arguments) => change::alter(arguments, caller),
         LinkVerb::Pause(arguments) => change::simply(LinkAction::Pause, "paused", arguments, caller),
-        LinkVerb::Resume(arguments) => change::simply(LinkAction::Resume, "resumed", arguments, caller),
+        LinkVerb::Resume(arguments) => change::resume(arguments, caller),
         LinkVerb::Promote(arguments) => stop::promote(arguments, caller),
         LinkVerb::Failover(arguments) => stop::fail_over(arguments, caller),
         LinkVerb::Reverse(arguments) => reverse::reverse(arguments, caller),

@@ -24,7 +24,8 @@ pub struct ReverseArguments {
     /// The name of the new link. -b names the former source, and --from the cluster that has taken over.
     pub name: String,
 
-    /// Confirm that the topics become read-only, and that their records after the stop points move to stray directories.
+    /// Confirm that the topics become read-only, that their records after the stop points move to stray directories, and that
+    /// permissions that the other cluster has revoked are removed.
     #[arg(long)]
     pub yes: bool,
 

@@ -15,6 +15,7 @@ use crate::arguments::ChangeArguments;
 use crate::backup::Steps;
 use crate::caller::Caller;
 use crate::checks;
+use crate::shortfall::Shortfall;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -57,7 +58,8 @@ pub(super) fn promote(arguments: &PromoteArguments, caller: &Caller<'_>) -> Resu
             let mut answer = admin.link(LinkAction::Promote, arguments.request(change.dry_run)).await?;
             let link = answer.links.pop().unwrap_or_default();
             if answer.error_code != 0 {
-                caller.show(&change.ask, shown::with_findings(&link, shown::item(&link, None), ""))?;
+                let item = Shortfall::from_iter(problems(&link)).added_to(shown::item(&link, None));
+                caller.show(&change.ask, shown::with_findings(&link, item, ""))?;
                 return without_problems(&link, "nothing is promoted");
             }
             if answer.is_done {
@@ -74,7 +76,9 @@ pub(super) fn promote(arguments: &PromoteArguments, caller: &Caller<'_>) -> Resu
         let mut stopped =
             if change.dry_run { link.clone() } else { until_writable(admin, arguments, deadline).await? };
         stopped.findings = link.findings;
-        caller.show(&change.ask, outcome(&stopped, &change.done("promoted")))
+        caller
+            .show(&change.ask, outcome(&stopped, &change.done("promoted"), &problems(&stopped).collect()))?;
+        without_problems(&stopped, "the topics were promoted earlier, and are no longer complete")
     })
 }
 
@@ -86,7 +90,11 @@ pub(super) fn fail_over(
     caller.ask(&change.ask, async |admin| {
         let mut link = ask(admin, LinkAction::Failover, stop.request(true)).await?;
         let is_needed = link.mirrors.iter().any(|it| !matches!(LinkState::of(it.state), LinkState::Stopping | LinkState::Stopped));
-        losses(&link).into_iter().filter(|_| is_needed).for_each(|loss| caller.warn(loss));
+        let shortfall = losses(&link);
+        if is_needed {
+            shortfall.sentences().iter().for_each(|loss| caller.warn(loss.clone()));
+            link.findings.iter().filter(|it| !it.is_problem).for_each(|it| caller.note(shown::finding_text(it)));
+        }
         if !change.dry_run {
             if is_needed && !yes {
                 return Err(Failure::usage("yes", "add --yes to make the topics writable; milena link promote loses nothing, but needs the source"));
@@ -95,12 +103,16 @@ pub(super) fn fail_over(
             link = until_writable(admin, stop, Instant::now() + stop.wait).await?;
         }
         link.findings.clear();
-        caller.show(&change.ask, outcome(&link, &change.done("failed over")))
+        caller.show(&change.ask, outcome(&link, &change.done("failed over"), &shortfall))
     })
 }
 
+fn problems(link: &DescribedLink) -> impl Iterator<Item = String> {
+    link.findings.iter().filter(|it| it.is_problem).map(shown::finding_text)
+}
+
 /// What a failover can cost.
-fn losses(link: &DescribedLink) -> Vec<String> {
+fn losses(link: &DescribedLink) -> Shortfall {
     let ago = shown::lag_ms(&link.mirrors)
         .filter(|ms| *ms > 0)
         .map(|ms| format!(", and all that it has taken in the last {}", words::duration_ms(ms)));
@@ -132,9 +144,9 @@ fn losses(link: &DescribedLink) -> Vec<String> {
     if link.settings.iter().any(|it| it.name == "schema.registry.url" && !it.value.is_empty()) {
         losses.push("schemas that were registered since the last sync will be missing, and their ids will be given to others".to_owned());
     }
-    losses.extend(link.findings.iter().filter(|it| it.is_problem).map(shown::finding_text));
+    losses.extend(problems(link));
     losses.push("groups read again what they have committed since the last sync".to_owned());
-    losses
+    Shortfall::from_iter(losses)
 }
 
 /// What the first waiting mirror waits for, to be appended to a sentence.
@@ -164,7 +176,7 @@ async fn until_writable(
     }
 }
 
-fn outcome(link: &DescribedLink, done: &str) -> Report {
+fn outcome(link: &DescribedLink, done: &str, shortfall: &Shortfall) -> Report {
     let aborted: i32 = link
         .mirrors
         .iter()
@@ -178,5 +190,5 @@ fn outcome(link: &DescribedLink, done: &str) -> Report {
         String::new()
     };
     let line = format!("link {}: {} {done}{aborted}", link.name, words::counted(link.mirrors.len(), "topic"));
-    shown::with_findings(link, shown::item(link, None), &line)
+    shown::with_findings(link, shortfall.added_to(shown::item(link, None)), &line)
 }

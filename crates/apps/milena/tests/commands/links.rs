@@ -1,6 +1,38 @@
 //! `milena link` between two nodes. The suites `links_*` have Apache Kafka as the source, and the faults.
 
 use super::node::Node;
+use super::tiers::words;
+
+pub(super) const AUTHORIZER: [&str; 3] = [
+    "--ephemeral",
+    "--override=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "--override=super.users=User:ANONYMOUS",
+];
+
+/// Runs commands that succeed.
+pub(super) fn all_done(node: &Node, lines: &[&str]) {
+    for line in lines {
+        node.done(&words(line));
+    }
+}
+
+/// Creates topics with one partition and ten records.
+pub(super) fn fill(node: &Node, topics: &[&str]) {
+    for topic in topics {
+        node.done(&["topic", "create", topic, "-p", "1"]);
+        assert_eq!(node.ask_with_input(&["produce", topic], "x\n".repeat(10).as_bytes()).code, Some(0));
+    }
+}
+
+/// The command for a link from `source` that syncs often. `verb` has the link's name.
+pub(super) fn linking(verb: &str, source: &Node) -> String {
+    format!("link {verb} --from {} -c sync.interval.ms=200", source.bootstrap)
+}
+
+/// What `describe` prints for the link `old`.
+pub(super) fn described(node: &Node) -> String {
+    node.done(&words("link describe old"))
+}
 
 fn records(node: &Node) -> String {
     node.done(&["consume", "orders", "--from-beginning", "--exit-at-end"])
@@ -34,11 +66,7 @@ fn a_topic_moves_to_another_cluster_and_back() {
 
 #[test]
 fn a_cluster_without_an_authorizer_mirrors_protected_topics_only_on_request() {
-    let old = Node::start_with(&[
-        "--ephemeral",
-        "--override=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-        "--override=super.users=User:ANONYMOUS",
-    ]);
+    let old = Node::start_with(&AUTHORIZER);
     old.done(&["topic", "create", "orders", "-p", "1"]);
     old.done(&["acl", "allow", "ann", "read", "--topic", "orders"]);
     let (new, create) = (Node::start(), ["link", "create", "old", "--from", &old.bootstrap]);

@@ -18,6 +18,8 @@ mod joining;
 mod kafka_commands;
 mod large_answers;
 mod launcher;
+mod link_endings;
+mod link_groups;
 mod links;
 mod lone_controller;
 mod losses;

@@ -42,9 +42,17 @@ fn first(node: &Node, topic: &str, count: usize) -> String {
     node.done(&words(&format!("consume {topic} --from-beginning --count {count}")))
 }
 
+/// The report of a restore, whose exit code has to say whether it is complete.
+pub(super) fn report(node: &Node, line: &str) -> Value {
+    let told = node.ask(&words(&format!("{line} -o json")));
+    let report: Value = serde_json::from_str(&told.out).unwrap_or_else(|_| panic!("{told:?}"));
+    assert_eq!(told.code, Some(i32::from(report["complete"] != true)), "{told:?}");
+    report
+}
+
 /// Topic, start, end and missing offsets of each partition.
 pub(super) fn extents(node: &Node, line: &str) -> Value {
-    let report = node.answer(&words(line));
+    let report = report(node, line);
     let partitions = report["partitions"].as_array().expect("a list").iter();
     partitions.map(|it| json!([it["topic"], it["start_offset"], it["end_offset"], it["missing"]])).collect()
 }
@@ -132,7 +140,7 @@ fn only_named_stores_are_read_and_a_gap_needs_consent() {
 #[test]
 fn a_cluster_with_topics_is_told_what_they_lack_and_what_changes_for_them() {
     let place = tempfile::tempdir().expect("a temporary directory");
-    let restore = format!("restore --from file://{}/bucket -o json", place.path().display());
+    let restore = format!("restore --from file://{}/bucket", place.path().display());
     let (old, new) = (start(place.path(), "old", "bucket"), start(place.path(), "new", "other"));
     for node in [&old, &new] {
         node.done(&words("topic create l -p 1"));
@@ -143,9 +151,8 @@ fn a_cluster_with_topics_is_told_what_they_lack_and_what_changes_for_them() {
     new.refused(&words(&restore), 1, "log.retention.ms=3600000 could delete records of existing topics");
     new.done(&words("topic alter l --config retention.ms=-1"));
 
-    let told = new.ask(&words(&restore));
-    assert_eq!(told.code, Some(0), "{told:?}");
-    let report: Value = serde_json::from_str(&told.out).expect("JSON");
+    let report = report(&new, &restore);
+    assert_eq!(report["complete"], false);
     assert_eq!(report["missing"], 2);
     assert_eq!(report["partitions"][0]["help"], "milena topic storage l tiered");
 }
@@ -167,7 +174,7 @@ fn the_advice_copies_a_topic_that_was_created_again_after_the_catalog() {
     }
     produce(&old, "t", "a\n");
     let dry_run = format!("{restore} --dry-run");
-    wait_until("the tail is saved", &|| old.answer(&words(&dry_run))["left_out"] == json!(["t"]));
+    wait_until("the tail is saved", &|| report(&old, &dry_run)["left_out"] == json!(["t"]));
     let id = old.answer(&words("topic describe t"))[0]["id"].take();
     let advice = format!("--topic {} --as t-new", id.as_str().expect("a text"));
 
@@ -198,14 +205,14 @@ fn a_restore_that_goes_on_reports_the_losses_of_the_topics_that_are_open() {
     old.done(&words("topic create m -p 1"));
     produce(&old, "l", "a\nb\n");
     old.done(&["backup"]);
-    new.done(&words(&restore));
+    new.refused(&words(&restore), 1, "everything else is restored");
     new.done(&words("topic delete m --yes"));
     let dry_run = format!("{restore} --dry-run --require-all");
     new.refused(&words(&dry_run), 1, "records are missing in l-0;");
     produce(&new, "l", "x\ny\nz\n");
     new.refused(&words(&dry_run), 1, "records are missing in l-0;");
     assert_eq!(extents(&new, &restore), json!([["l", 0, 0, 2], ["m", 0, 0, 0]]));
-    assert_eq!(extents(&new, &restore), json!([]));
+    assert_eq!(extents(&new, &restore), json!([["l", 0, 0, 2]]), "a repetition is no more complete");
 }
 
 #[test]
@@ -219,7 +226,7 @@ fn a_dry_run_notices_that_shared_objects_are_missing() {
     old.done(&["backup"]);
     produce(&old, "d", "a\n");
     wait_until("the tail is saved", &|| extents(&old, &dry_run) == json!([["d", 0, 1, 0]]));
-    let cluster = old.answer(&words(&dry_run))["cluster_id"].take();
+    let cluster = report(&old, &dry_run)["cluster_id"].take();
     old.kill();
     let shared = format!("bucket/milena/{}/shared", cluster.as_str().expect("a text"));
     fs::remove_dir_all(place.path().join(shared)).expect("removed");

@@ -64,6 +64,8 @@ pub struct RestoreReport {
     pub notes: Vec<String>,
     /// The notes about objects that are missing, damaged or unreadable.
     pub losses: Vec<String>,
+    /// The notes about what is missing besides records, such as passwords or the offsets of groups.
+    pub omissions: Vec<String>,
     /// The number of objects that were verified or erased.
     pub objects: i64,
     /// The size of these objects.
@@ -221,6 +223,7 @@ fn report(answer: RestoreResponse) -> RestoreReport {
         groups: answer.groups,
         notes: answer.notes,
         losses: answer.losses,
+        omissions: answer.omissions,
         objects: answer.objects,
         bytes: answer.bytes,
         left_out: answer.left_out,

@@ -91,7 +91,7 @@ fn epochs_stay_above_those_of_the_source() {
 }
 
 #[test]
-fn a_mirror_opens_only_in_the_epochs_in_which_it_was_ready_and_is_not_copied_again() {
+fn a_mirror_opens_only_in_the_epochs_in_which_it_was_ready_and_is_copied_again_only_on_request() {
     let cluster = &mut linked();
     assert!(takes(cluster, LinkStep::Mirror, &[0, 5]) && !takes(cluster, LinkStep::Delete, &[]));
     assert!(
@@ -121,6 +121,12 @@ fn a_mirror_opens_only_in_the_epochs_in_which_it_was_ready_and_is_not_copied_aga
         cluster.controller.image().topics.is_empty()
             && cluster.controller.image().links.mirrors().count() == 0
     );
+    assert!(takes(cluster, LinkStep::Resume, &[]) && takes(cluster, LinkStep::Mirror, &[0]));
+    assert_eq!(
+        seen(cluster).0,
+        Some(LinkState::Mirroring),
+        "a resumption that names the topic copies it again"
+    );
 }
 
 #[test]
@@ -136,6 +142,8 @@ fn an_existing_topic_becomes_a_mirror_only_by_a_cut() {
     assert_eq!(seen(cluster), (Some(LinkState::Cutting), vec![22]));
     assert!(takes(cluster, LinkStep::Follow, &[1]) && takes(cluster, LinkStep::Cut, &[12]));
     assert_eq!(seen(cluster), (Some(LinkState::Mirroring), vec![23]));
+    let mirror = cluster.controller.image().links.mirrors().next().unwrap();
+    assert_eq!((&mirror.cut_ends[..], mirror.epoch_after_cut), (&[5][..], 23));
 }
 
 #[test]

@@ -36,9 +36,14 @@ impl Controller {
                 if mirror.state != LinkState::Mirroring.code() {
                     return Ok(Vec::new());
                 }
-                let after = before.clone().into_iter().chain(settings.clone()).collect();
+                let copied = Vec::from_iter(change.settings.iter().map(|it| it.name.as_str()));
+                let removed = topic_settings::to_remove(&copied, before.keys().map(String::as_str));
+                let kept = before.clone().into_iter().filter(|(key, _)| !removed.contains(&key.as_str()));
+                let after = kept.chain(settings.clone()).collect();
                 self.check_topic_settings(&source.name, &after, before)?;
-                let mut records: Vec<_> = settings.into_iter().map(|it| setting(&source.name, it)).collect();
+                let set = settings.into_iter().map(|(key, value)| setting(&source.name, key, Some(value)));
+                let unset = removed.into_iter().map(|key| setting(&source.name, key.to_owned(), None));
+                let mut records: Vec<_> = set.chain(unset).collect();
                 if source.partitions.len() > topic.partitions.len() {
                     records.extend(self.grow_mirror(&source.name, count, random)?);
                 }
@@ -151,10 +156,16 @@ impl Controller {
                 .map(|it| it.partition_epoch)
                 .eq(ready.partitions.iter().map(|it| it.epoch))
             {
-                records.push(
-                    MirrorRecord { stops: Vec::new(), ..mirror_in(mirror, LinkState::Mirroring) }.into(),
-                );
-                records.extend(self.in_common_epoch(topic, LeaderEpoch(0)).1);
+                let (epoch, raised) = self.in_common_epoch(topic, LeaderEpoch(0));
+                // A backup may still have the removed records, and must not take the cut for a loss.
+                let following = MirrorRecord {
+                    stops: Vec::new(),
+                    cut_ends: mirror.stops.iter().map(|it| it.copied_end).collect(),
+                    epoch_after_cut: epoch.0,
+                    ..mirror_in(mirror, LinkState::Mirroring)
+                };
+                records.push(following.into());
+                records.extend(raised);
             }
         }
         records
@@ -205,14 +216,7 @@ impl Controller {
     }
 }
 
-fn setting(topic: &str, (name, value): (String, String)) -> MetadataRecord {
+fn setting(topic: &str, name: String, value: Option<String>) -> MetadataRecord {
     let resource_type = ConfigResourceType::Topic.id();
-    ConfigRecord {
-        resource_type,
-        resource_name: topic.to_owned(),
-        name,
-        value: Some(value),
-        ..Default::default()
-    }
-    .into()
+    ConfigRecord { resource_type, resource_name: topic.to_owned(), name, value, ..Default::default() }.into()
 }

@@ -19,6 +19,7 @@ use protocol::private_messages::link_change::LinkChange;
 use protocol::private_messages::link_record::{LinkRecord, LinkSetting};
 use protocol::private_messages::mirror_record::MirrorRecord;
 use protocol::records::remove_access_control_entry_record::RemoveAccessControlEntryRecord;
+use types::SortedSet;
 
 use crate::batch_records::BatchRecords;
 use crate::{Controller, ControllerError, Decision, Random};
@@ -44,8 +45,9 @@ impl Controller {
             (LinkStep::Delete, None) => Ok(Vec::new()),
             (_, None) => Err(invalid("the link is deleted")),
             (LinkStep::Pause, Some(link)) => in_state(link, LinkState::Paused),
-            (LinkStep::Resume, Some(link)) => self.resume_link(link),
+            (LinkStep::Resume, Some(link)) => self.resume_link(link, change),
             (LinkStep::Delete, Some(link)) => self.delete_link(link),
+            (LinkStep::Remember, Some(link)) => remember(link, change),
             (LinkStep::Acls, Some(link)) => self.link_acls(link, change, random),
             (LinkStep::Mirror, Some(link)) => self.put_mirror(link, change, random),
             (LinkStep::Raise, Some(_)) => Ok(self.raise_mirrors(change)),
@@ -67,7 +69,7 @@ impl Controller {
             ..Default::default()
         };
         let settings = change.settings.iter().map(|it| setting(&it.name, &it.value)).collect();
-        let link = match known {
+        let mut link = match known {
             Some(known) => LinkRecord { settings, ..known.clone() },
             None if change.name.is_empty() => return Err(invalid("the link is deleted")),
             None if self.image().links.by_name(&change.name).is_some() => {
@@ -82,13 +84,28 @@ impl Controller {
                 ..Default::default()
             },
         };
+        let adopted = change.adopted_acls.iter().filter(|id| self.image().acls.contains(**id));
+        link.acls = SortedSet::from_iter(link.acls.iter().chain(adopted).copied()).into_iter().collect();
         // Producers that start here before the promotion need their own ids too.
         let jump = known.is_none().then(|| self.jump_producer_ids(0, random));
         Ok(std::iter::once(link.into()).chain(jump).collect())
     }
 
-    fn resume_link(&self, link: &LinkRecord) -> Records {
+    fn resume_link(&self, link: &LinkRecord, change: &LinkChange) -> Records {
         let mut records = in_state(link, LinkState::Mirroring)?;
+        let image = self.image();
+        let is_own = |name: &str| image.topics.id_of(name).is_some_and(|id| !image.links.is_read_only(id));
+        if let Some(topic) = change.topics.iter().find(|it| is_own(&it.name)) {
+            return Err(invalid(format!(
+                "{} is a writable topic here; to copy it again, delete it first",
+                topic.name
+            )));
+        }
+        let mut after = LinkRecord { state: LinkState::Mirroring.code(), ..link.clone() };
+        after.released.retain(|name| change.topics.iter().all(|it| it.name != *name));
+        if after.released != link.released {
+            records = vec![after.into()];
+        }
         let failed = self
             .image()
             .links
@@ -135,6 +152,17 @@ impl Controller {
         );
         records.push(LinkRecord { acls, ..link.clone() }.into());
         Ok(records)
+    }
+}
+
+/// What a stopped link has stored stays: it tells what was missing then.
+fn remember(link: &LinkRecord, change: &LinkChange) -> Records {
+    check_mirroring(link)?;
+    match decode_record(change.remembered.clone()) {
+        Ok(MetadataRecord::Link(LinkRecord { findings, own_groups, .. })) => {
+            Ok(vec![LinkRecord { findings, own_groups, ..link.clone() }.into()])
+        }
+        _ => Err(invalid("a record that is no link")),
     }
 }
 

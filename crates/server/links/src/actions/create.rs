@@ -8,7 +8,7 @@ use protocol::private_messages::link_request::LinkRequest;
 use protocol::private_messages::link_response::{
     DescribedLink, DescribedMirror, LinkResponse, MirrorPartition,
 };
-use types::{ErrorCode, TopicPartition};
+use types::{ErrorCode, TopicPartition, Uuid};
 
 use super::{changed_settings, describe, done, refused};
 use crate::Links;
@@ -26,7 +26,7 @@ impl Links {
             let checked = self.check(&record, &source).await?;
             return Ok(refused(&checked).unwrap_or_else(|| done(vec![checked])));
         }
-        self.put(&record).await?;
+        self.put(&record, Vec::new()).await?;
         self.sync_now(&record).await
     }
 
@@ -82,12 +82,13 @@ impl Links {
         Ok((record, source))
     }
 
-    pub(super) async fn put(&self, record: &LinkRecord) -> Result<(), Refusal> {
+    pub(super) async fn put(&self, record: &LinkRecord, adopted_acls: Vec<Uuid>) -> Result<(), Refusal> {
         let change = LinkChange {
             name: record.name.clone(),
             source_cluster_id: record.source_cluster_id.clone(),
             is_reverse: record.is_reverse,
             settings: changed_settings(values_of(record)),
+            adopted_acls,
             ..Default::default()
         };
         self.change(record.id, LinkStep::Put, change).await

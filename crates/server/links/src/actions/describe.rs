@@ -7,10 +7,10 @@ use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_response::{
     DescribedLink, DescribedMirror, LinkFinding, MirrorPartition, ShownSetting,
 };
-use types::{ColdSort, PartitionIndex, TopicPartition};
+use types::{ColdSort, PartitionIndex, SortedSet, TopicPartition};
 
 use crate::Links;
-use crate::findings::{note, problem};
+use crate::findings::{late_writes, note, problem};
 use crate::link::Synced;
 use crate::mirror::mirrors;
 use crate::replicas::Reports;
@@ -49,6 +49,26 @@ pub(crate) fn of_metadata(image: &MetadataImage, record: &LinkRecord) -> Describ
     link
 }
 
+/// The promoted topics whose links are deleted. Their stop points are all that a reversal needs.
+pub(crate) fn of_deleted_links(image: &MetadataImage) -> DescribedLink {
+    let ids = image.links.mirrors().map(|it| it.link_id).filter(|id| image.links.by_id(*id).is_none());
+    let links = SortedSet::from_iter(ids).into_iter().map(|id| LinkRecord { id, ..Default::default() });
+    let mirrors = links.flat_map(|it| of_metadata(image, &it).mirrors).collect();
+    DescribedLink { state: LinkState::Deleted.code(), mirrors, ..Default::default() }
+}
+
+/// What the last complete sync has found. Once the link has stopped, its problems are history, and its notes no longer matter.
+fn stored_findings(record: &LinkRecord) -> impl Iterator<Item = LinkFinding> {
+    let has_stopped = record.state == LinkState::Stopped.code();
+    record.findings.iter().filter_map(move |it| {
+        let text = format!("at the last sync, {}", it.text);
+        match has_stopped {
+            true => it.is_problem.then(|| note(&it.topic, text, "")),
+            false => Some(LinkFinding { is_problem: it.is_problem, ..note(&it.topic, text, &it.remedy) }),
+        }
+    })
+}
+
 /// Adds what a sync has found.
 pub(crate) fn with_synced(mut link: DescribedLink, synced: &Synced) -> DescribedLink {
     link.synced_ago_ms = synced.at.map_or(-1, |at| at.elapsed().as_millis() as i64);
@@ -61,11 +81,7 @@ pub(crate) fn with_synced(mut link: DescribedLink, synced: &Synced) -> Described
         }
         if let late @ 1.. = late_records(mirror) {
             let text = format!("the source has {late} offsets beyond the stop point, which are not copied");
-            let remedy = format!(
-                "move its last producers, and copy the records by hand; milena link delete {} ends the watch",
-                link.name
-            );
-            link.findings.push(problem(&mirror.topic, text, remedy));
+            link.findings.push(late_writes(&link.name, &mirror.topic, text));
         }
     }
     link
@@ -83,14 +99,24 @@ impl Links {
     #[io::boxed]
     pub(crate) async fn describe(&self, record: &LinkRecord) -> DescribedLink {
         let (reports, image, link) = (self.reports(record.id, false).await, self.image(), self.link(record));
-        let mut described = of_metadata(&image, image.links.by_id(record.id).map_or(record, AsRef::as_ref));
+        let current = image.links.by_id(record.id).map_or(record, AsRef::as_ref);
+        let mut described = of_metadata(&image, current);
         let unsettled = link.unsettled.lock().clone().unwrap_or_default();
         for mirror in &mut described.mirrors {
             add_reports(mirror, &image, &reports, &unsettled);
+            if let Some(refusal) =
+                link.abort_failure.lock().as_ref().filter(|_| mirror.state == LinkState::Cutting.code())
+            {
+                for partition in mirror.partitions.iter_mut().filter(|it| it.wait.is_empty()) {
+                    partition.wait = format!("open transactions cannot be aborted: {refusal}");
+                }
+            }
             described.findings.extend(near_retention(mirror, &image));
         }
         link.add_schemas(record, &mut described);
-        with_synced(described, &link.synced.lock())
+        let synced = link.synced.lock();
+        described.findings.extend(stored_findings(current).filter(|_| !synced.has_compared));
+        with_synced(described, &synced)
     }
 }
 

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use linking::settings::{self, Values};
 use protocol::link_codes::{LinkAction, LinkStep};
-use protocol::private_messages::link_change::{ChangedSetting, LinkChange};
+use protocol::private_messages::link_change::{ChangedSetting, ChangedTopic, LinkChange};
 use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_request::LinkRequest;
 use protocol::private_messages::link_response::{DescribedLink, LinkResponse};
@@ -45,7 +45,9 @@ impl Links {
         let image = self.image();
         let step = match action {
             LinkAction::List => {
-                return Ok(done(image.links.iter().map(|it| describe::of_metadata(&image, it)).collect()));
+                let links = image.links.iter().map(|it| describe::of_metadata(&image, it));
+                let deleted = request.includes_deleted.then(|| describe::of_deleted_links(&image));
+                return Ok(done(links.chain(deleted).collect()));
             }
             LinkAction::Describe if request.name.is_empty() => {
                 let mut links = Vec::new();
@@ -79,6 +81,9 @@ impl Links {
             }
             change.settings = changed_settings(values);
         }
+        change
+            .topics
+            .extend(request.topics.iter().map(|it| ChangedTopic { name: it.clone(), ..Default::default() }));
         self.change(record.id, step, change).await?;
         Ok(done(Vec::new()))
     }

@@ -93,11 +93,6 @@ impl Links {
         link.publish(Ok(round.found.clone()), &record);
 
         let mut described = of_request(self.describe(&record).await, request);
-        // Late writes to topics that were promoted earlier are no reason to keep the others.
-        let is_stopped = |name: &str| {
-            image.topics.id_of(name).is_some_and(|id| image.links.state_of(id) == Some(LinkState::Stopped))
-        };
-        described.findings.iter_mut().filter(|it| is_stopped(&it.topic)).for_each(|it| it.is_problem = false);
         described.findings.extend(busy_source(&chosen, [&before, &after, &stable]));
         described.findings.extend(busy_groups(&source, &round, &chosen, &committed).await?);
         described.findings.extend(chained(&source, &chosen).await);
@@ -235,7 +230,14 @@ async fn chained(source: &Source, chosen: &[Mirror<'_>]) -> Vec<LinkFinding> {
         (!topics.is_empty())
             .then(|| problem("", text, format!("promote the link {} in the source first", link.name)))
     };
-    source.links().await.unwrap_or_default().into_iter().filter_map(of_link).collect()
+    match source.links().await {
+        Ok(links) => links.into_iter().filter_map(of_link).collect(),
+        Err(refusal) => vec![problem(
+            "",
+            format!("it cannot be checked whether the source is a mirror itself: {refusal}"),
+            "",
+        )],
+    }
 }
 
 /// Consumers that assign their partitions themselves commit without being members.

@@ -25,6 +25,8 @@ pub(crate) struct SourceGroup {
     pub(crate) name: String,
     pub(crate) coordinator: NodeId,
     pub(crate) is_share: bool,
+    /// Such as `consumer`, `connect` or `sr`.
+    pub(crate) protocol: String,
     /// Empty before Kafka 2.6, which does not list states.
     state: String,
 }
@@ -35,6 +37,7 @@ impl SourceGroup {
             is_share: listed.group_type.eq_ignore_ascii_case("share"),
             name: listed.group_id,
             coordinator,
+            protocol: listed.protocol_type,
             state: listed.group_state,
         }
     }
@@ -96,7 +99,10 @@ pub(crate) async fn offsets_at(
 
 /// All committed offsets of a group.
 #[io::boxed]
-async fn committed_offsets(coordinator: &ApiConnection, group: &str) -> Result<GroupOffsets, Refusal> {
+pub(super) async fn committed_offsets(
+    coordinator: &ApiConnection,
+    group: &str,
+) -> Result<GroupOffsets, Refusal> {
     let request = OffsetFetchRequest { group_id: group.to_owned(), topics: None, ..Default::default() };
     let response =
         coordinator.call_at(&request, coordinator.version::<OffsetFetchRequest>(ONE_GROUP_VERSION)?).await?;

@@ -1,5 +1,6 @@
-//! The source of a link: its connections here, and what is read from it in `topics` and `groups`.
+//! The source of a link: its connections here, and what is read from it in `topics`, `groups` and `coordinators`.
 
+mod coordinators;
 mod groups;
 mod topics;
 
@@ -23,6 +24,7 @@ use types::{ErrorCode, Mutex, NodeId, SortedMap};
 use crate::refusal::Refusal;
 use crate::{Links, Surroundings};
 
+pub(crate) use coordinators::{Doubt, OFFSETS_TOPIC};
 pub(crate) use groups::{GroupOffsets, SourceGroup, listed_groups, offsets_at};
 pub(crate) use topics::{EARLIEST, LATEST, SourceTopic, SourceTopics, list_offsets};
 
@@ -85,15 +87,16 @@ impl Source {
             && record.released.iter().all(|it| it != topic)
     }
 
-    /// Its own links, if it is a cluster of Milena with any.
+    /// Its own links, if it is a cluster of Milena with any, and one more for the promoted topics of deleted links.
     #[io::boxed]
     pub(crate) async fn links(&self) -> Result<Vec<DescribedLink>, Refusal> {
         let broker = self.any_broker().await?;
         if broker.feature(LINKING_FEATURE) == 0 {
             return Ok(Vec::new());
         }
-        let listed =
-            broker.call(&LinkRequest { action: LinkAction::List.code(), ..Default::default() }).await?;
+        let request =
+            LinkRequest { action: LinkAction::List.code(), includes_deleted: true, ..Default::default() };
+        let listed = broker.call(&request).await?;
         let denied =
             |refusal| format!("the source answers {refusal}: the link's user needs DESCRIBE on its cluster");
         Refusal::check(listed.error_code)

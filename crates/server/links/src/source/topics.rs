@@ -54,8 +54,16 @@ pub(crate) type SourceTopics = SortedMap<String, Result<SourceTopic, Refusal>>;
 
 impl Source {
     /// These topics; with `None`, all that the link's user may describe, except the internal ones.
-    #[io::boxed]
     pub(crate) async fn topics(&self, names: Option<Vec<String>>) -> Result<SourceTopics, Refusal> {
+        Ok(self.metadata(names).await?.0)
+    }
+
+    /// The ordinary topics, and the internal ones.
+    #[io::boxed]
+    pub(crate) async fn metadata(
+        &self,
+        names: Option<Vec<String>>,
+    ) -> Result<(SourceTopics, SourceTopics), Refusal> {
         let topic = |name| MetadataRequestTopic { name: Some(name), ..Default::default() };
         let topics = names.map(|names| names.into_iter().map(topic).collect());
         let request = MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
@@ -74,8 +82,12 @@ impl Source {
         };
         *self.brokers.lock() =
             response.brokers.iter().map(|it| (NodeId(it.node_id), address(&it.host, it.port))).collect();
-        let topics = response.topics.into_iter().filter(|it| !it.is_internal);
-        Ok(topics.filter_map(|mut it| Some((it.name.take()?, SourceTopic::of(it)))).collect())
+        let (mut ordinary, mut internal) = (SourceTopics::new(), SourceTopics::new());
+        for mut topic in response.topics {
+            let topics = if topic.is_internal { &mut internal } else { &mut ordinary };
+            topics.extend(topic.name.take().map(|name| (name, SourceTopic::of(topic))));
+        }
+        Ok((ordinary, internal))
     }
 
     /// An offset of each partition whose leader tells it.

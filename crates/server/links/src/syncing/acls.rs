@@ -8,7 +8,7 @@ use security::acl::Acl;
 use types::{ErrorCode, Uuid};
 
 use super::{Purpose, Round};
-use crate::findings::{note, problem, some_of};
+use crate::findings::{acl_text, note, problem, some_of};
 use crate::mirror::mirrors;
 use crate::source::SourceGroup;
 
@@ -102,19 +102,22 @@ impl Round<'_> {
         let mut plan =
             acls::plan(&self.source.settings, names, source, &image.acls.iter().collect::<Vec<_>>(), &made);
         self.found.acls = plan.copied;
-        if !plan.far_reaching.is_empty() {
-            let acls: Vec<_> = plan
-                .far_reaching
-                .iter()
-                .map(|it| {
-                    format!(
-                        "{} {} {} on {}",
-                        it.permission_type, it.principal, it.operation, it.resource_name
-                    )
-                })
-                .collect();
-            let text = format!("copied ACLs also apply to other topics of this cluster: {}", some_of(&acls));
-            self.found.findings.push(note("", text, "acls.include chooses the ACLs"));
+        for (acls, text, remedy) in [
+            (
+                &plan.far_reaching,
+                "copied ACLs also apply to other topics of this cluster",
+                "acls.include chooses the ACLs",
+            ),
+            (
+                &plan.outdated,
+                "ACLs that the source has removed stay in force, because they also apply to promoted topics",
+                "milena acl delete removes them",
+            ),
+        ] {
+            let acls = Vec::from_iter(acls.iter().map(acl_text));
+            self.found
+                .findings
+                .extend((!acls.is_empty()).then(|| note("", format!("{text}: {}", some_of(&acls)), remedy)));
         }
         if plan.other_kinds > 0 {
             let text = format!(

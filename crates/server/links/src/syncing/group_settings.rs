@@ -44,9 +44,13 @@ impl Round<'_> {
         let mut outcome = Refusal::check(configured.error_code);
         let mut names =
             SortedSet::from_iter(configured.config_resources.into_iter().map(|it| it.resource_name));
-        names.extend(listed.iter().filter(|it| it.is_share).map(|it| it.name.clone()));
+        let (image, mut left_out, mut only_here) = (self.links.image(), Vec::new(), Vec::new());
+        let resource =
+            |name: &str| ConfigResource { resource_type: ConfigResourceType::Group, name: name.to_owned() };
+        let has_settings =
+            |it: &&SourceGroup| it.is_share || !image.configs.of(&resource(&it.name)).is_empty();
+        names.extend(listed.iter().filter(has_settings).map(|it| it.name.clone()));
         let names = Vec::from_iter(names.into_iter().filter(|name| chosen.has(name)));
-        let (image, mut left_out) = (self.links.image(), Vec::new());
         for names in names.chunks(GROUPS_PER_DESCRIPTION) {
             let resources = names.iter().map(|name| DescribeConfigsResource {
                 resource_type: GROUP,
@@ -57,10 +61,13 @@ impl Round<'_> {
             let request = DescribeConfigsRequest { resources: resources.collect(), ..Default::default() };
             for result in broker.call(&request).await?.results {
                 outcome = outcome.and(Refusal::check(result.error_code));
-                let group =
-                    ConfigResource { resource_type: ConfigResourceType::Group, name: result.resource_name };
-                for it in result.configs.into_iter().filter(|it| it.config_source == ConfigSource::Group.id())
-                {
+                let (group, mut configs) = (resource(&result.resource_name), result.configs);
+                configs.retain(|it| it.config_source == ConfigSource::Group.id());
+                let is_unset =
+                    |key: &&String| result.error_code == 0 && configs.iter().all(|it| it.name != **key);
+                let unset = image.configs.of(&group).keys().filter(is_unset);
+                only_here.extend(unset.map(|key| format!("{key} of {}", group.name)));
+                for it in configs {
                     let value = it.value.unwrap_or_default();
                     let set = match image.configs.of(&group).get(&it.name) {
                         Some(own) if own.trim().eq_ignore_ascii_case(&value) => Ok(()),
@@ -79,6 +86,11 @@ impl Round<'_> {
         if !left_out.is_empty() {
             let text = format!("settings of groups are not copied: {}", some_of(&left_out));
             self.found.findings.push(note("", text, "milena config set group GROUP KEY=VALUE"));
+        }
+        if !only_here.is_empty() {
+            let text =
+                format!("groups have settings here that they lack in the source: {}", some_of(&only_here));
+            self.found.findings.push(note("", text, "milena config unset group GROUP KEY"));
         }
         outcome
     }

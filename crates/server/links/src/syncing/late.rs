@@ -4,7 +4,7 @@ use metadata::MetadataImage;
 use protocol::link_codes::LinkState;
 
 use super::Round;
-use crate::findings::{problem, some_of};
+use crate::findings::late_writes;
 use crate::mirror::mirrors;
 use crate::source::LATEST;
 
@@ -12,7 +12,9 @@ impl Round<'_> {
     pub(super) async fn find_late_topics(&mut self, image: &MetadataImage) {
         // Each with the number of its partitions that were copied.
         let mut watched = Vec::new();
-        for mirror in mirrors(image, self.record.id).filter(|it| it.state == LinkState::Stopped) {
+        for mirror in
+            mirrors(image, self.record.id).filter(|it| it.state == LinkState::Stopped && self.is_watched(it))
+        {
             let Some(topic) = self.topic(&mirror.topic.name) else { continue };
             let copied = if topic.is_other_than(mirror.record.source_topic_id, 0) {
                 0
@@ -31,17 +33,9 @@ impl Round<'_> {
             ends.iter()
                 .any(|(it, end)| *it.topic == **name && it.partition.0 as usize >= *copied && end.0 > 0)
         });
-        let late = Vec::from_iter(late.map(|((name, _), _)| *name));
-        if !late.is_empty() {
-            let text = format!(
-                "the source has records in new topics or partitions, which are not copied: {}",
-                some_of(&late)
-            );
-            let remedy = format!(
-                "move its last producers, and copy the records by hand; milena link delete {} ends the watch",
-                self.record.name
-            );
-            self.found.findings.push(problem("", text, remedy));
-        }
+        let text =
+            "the source has records in a new topic with this name or in new partitions, which are not copied";
+        let findings = Vec::from_iter(late.map(|((name, _), _)| late_writes(&self.record.name, name, text)));
+        self.found.findings.extend(findings);
     }
 }

@@ -2,12 +2,17 @@
 //!
 //! A round reads the source's topics, then copies `acls`, so that no topic is readable without them, then `topics` with their settings,
 //! and then `group_settings` and the offsets of `groups`. What goes wrong for one topic or group becomes a finding, and holds up no other.
+//! The findings are `stored` in the metadata, where a failover finds them without the source.
 
 mod acls;
+pub(crate) mod commit;
 mod group_settings;
 pub(crate) mod groups;
+mod hidden_groups;
 mod late;
+mod own_groups;
 mod readable;
+mod stored;
 mod topics;
 
 use std::sync::Arc;
@@ -19,12 +24,13 @@ use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_response::LinkFinding;
 use tokio::time::{Instant, timeout};
 
+use self::own_groups::Owners;
 use crate::Links;
 use crate::findings::{note, problem};
 use crate::link::{Link, Memory, Synced};
-use crate::mirror::mirrors;
+use crate::mirror::{Mirror, mirrors};
 use crate::refusal::Refusal;
-use crate::source::{GroupOffsets, LATEST, Source, SourceGroup, SourceTopic, SourceTopics};
+use crate::source::{GroupOffsets, LATEST, OFFSETS_TOPIC, Source, SourceGroup, SourceTopic, SourceTopics};
 
 /// For a link whose settings cannot be read.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
@@ -51,6 +57,8 @@ pub(crate) struct Round<'a> {
     pub(crate) chosen_names: Vec<String>,
     /// The groups with offsets for mirrors, and those offsets in the source.
     pub(crate) readers: Vec<(SourceGroup, GroupOffsets)>,
+    /// The groups that commit in this cluster.
+    owners: Owners,
     pub(crate) found: Synced,
 }
 
@@ -75,6 +83,7 @@ pub(crate) async fn run(links: Arc<Links>, link: Arc<Link>) {
         _ = timeout(interval, links.broker.metadata().until(has_changed)).await;
         if !links.is_coordinator() {
             *link.synced.lock() = Synced::default();
+            *link.memory.lock().await = Memory::default();
         }
     }
 }
@@ -88,7 +97,7 @@ impl Link {
                 LinkState::Stopped => note(
                     "",
                     format!("the source is not watched for late writes: {refusal}"),
-                    format!("milena link delete {}", self.name),
+                    format!("milena link delete {} ends the watch; run milena link reverse first, if the source is to return", self.name),
                 ),
                 _ => problem(
                     "",
@@ -96,7 +105,7 @@ impl Link {
                     "the link tries again by itself",
                 ),
             };
-            Synced { findings: vec![finding], ..synced.clone() }
+            Synced { findings: vec![finding], has_compared: false, ..synced.clone() }
         });
         for LinkFinding { topic, text, .. } in
             found.findings.iter().filter(|it| it.is_problem && !synced.findings.contains(it)).take(20)
@@ -119,7 +128,7 @@ impl<'a> Round<'a> {
         memory: &'a mut Memory,
         purpose: Purpose,
     ) -> Result<Round<'a>, Refusal> {
-        let mut topics = source.topics(None).await?;
+        let (mut topics, internal) = source.metadata(None).await?;
         // That list leaves out what the link's user may not describe, without a word.
         let image = links.image();
         let unlisted: Vec<_> = mirrors(&image, record.id)
@@ -138,6 +147,7 @@ impl<'a> Round<'a> {
             topics,
             chosen_names: Vec::new(),
             readers: Vec::new(),
+            owners: own_groups::stored(image.links.by_id(record.id).map_or(record, AsRef::as_ref)),
             found: Synced::default(),
         };
         if record.state == LinkState::Mirroring.code() {
@@ -147,11 +157,18 @@ impl<'a> Round<'a> {
             let are_acls_copied = round.sync_acls(&chosen, groups.as_deref().unwrap_or_default()).await;
             round.sync_topics(&chosen, are_acls_copied).await;
             round.sync_group_settings(groups.as_deref().unwrap_or_default()).await;
+            if let Ok(groups) = &groups
+                && round.are_all_groups_listed(groups, internal.get(OFFSETS_TOPIC)).await
+            {
+                round.forget_groups_but(groups);
+            }
             round.sync_groups(groups, &chosen).await;
+            round.report_own_groups(&chosen);
             if purpose == Purpose::Check {
                 round.check_readable(&chosen).await;
             }
-            round.chosen_names = chosen;
+            (round.chosen_names, round.found.has_compared) = (chosen, true);
+            round.store().await;
         }
         round.measure(&links.image()).await;
         round.find_late_topics(&links.image()).await;
@@ -168,9 +185,14 @@ impl<'a> Round<'a> {
         self.topics.get(name)?.as_ref().ok()
     }
 
+    /// Whether a promoted topic is watched for late writes, or the mirror has not stopped.
+    fn is_watched(&self, mirror: &Mirror<'_>) -> bool {
+        mirror.state != LinkState::Stopped || !self.source.settings.topics.excludes(&mirror.topic.name)
+    }
+
     /// Reads the ends of the source, also for paused, failed and promoted topics.
     async fn measure(&mut self, image: &MetadataImage) {
-        let known = mirrors(image, self.record.id).filter_map(|it| {
+        let known = mirrors(image, self.record.id).filter(|it| self.is_watched(it)).filter_map(|it| {
             let topic = self
                 .topic(&it.topic.name)
                 .filter(|topic| !topic.is_other_than(it.record.source_topic_id, 0))?;

@@ -76,7 +76,15 @@ impl Round<'_> {
                     chosen.push(name.clone());
                 }
                 (Some(_), _) => {}
-                _ if !selection.has(name) || self.record.released.contains(name) => {}
+                _ if !selection.has(name) => {}
+                _ if self.record.released.contains(name) => self.found.findings.push(problem(
+                    name,
+                    "it was promoted and then deleted here, so this cluster lacks the source's records",
+                    format!(
+                        "milena link resume {0} {name} copies it again; milena link alter {0} -c topics.exclude={name} leaves it out",
+                        self.record.name
+                    ),
+                )),
                 _ if !selection.has_topic(name) => {
                     reserved.extend((!INTERNAL_TOPICS.contains(&&**name)).then_some(name))
                 }

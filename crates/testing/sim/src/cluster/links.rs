@@ -1,8 +1,8 @@
 //! Two clusters and a link between them, with faults on both sides. The link ends by a promotion or by a failover in the midst of the
 //! faults. Then producers with the ids of the source's write, and the link is reversed. Or the source comes back from older disks.
 //!
-//! The invariants: `mirrors_are_prefixes`, `mirrors_fail_for_a_reason`, `promotions_lose_nothing`, `stops_leave_nothing_open`,
-//! `copied_producers_are_forgotten`, `reversed_mirrors_are_equal` and `links_do_as_told`.
+//! The invariants: `mirrors_are_prefixes`, `mirrors_fail_for_a_reason`, `promotions_lose_nothing`, `promotions_keep_offsets`,
+//! `stops_leave_nothing_open`, `copied_producers_are_forgotten`, `reversed_mirrors_are_equal` and `links_do_as_told`.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -11,6 +11,7 @@ use std::time::Duration;
 use io::Entropy;
 use metadata::{LINKING_FEATURE, MetadataImage};
 use protocol::link_codes::{LinkAction, LinkState};
+use protocol::messages::offset_fetch_request::{OffsetFetchRequest, OffsetFetchRequestGroup};
 use protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
 use protocol::private_messages::link_request::{GivenSetting, LinkRequest};
 use record::{AnyBatch, BatchHeader, Batches, Compression};
@@ -19,7 +20,7 @@ use tokio::time::sleep;
 use types::{ErrorCode, Offset, PartitionIndex, SortedMap, TopicIdPartition};
 
 use super::backup::nodes;
-use super::calls::{base_offset, produce_request};
+use super::calls::{KeyType, base_offset, produce_request};
 use super::client::Client;
 use super::machine::{End, OUTSIDE_PORT};
 use super::network::Place;
@@ -40,7 +41,13 @@ enum Ending {
 }
 
 pub(super) fn plan(entropy: &Entropy) -> Plan {
-    let mut plan = Plan { has_links: true, administrators: 0, transactors: 2, ..Plan::of_quorum(entropy) };
+    let mut plan = Plan {
+        has_links: true,
+        administrators: 0,
+        transactors: 2,
+        committers: 1,
+        ..Plan::of_quorum(entropy)
+    };
     plan.troubles.truncate(8);
     plan
 }
@@ -81,6 +88,9 @@ pub(super) async fn tell(source: &Rc<Cluster>) {
     }
     await_state(target, LinkState::Stopped).await;
     source.check(stops_are_sound(source, target, ending));
+    if ending == Ending::Promotion {
+        compare_offsets(source, target).await;
+    }
     source.counts.borrow_mut().links_stopped += 1;
     let copied = mirrors(target)
         .into_iter()
@@ -218,6 +228,45 @@ fn stops_are_sound(source: &Cluster, target: &Cluster, ending: Ending) -> Result
             (log.log_end_offset().0 - mirror.copied_end.unwrap_or_default().0) as u64;
     }
     Ok(())
+}
+
+/// The committer's group has the source's offset, within the copied records. No fault may have passed for a consumer in the target.
+async fn compare_offsets(source: &Rc<Cluster>, target: &Rc<Cluster>) {
+    let [mut there, mut here] = [source, target].map(|it| Client::new(it, "auditor".to_owned()));
+    insist(target, "promotions_keep_offsets", async || {
+        let (mut expected, found) = (committed(&mut there).await?, committed(&mut here).await?);
+        for mirror in mirrors(target).into_iter().filter(|it| it.id.partition.0 == 0) {
+            let end = mirror.copied_end.ok_or("a mirror has not stopped")?;
+            expected.get_mut(&mirror.name).into_iter().for_each(|offset| *offset = end.0.min(*offset));
+        }
+        (found == expected)
+            .then_some(())
+            .ok_or_else(|| format!("the group has {found:?} instead of {expected:?}"))
+    })
+    .await;
+}
+
+/// The offsets of the committer's group by topic. It commits only for partition 0.
+async fn committed(client: &mut Client) -> Result<SortedMap<String, i64>, String> {
+    const GROUP: &str = "g0";
+    client.coordinator = None;
+    let coordinator = client.find_coordinator(KeyType::Group, GROUP.to_owned()).await?;
+    let group = OffsetFetchRequestGroup {
+        group_id: GROUP.to_owned(),
+        member_epoch: -1,
+        topics: None,
+        ..Default::default()
+    };
+    let response =
+        client.call(coordinator, &OffsetFetchRequest { groups: vec![group], ..Default::default() }).await?;
+    let group =
+        response.groups.into_iter().find(|it| it.error_code == 0).ok_or("the coordinator is not ready")?;
+    let image = whole::image(&client.cluster).ok_or("no metadata")?;
+    let offsets = group.topics.into_iter().filter_map(|it| {
+        let name = image.topics.by_id(it.topic_id).map_or(it.name, |topic| topic.name.to_string());
+        Some((name, it.partitions.first()?.committed_offset))
+    });
+    Ok(offsets.collect())
 }
 
 /// The last batches of some producers of the source.

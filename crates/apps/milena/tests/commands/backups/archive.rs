@@ -181,3 +181,19 @@ fn a_stop_that_cannot_save_the_last_records_fails() {
     put(&node, "t", 0..3);
     assert_eq!(node.stop(), Some(1));
 }
+
+#[test]
+fn an_empty_namesake_does_not_pass_for_the_deleted_topic() {
+    let site = Site::new();
+    let node = site.start("old", &[ARCHIVE_ALL]);
+    node.done(&words(LOCAL));
+    put(&node, "t", 0..5);
+    let id = node.answer(&words("topic describe t"))[0]["id"].take();
+    let by_id = format!("--topic={}", id.as_str().expect("a string"));
+    all_done(&node, &[BACKUP, "topic delete t", LOCAL, BACKUP]);
+    node.refused(&words(&site.restore("--topic t")), 1, &by_id);
+    all_done(&node, &["topic delete t", BACKUP]);
+    node.refused(&words(&site.restore("--topic t")), 1, &by_id);
+    all_done(&node, &[&site.restore(&by_id), BACKUP]);
+    assert_eq!(read(&node, "t"), lines(0..5));
+}

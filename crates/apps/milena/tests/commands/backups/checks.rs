@@ -5,8 +5,8 @@ use std::fs;
 use serde_json::Value;
 
 use super::{
-    ARCHIVE_ALL, BACKUP, DISKLESS, FEATURES, LOCAL, Site, TIERED, all_done, lines, put, read, wait_until,
-    words,
+    ARCHIVE_ALL, BACKUP, DISKLESS, FEATURES, LOCAL, Site, TIERED, all_done, lines, put, read, report,
+    wait_until, words,
 };
 use crate::commands::node::Node;
 
@@ -85,7 +85,7 @@ fn a_dry_run_notices_a_segment_that_is_cut_short() {
     for length in [bytes.len() - 1, 0] {
         fs::write(&segment, &bytes[..length]).expect("written");
         new.refused(&words(&dry_run), 1, "nothing was changed");
-        assert!(new.answer(&words(&site.restore("--dry-run")))["losses"][0].is_string());
+        assert!(report(&new, &site.restore("--dry-run"))["losses"][0].is_string());
     }
 }
 

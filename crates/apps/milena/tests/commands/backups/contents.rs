@@ -51,7 +51,7 @@ fn the_offsets_of_groups_are_not_newer_than_the_records() {
     });
     old.kill();
     let new = site.standby();
-    new.done(&words(&site.restore("")));
+    new.refused(&words(&site.restore("")), 1, "records are missing in t-0; everything else is restored");
     assert_eq!([read(&new, "t"), read(&new, "jobs --group g")], [lines(0..3), lines(3..9)]);
 }
 

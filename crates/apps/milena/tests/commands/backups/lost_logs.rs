@@ -113,3 +113,21 @@ fn a_lost_log_goes_on_when_the_missing_pack_is_back() {
     put(&node, "t", 9..10);
     assert_eq!(read(&node, "t"), lines(0..10));
 }
+
+#[test]
+fn records_that_a_reversal_has_removed_do_not_come_back_from_the_archive() {
+    let site = Site::new();
+    let settings = [ARCHIVE_ALL, "milena.backup.interval.ms=3600000"];
+    let (main, standby) = (site.start("old", &settings), Node::start());
+    main.done(&words(LOCAL));
+    put(&main, "t", 0..5);
+    all_done(&standby, &[&format!("link create old --from {}", main.bootstrap), "link promote old"]);
+    put(&main, "t", 100..103);
+    let reverse = format!("link reverse back --from {} --yes", standby.bootstrap);
+    all_done(&main, &[BACKUP, &reverse, "link promote back"]);
+    main.kill();
+
+    let main = site.start("old", &settings);
+    put(&main, "t", 5..9);
+    assert_goes_on(&site, &main);
+}

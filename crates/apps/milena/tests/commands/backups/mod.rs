@@ -13,7 +13,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use super::node::Node;
-use super::restore::{extents, node_command};
+use super::restore::{extents, node_command, report};
 use super::tiers::{wait_until, words};
 
 const ARCHIVE_ALL: &str = "milena.backup.topics=*";

@@ -16,7 +16,7 @@ use crate::tiered_storage::TieredStorage;
 use crate::tiered_storage::requests::{retried, unless_lost};
 
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(60);
-/// The next catalog follows this soon after a failure, or after a topic was created, deleted or configured.
+/// The next catalog follows this soon after a failure, or after a topic was created, deleted, configured or cut back by a link.
 const SOON: Duration = Duration::from_secs(5);
 /// Regular catalogs bring a stamp this often. Without the feature `milena.tiering`, each stamp stays in the ledger.
 const STAMP_MS: i64 = 600_000;
@@ -82,15 +82,13 @@ impl TieredStorage {
                     .iter()
                     .all(|it| matches!(it, TopicChange::Changed { .. }))
                     && image.configs.changed_since(&earlier.configs).next().is_none()
+                    && image.links.changed_since(&earlier.links).next().is_none()
             };
             if tried_at.elapsed() >= interval
                 || tried_at.elapsed() >= SOON && !written.as_deref().is_some_and(is_unchanged)
             {
                 tried_at = Instant::now();
                 let outcome = self.write_catalog(creation, Occasion::Regular).await.map(drop);
-                if outcome.is_ok() {
-                    self.backups.note(HIDDEN_GROUPS, self.check_groups_are_listed(&image).await);
-                }
                 written = outcome.is_ok().then_some(image);
                 self.backups.note(NOT_WRITTEN, outcome);
             }
@@ -131,7 +129,7 @@ impl TieredStorage {
             .map(|it| format!("{}-{}", it.topic, it.partition));
         let late = late.or_else(|| backup::unled_partition(&cut, &led, &self.selection()));
         let saved = late.map_or(saved, |name| Err(format!("the records of {name} are not saved yet").into()));
-        let mut omissions = Vec::new();
+        let mut omissions = cut.omissions.clone();
         if let Err(Failed(reason)) = &saved {
             backup::hold_back(&mut cut, &previous);
             omissions.extend((!cut.groups.is_empty()).then(|| format!("{OLD_OFFSETS}: {reason}")));

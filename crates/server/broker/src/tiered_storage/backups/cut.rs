@@ -13,6 +13,7 @@ use protocol::private_messages::catalog::Catalog;
 use tokio::time::{Instant, sleep};
 use types::NodeId;
 
+use super::catalog::HIDDEN_GROUPS;
 use super::steps::SAVE_WAIT;
 use super::{Failed, savers};
 use crate::leaders::checked;
@@ -23,17 +24,26 @@ const PAUSE: Duration = Duration::from_millis(100);
 const PATIENCE: Duration = Duration::from_secs(10);
 
 impl TieredStorage {
-    /// A catalog with only the offsets of groups, and after them those of partitions.
+    /// A catalog with only the offsets of groups, and after them those of partitions. Its omissions tell a restore
+    /// that groups may be missing.
     #[io::boxed]
     pub(super) async fn take_cut(&self) -> Result<Catalog, Failed> {
         let image = self.current_image().await?;
+        let are_listed = self.check_groups_are_listed(&image).await;
         let (groups, mut topics) =
             (self.group_offsets(&image).await?, backup::catalog_of(&image, false)?.topics);
+        // A coordinator that was still loading may have finished before its groups were listed.
+        let are_listed =
+            if are_listed.is_ok() { are_listed } else { self.check_groups_are_listed(&image).await };
+        let omissions = Vec::from_iter(
+            are_listed.as_ref().err().map(|Failed(reason)| format!("{HIDDEN_GROUPS}: {reason}")),
+        );
+        self.backups.note(HIDDEN_GROUPS, are_listed);
         if !groups.is_empty() {
             self.await_commits(&image).await?;
         }
         self.add_log_offsets(&image, &mut topics).await?;
-        Ok(Catalog { groups, topics, ..Default::default() })
+        Ok(Catalog { groups, topics, omissions, ..Default::default() })
     }
 
     /// Has all leaders save their records. Returns what they say, and why the store may lack records from before this call.

@@ -7,7 +7,6 @@ use protocol::private_messages::backup_response::BackupResponse;
 use tokio::time::{Instant, sleep, timeout};
 use types::{Offset, PartitionIndex, TopicIdPartition};
 
-use super::catalog::HIDDEN_GROUPS;
 use super::status::copied_end;
 use super::{Failed, Occasion};
 use crate::TopicCreation;
@@ -55,11 +54,6 @@ impl TieredStorage {
             omissions = self
                 .write_catalog(creation, cut.map(Box::new).map_or(Occasion::Regular, Occasion::Backup))
                 .await?;
-            if let Err(Failed(reason)) =
-                self.check_groups_are_listed(&self.partitions.metadata().image()).await
-            {
-                omissions.push(format!("{HIDDEN_GROUPS}: {reason}"));
-            }
         }
         Ok(BackupResponse { cut, omissions, partitions: self.saved_partitions(), ..self.backup_status() })
     }

@@ -1,10 +1,10 @@
 //! Which topics are restored, and which objects in the store are left out.
 
-use backup::{Source, chain_of, is_wanted, restore_of, settings_of};
+use backup::{Source, chain_of, is_same_or_copy, is_wanted, restore_of, settings_of};
 use config::StorageMode;
 use metadata::MetadataImage;
 use protocol::private_messages::catalog::{CatalogPartition, CatalogTopic};
-use types::ColdSort;
+use types::{ColdSort, Uuid};
 
 use super::found::{Found, FoundTopic};
 use super::{AT_ONCE, Failed, Restore, all};
@@ -80,13 +80,18 @@ impl Restore<'_> {
             selected.push((topic, objects));
         }
         // Deleted topics are not missed, nor are those that were created after the requested time.
+        let mut namesakes = Vec::new();
         for deleted in source.iter().flat_map(|it| &it.catalog.deleted) {
             if found.remove(&deleted.topic_id).is_some_and(|it| !it.packs.is_empty()) && named.is_some() {
-                self.note(format!(
-                    "the backup also has a deleted topic named {}; --topic={} --as NAME restores it",
-                    deleted.name, deleted.topic_id
-                ));
+                namesakes.push(deleted.topic_id);
             }
+        }
+        if let Some((topic, objects)) = selected.first().filter(|_| !namesakes.is_empty()) {
+            let is_in_use =
+                self.request.new_name.is_none() && image.topics.id_of(&topic.name) == Some(topic.topic_id);
+            let is_restored = namesakes.iter().all(|id| is_same_or_copy(*id, topic.topic_id));
+            let is_doubtful = !is_restored && (is_of_past || is_in_use || !objects.has_objects());
+            self.check_namesakes(topic, &namesakes, is_doubtful)?;
         }
         found.retain(|_, it| !it.partitions.is_empty() || it.modified_ms > catalog_ms - CATALOG_MS_MAX);
         if let Some(until_ms) = self.until_ms().filter(|_| source.is_some()) {
@@ -141,5 +146,29 @@ impl Restore<'_> {
             );
         }
         Ok(selected)
+    }
+
+    /// A client can recreate a deleted topic at once, so the newest topic with a name may not be the one that the operator misses.
+    /// `is_doubtful` says that it is deleted too, is empty, or would not be restored. Then only an id or a time chooses.
+    fn check_namesakes(
+        &self,
+        newest: &CatalogTopic,
+        deleted: &[Uuid],
+        is_doubtful: bool,
+    ) -> Result<(), Failed> {
+        let CatalogTopic { name, topic_id, .. } = newest;
+        let options =
+            Vec::from_iter(deleted.iter().rev().map(|id| format!("--topic={id} --as NAME"))).join(" or ");
+        let sentence = format!("the backup also has a deleted topic named {name}; {options} restores it");
+        if is_doubtful && self.until_ms().is_none() {
+            let offsets: i64 =
+                newest.partitions.iter().map(|it| (it.end_offset - it.start_offset).max(0)).sum();
+            return Err(format!(
+                "nothing is restored, because {name} was recreated: {sentence}, and --topic={topic_id} chooses the newest one, which had {offsets} offsets"
+            )
+            .into());
+        }
+        self.note(sentence);
+        Ok(())
     }
 }

@@ -105,7 +105,7 @@ impl Restore<'_> {
 
     /// An open partition without a leader does not keep the other topics closed. Its records count as missing, and so do those of the
     /// remaining partitions, because each of them might take as long. Unless the restore `is_unfinished`, only the partitions of
-    /// which the store has more are reported.
+    /// which the source had more are reported.
     #[io::boxed]
     pub(super) async fn report_finished(&self, finished: &[Finished], is_unfinished: bool) {
         for (index, partition) in finished.iter().enumerate() {
@@ -137,7 +137,7 @@ impl Restore<'_> {
                 empty.topic
             ));
         }
-        if is_unfinished || end_offset < *stored_end {
+        if is_unfinished || end_offset < empty.source_end {
             self.report.lock().partitions.push(RestoredPartition {
                 start_offset,
                 end_offset,

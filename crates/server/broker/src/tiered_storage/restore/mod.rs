@@ -159,6 +159,12 @@ impl Restore<'_> {
     }
 }
 
+/// Reports that the restore lacks something other than records.
+fn omit(report: &mut RestoreResponse, omission: String) {
+    report.notes.push(omission.clone());
+    report.omissions.push(omission);
+}
+
 /// The sentence for a gap in the partition `name`.
 fn lack(name: &str, gap: Range<i64>) -> String {
     format!("{name}: the store lacks the offsets {} to {}", gap.start, gap.end - 1)

@@ -10,7 +10,7 @@ use protocol::records::feature_level_record::FeatureLevelRecord;
 use protocol::records::producer_ids_record::ProducerIdsRecord;
 
 use super::plan::PlannedTopic;
-use super::{AT_ONCE, Failed, Restore, all, patiently};
+use super::{AT_ONCE, Failed, Restore, all, omit, patiently};
 use crate::TopicCreation;
 use crate::tiered_storage::backups::Occasion;
 
@@ -277,10 +277,16 @@ impl Restore<'_> {
             let note = "this cluster keeps its current ACLs, users, quotas and settings; only missing topics are restored";
             report.notes.push(note.to_owned());
         } else if names.is_none() && catalog.omitted_secrets > 0 {
-            report.notes.push(format!(
-                "passwords and secret settings that the catalog lacks, because it is not encrypted: {}",
-                catalog.omitted_secrets
-            ));
+            omit(
+                &mut report,
+                format!(
+                    "passwords and secret settings that the catalog lacks, because it is not encrypted: {}",
+                    catalog.omitted_secrets
+                ),
+            );
+        }
+        for omission in &catalog.omissions {
+            omit(&mut report, format!("when the catalog was written, {omission}"));
         }
         if !is_live {
             records.push(producer_ids_after(catalog));

@@ -10,7 +10,7 @@ use types::NodeId;
 use super::plan::PlannedTopic;
 use super::replicas::may_lead;
 use super::segments::Built;
-use super::{Failed, PATIENCE, Restore, all, patiently};
+use super::{Failed, PATIENCE, Restore, all, omit, patiently};
 use crate::leaders::checked;
 
 /// Each replica takes several syncs of the disk.
@@ -44,21 +44,31 @@ impl Restore<'_> {
         };
         self.ask_controller(request)
             .await
+            .map(drop)
             .map_err(|Failed(reason)| format!("{} cannot be created: {reason}", topic.name).into())
     }
 
+    /// A rejected setting or quota is missing afterwards. A password is rejected only for a user who has one here.
     #[io::boxed]
     pub(super) async fn add_records(&self, records: &[MetadataRecord]) -> Result<(), Failed> {
+        let (passwords, others): (Vec<_>, Vec<_>) =
+            records.iter().cloned().partition(|it| matches!(it, MetadataRecord::UserScramCredential(_)));
+        self.send_records(&others, &|refusal| omit(&mut self.report.lock(), refusal)).await?;
+        self.send_records(&passwords, &|refusal| self.note(refusal)).await
+    }
+
+    #[io::boxed]
+    async fn send_records(
+        &self,
+        records: &[MetadataRecord],
+        report: &(dyn Fn(String) + Sync),
+    ) -> Result<(), Failed> {
         let version = self.image().metadata_version();
         for some in backup::in_requests(records, RECORDS_OF_REQUEST) {
             let records =
                 some.into_iter().map(|record| encode_record(record, version)).collect::<Result<_, _>>()?;
-            self.ask_controller(RestoreMetadataRequest {
-                step: Step::Add as i8,
-                records,
-                ..Default::default()
-            })
-            .await?;
+            let request = RestoreMetadataRequest { step: Step::Add as i8, records, ..Default::default() };
+            self.ask_controller(request).await?.into_iter().for_each(report);
         }
         Ok(())
     }
@@ -104,6 +114,7 @@ impl Restore<'_> {
             ..Default::default()
         })
         .await
+        .map(drop)
     }
 
     /// Sends a request without partitions to the brokers in service. Afterwards, they have all committed metadata.
@@ -134,14 +145,15 @@ impl Restore<'_> {
             .map_err(|error| format!("node {node}: {}", response.error_message.unwrap_or(error)))?)
     }
 
+    /// Returns the settings, quotas and passwords that the controller has rejected.
     #[io::boxed]
-    async fn ask_controller(&self, request: RestoreMetadataRequest) -> Result<(), Failed> {
+    async fn ask_controller(&self, request: RestoreMetadataRequest) -> Result<Vec<String>, Failed> {
         let response = self
             .tier
             .controller
             .call(&RestoreMetadataRequest { job_id: self.id, ..request }, PATIENCE)
             .await?;
-        response.refusals.iter().for_each(|refusal| self.note(format!("this cluster refuses {refusal}")));
-        Ok(checked(response.error_code).map_err(|error| response.error_message.unwrap_or(error))?)
+        checked(response.error_code).map_err(|error| response.error_message.unwrap_or(error))?;
+        Ok(response.refusals.iter().map(|refusal| format!("this cluster refuses {refusal}")).collect())
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use backup::partition_in;
+use backup::{Reversal, partition_in};
 use protocol::private_messages::catalog::{Catalog, CatalogPartition};
 use protocol::private_messages::tail_index::TailPiece;
 use remote_storage::{ListedParcel, ParcelKind, ParcelPart};
@@ -49,9 +49,16 @@ impl<'a> Saved<'a> {
             None => self.tier.newest_catalog(self.source).await?,
         };
         let (id, topic) = (partition.id(), &partition.name().topic);
-        Ok(partition_in(self.catalog.insert(catalog), topic, id.topic_id, id.partition.0)
-            .cloned()
-            .unwrap_or_default())
+        let known = partition_in(self.catalog.insert(catalog), topic, id.topic_id, id.partition.0);
+        let mut known = known.cloned().unwrap_or_default();
+        if let Some(reversal) = self.reversal(id) {
+            reversal.limit(&mut known);
+        }
+        Ok(known)
+    }
+
+    fn reversal(&self, id: TopicIdPartition) -> Option<Reversal> {
+        Reversal::of(&self.tier.partitions.metadata().image(), id)
     }
 
     pub(super) async fn tails(&mut self, partition: &Partition) -> Result<Pieces, Failed> {
@@ -87,8 +94,11 @@ impl<'a> Saved<'a> {
                 some.iter().map(|it| retried(move || pieces::open(&self.tier.segments, it))).collect();
             for opened in futures_util::future::join_all(reads).await {
                 for (piece, part) in unless_lost(opened)?.into_iter().flat_map(|it| it.pieces) {
-                    if self.tier.partitions.get(&partition_of(&piece)).is_some_and(|it| it.is_held()) {
-                        found.entry(partition_of(&piece)).or_default().push((piece, part));
+                    let id = partition_of(&piece);
+                    if self.tier.partitions.get(&id).is_some_and(|it| it.is_held())
+                        && !self.reversal(id).is_some_and(|it| it.has_removed(&piece))
+                    {
+                        found.entry(id).or_default().push((piece, part));
                     }
                 }
             }

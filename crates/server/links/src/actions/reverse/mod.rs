@@ -1,16 +1,16 @@
 //! `milena link reverse`: this cluster was the source of another Milena, which has made its mirrors writable. Now this cluster cuts its
 //! topics back to the stop points, and mirrors what the other has taken since.
 
-use std::sync::Arc;
+mod acls;
+mod groups;
 
-use net::client::ApiConnection;
 use protocol::link_codes::{LinkState, LinkStep};
 use protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 use protocol::private_messages::link_change::{ChangedPartition, ChangedTopic};
 use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_request::LinkRequest;
 use protocol::private_messages::link_response::{
-    DescribedLink, DescribedMirror, LinkResponse, MirrorPartition,
+    DescribedLink, DescribedMirror, LinkFinding, LinkResponse, MirrorPartition,
 };
 use types::{ErrorCode, LeaderEpoch, NodeId, Offset, SortedMap, TopicPartition};
 
@@ -18,16 +18,20 @@ use super::{done, refused};
 use crate::Links;
 use crate::findings::{note, problem, some_of};
 use crate::refusal::Refusal;
-use crate::source::{EARLIEST, GroupOffsets, LATEST, Source, SourceGroup, listed_groups, offsets_at};
-use crate::syncing::groups::commit;
+use crate::source::{EARLIEST, LATEST, Source};
+use crate::syncing::commit::commit;
 
 impl Links {
     pub(super) async fn reverse(&self, request: &LinkRequest) -> Result<LinkResponse, Refusal> {
         let (record, source) = self.propose(request, true).await?;
-        let stopped = self.stop_points(&source).await?;
+        let earlier = self.earlier_links(&source).await?;
+        let stopped = stop_points(&source, &earlier)?;
         let mut plan = self.check(&record, &source).await?;
         let cuts = self.plan_cuts(&record, &source, stopped, &mut plan).await?;
         let ahead = self.groups_ahead(&mut plan).await?;
+        let cut = Vec::from_iter(cuts.iter().map(|it| it.name.as_str()));
+        let adopted_acls = self.adopted_acls(&source, &earlier, &cut, &mut plan).await?;
+        plan.findings.extend(self.broken_transactions(&cut).await);
         if request.is_dry_run || refused(&plan).is_some() {
             return Ok(refused(&plan).unwrap_or_else(|| done(vec![plan])));
         }
@@ -36,27 +40,35 @@ impl Links {
         for (coordinator, group, offsets) in &ahead {
             commit(coordinator, &|topic| image.topics.id_of(topic), group, offsets).await?;
         }
-        self.put(&record).await?;
+        self.put(&record, adopted_acls).await?;
         self.change_all(record.id, LinkStep::Cut, cuts, false).await?;
         self.sync_now(&record).await
     }
 
-    /// The chosen topics that the source has copied from this cluster, and then made writable.
-    async fn stop_points(&self, source: &Source) -> Result<Vec<DescribedMirror>, Refusal> {
-        let invalid = |reason: String| Refusal::new(ErrorCode::InvalidRequest, reason);
-        let own_id = self.broker.metadata().cluster_id();
-        let from_here = source.links().await?.into_iter().filter(|it| it.source_cluster_id == own_id);
-        let mut stopped: Vec<_> = from_here.flat_map(|it| it.mirrors).collect();
-        stopped.retain(|it| {
-            it.state == LinkState::Stopped.code() && source.settings.topics.has_topic(&it.topic)
+    /// The links by which the source has copied from this cluster. Of deleted links, only the ids of the topics tell that.
+    async fn earlier_links(&self, source: &Source) -> Result<Vec<DescribedLink>, Refusal> {
+        let (mut links, image) = (source.links().await?, self.image());
+        links.retain_mut(|link| match LinkState::of(link.state) {
+            LinkState::Deleted => {
+                link.mirrors.retain(|it| image.topics.by_id(it.source_topic_id).is_some());
+                true
+            }
+            _ => link.source_cluster_id == self.broker.metadata().cluster_id(),
         });
-        match stopped.is_empty() {
-            true => Err(invalid(format!(
-                "{} has no link from this cluster with a promoted topic; -b names the former source",
-                source.settings.servers.join(",")
-            ))),
-            false => Ok(stopped),
-        }
+        Ok(links)
+    }
+
+    /// Names the transactions that the cut is going to abort.
+    async fn broken_transactions(&self, cut: &[&str]) -> Option<LinkFinding> {
+        let text = match self.open_transactions(cut).await {
+            Ok(open) if open.is_empty() => return None,
+            Ok(open) => {
+                let ids = Vec::from_iter(open.iter().map(|(_, it)| &it.transactional_id));
+                format!("open transactions are aborted, and their producers are fenced: {}", some_of(&ids))
+            }
+            Err(refusal) => format!("open transactions will be aborted, and cannot be listed now: {refusal}"),
+        };
+        Some(note("", text, ""))
     }
 
     /// Adds the topics that are cut to `plan`, in place of the findings that they exist here.
@@ -118,7 +130,13 @@ impl Links {
             };
             let partitions =
                 mirror.partitions.iter().zip(&of_source.partitions).take(names.len()).map(cut).collect();
-            cuts.push(ChangedTopic { id: own.id, source_id: of_source.id, partitions, ..Default::default() });
+            cuts.push(ChangedTopic {
+                name: name.clone(),
+                id: own.id,
+                source_id: of_source.id,
+                partitions,
+                ..Default::default()
+            });
             let shown = |(stop, name): (&MirrorPartition, _)| MirrorPartition {
                 end_offset: ends[name].0,
                 ..stop.clone()
@@ -157,46 +175,6 @@ impl Links {
         Ok(cuts)
     }
 
-    /// The groups here with offsets beyond the stop points of `plan`, each with its coordinator and those stop points. They would skip the
-    /// records that the source has there.
-    async fn groups_ahead(
-        &self,
-        plan: &mut DescribedLink,
-    ) -> Result<Vec<(Arc<ApiConnection>, SourceGroup, GroupOffsets)>, Refusal> {
-        let cut = plan.mirrors.iter().filter(|it| it.state == LinkState::Cutting.code());
-        let stops = SortedMap::from_iter(cut.map(|it| (it.topic.as_str(), &it.partitions)));
-        let stop_of = |name: &TopicPartition| {
-            Some(Offset(stops.get(&*name.topic)?.get(name.partition.0 as usize)?.copied_end))
-        };
-        let (image, mut ahead, mut active) = (self.image(), Vec::new(), Vec::new());
-        for node in
-            Vec::from_iter(image.cluster.unfenced_brokers().map(|it| it.id).filter(|_| !stops.is_empty()))
-        {
-            let coordinator = self.peers.connection_to(&image, node).await?;
-            for group in listed_groups(&coordinator).await?.into_iter().map(|it| SourceGroup::new(it, node)) {
-                let mut offsets = offsets_at(&coordinator, &group).await?;
-                if group.is_active() && offsets.keys().any(|name| stop_of(name).is_some()) {
-                    active.push(group.name.clone());
-                }
-                offsets.retain(|name, (offset, _)| {
-                    stop_of(name).is_some_and(|stop| std::mem::replace(offset, stop) > stop)
-                });
-                ahead.extend((!offsets.is_empty()).then(|| (coordinator.clone(), group, offsets)));
-            }
-        }
-        let lowered = some_of(&Vec::from_iter(ahead.iter().map(|(_, group, _)| &group.name)));
-        plan.findings.extend(
-            (!ahead.is_empty())
-                .then(|| note("", format!("groups here go back to the stop points: {lowered}"), "")),
-        );
-        let text = format!("groups have members here that read these topics: {}", some_of(&active));
-        plan.findings.extend(
-            (!active.is_empty())
-                .then(|| problem("", text, "stop their consumers, and the workers of Connect")),
-        );
-        Ok(ahead)
-    }
-
     /// The answers of this cluster to ListOffsets.
     async fn own_offsets(
         &self,
@@ -229,4 +207,20 @@ impl Links {
         }
         ends
     }
+}
+
+/// The chosen topics that the source has copied from this cluster, and then made writable.
+fn stop_points(source: &Source, earlier: &[DescribedLink]) -> Result<Vec<DescribedMirror>, Refusal> {
+    let is_stopped = |it: &&DescribedMirror| {
+        it.state == LinkState::Stopped.code() && source.settings.topics.has_topic(&it.topic)
+    };
+    let stopped = Vec::from_iter(earlier.iter().flat_map(|it| &it.mirrors).filter(is_stopped).cloned());
+    if stopped.is_empty() {
+        let servers = source.settings.servers.join(",");
+        let reason = format!(
+            "{servers} has no promoted topic that it has copied from this cluster; -b names the former source"
+        );
+        return Err(Refusal::new(ErrorCode::InvalidRequest, reason));
+    }
+    Ok(stopped)
 }

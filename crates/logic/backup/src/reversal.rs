@@ -1,0 +1,64 @@
+//! A reversed link cuts logs back on purpose. The store still has the removed records, and must not give them back to the log.
+
+use metadata::MetadataImage;
+use protocol::link_codes::LinkState;
+use protocol::private_messages::catalog::CatalogPartition;
+use protocol::private_messages::tail_index::TailPiece;
+use types::TopicIdPartition;
+
+use crate::chain::chain_of;
+
+/// The last cut of a partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Reversal {
+    /// The records from this offset on were removed.
+    end: i64,
+    /// Leaders in this epoch and later ones have only the new history.
+    epoch: i32,
+}
+
+impl Reversal {
+    /// `None` if the partition was never cut.
+    pub fn of(image: &MetadataImage, id: TopicIdPartition) -> Option<Self> {
+        let (mirror, index) = (image.links.mirror(id.topic_id)?, id.partition.0 as usize);
+        Some(match LinkState::of(mirror.state) {
+            LinkState::Cutting => Self { end: mirror.stops.get(index)?.copied_end, epoch: i32::MAX },
+            _ => Self { end: *mirror.cut_ends.get(index)?, epoch: mirror.epoch_after_cut },
+        })
+    }
+
+    /// Whether a piece has records that were removed.
+    pub fn has_removed(&self, piece: &TailPiece) -> bool {
+        piece.leader_epoch < self.epoch && piece.end_offset > self.end
+    }
+
+    /// Takes the removed records out of what an earlier catalog says.
+    pub fn limit(&self, known: &mut CatalogPartition) {
+        // A partition without a leader has the offsets of an earlier catalog.
+        let epoch = match known.end_offset {
+            0.. => Some(known.leader_epoch),
+            _ => chain_of(&known.chain).map(|it| it.last_epoch),
+        };
+        if epoch < Some(self.epoch) {
+            (known.start_offset, known.saved_end) =
+                (known.start_offset.min(self.end), known.saved_end.min(self.end));
+        }
+    }
+}
+
+#[test]
+fn only_what_was_saved_before_the_cut_and_lies_beyond_it_is_void() {
+    let reversal = Reversal { end: 10, epoch: 23 };
+    for (leader_epoch, end_offset, is_removed, saved_end) in
+        [(2, 10, false, 10), (22, 15, true, 10), (23, 15, false, 15)]
+    {
+        assert_eq!(
+            reversal.has_removed(&TailPiece { leader_epoch, end_offset, ..Default::default() }),
+            is_removed
+        );
+        let mut known =
+            CatalogPartition { leader_epoch, end_offset, saved_end: end_offset, ..Default::default() };
+        reversal.limit(&mut known);
+        assert_eq!(known.saved_end, saved_end);
+    }
+}
