@@ -110,10 +110,9 @@ impl Index {
 
     /// Whether a foreign key can use this index instead of `other`.
     fn covers(&self, other: &Self) -> bool {
-        let is_same = |((own, prefix), (name, _)): (&(String, Option<u32>), &(String, Option<u32>))| {
-            prefix.is_none() && own.eq_ignore_ascii_case(name)
-        };
-        self.parts.len() >= other.parts.len() && self.parts.iter().zip(&other.parts).all(is_same)
+        let mut pairs = self.parts.iter().zip(&other.parts);
+        self.parts.len() >= other.parts.len()
+            && pairs.all(|((own, prefix), (name, _))| prefix.is_none() && own.eq_ignore_ascii_case(name))
     }
 
     /// Its name, or else the one that the server tries first.
