@@ -428,7 +428,9 @@ fn every_accepted_message_is_relayed_once_or_is_a_dead_letter() {
         let mut world = World::new(seed);
         (0..2500).for_each(|_| world.step(true));
         let is_empty = |world: &World| {
-            world.server.report().iter().any(|it| it.name == "in" && it.subscriptions[0].backlog == 0)
+            // The backlog omits the messages of a running commit.
+            let is_done = |it: &crate::SubscriptionReport| it.backlog == 0 && it.unacknowledged == 0;
+            world.server.report().iter().any(|it| it.name == "in" && is_done(&it.subscriptions[0]))
         };
         for _ in 0..50 {
             (0..1000).for_each(|_| world.step(false));
