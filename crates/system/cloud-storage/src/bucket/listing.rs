@@ -1,6 +1,7 @@
 //! What the library cannot do with a listing: skip the objects of other programs, and read storage classes. Extensions of its request and
 //! its answer carry these past it.
 
+use quick_xml::escape::unescape;
 use remote_storage::Key;
 use types::SortedSet;
 
@@ -28,7 +29,7 @@ pub(super) fn sift(xml: &str, root: &str) -> (String, Frozen) {
     let mut parts = xml.split(start);
     let (mut sifted, mut frozen) = (parts.next().unwrap_or_default().to_owned(), Frozen::default());
     for part in parts {
-        let name = elements(part, name).next().and_then(unescaped);
+        let name = elements(part, name).next().and_then(|name| unescape(name).ok());
         // Some stores drop the root from the names.
         match (name.map(|name| Key::new(name.strip_prefix(root).unwrap_or(&name))), part.split_once(end)) {
             (Some(None), Some((_, after))) => sifted.push_str(after),
@@ -46,28 +47,6 @@ fn is_frozen(entry: &str) -> bool {
     let first = |name| elements(entry, name).next();
     matches!(first("StorageClass"), Some("GLACIER" | "DEEP_ARCHIVE")) && first("RestoreExpiryDate").is_none()
         || first("AccessTier") == Some("Archive")
-}
-
-/// The text of an XML element; `None` if it has an invalid reference.
-fn unescaped(text: &str) -> Option<String> {
-    let mut parts = text.split('&');
-    let mut plain = parts.next()?.to_owned();
-    for part in parts {
-        let (reference, rest) = part.split_once(';')?;
-        plain.push(match reference {
-            "lt" => '<',
-            "gt" => '>',
-            "quot" => '"',
-            "apos" => '\'',
-            "amp" => '&',
-            _ => char::from_u32(match reference.strip_prefix("#x") {
-                Some(digits) => u32::from_str_radix(digits, 16).ok()?,
-                None => reference.strip_prefix('#')?.parse().ok()?,
-            })?,
-        });
-        plain.push_str(rest);
-    }
-    Some(plain)
 }
 
 #[cfg(test)]
