@@ -28,7 +28,7 @@ impl Links {
                 continue;
             }
             let synced = link.synced.lock();
-            let described = describe::with_synced(describe::of_metadata(&image, record), &synced);
+            let described = describe::with_synced(describe::of_metadata(&image, record), record, &synced);
             for state in (0..LinkState::Deleted.code()).map(LinkState::of) {
                 let count = described.mirrors.iter().filter(|it| it.state == state.code()).count();
                 page.add(&items::links::MIRRORS, &[name, state.name()], count);

@@ -1,5 +1,6 @@
 //! What a link tells its operator.
 
+use protocol::private_messages::link_record::LinkRecord;
 use protocol::private_messages::link_response::LinkFinding;
 use security::acl::{Acl, PatternType};
 
@@ -18,12 +19,23 @@ pub(crate) fn note(topic: &str, text: impl ToString, remedy: impl ToString) -> L
     }
 }
 
+/// The command that adds a name to the exclusions in `key`. It repeats the present ones, because `alter` replaces the list.
+pub(crate) fn exclusion(link: &LinkRecord, key: &str, name: &str) -> String {
+    let setting = match link.settings.iter().find(|it| it.name == key && !it.value.is_empty()) {
+        Some(present) => format!("'{key}={},{name}'", present.value.replace('\'', r"'\''")),
+        None => format!("{key}={name}"),
+    };
+    format!("milena link alter {} -c {setting}", link.name)
+}
+
 /// Records that the source has taken after a topic was promoted.
-pub(crate) fn late_writes(link: &str, topic: &str, text: impl ToString) -> LinkFinding {
-    let remedy = format!(
-        "move its last producers, and copy the records by hand; milena link alter {link} -c topics.exclude={topic} ends the watch"
-    );
-    problem(topic, text, remedy)
+pub(crate) fn late_writes(link: &LinkRecord, topic: &str, text: impl ToString) -> LinkFinding {
+    let command = exclusion(link, "topics.exclude", topic);
+    problem(
+        topic,
+        text,
+        format!("move its last producers, and copy the records by hand; {command} ends the watch"),
+    )
 }
 
 /// An ACL in a few words.

@@ -59,6 +59,29 @@ fn the_way_back_outlives_the_link() {
 }
 
 #[test]
+fn a_reversal_with_swapped_addresses_does_not_cut_the_cluster_that_has_taken_over_again() {
+    let (main, standby) = linked(&["orders"]);
+    all_done(&standby, &["link promote old", "link delete old"]);
+    all_done(&main, &[&linking("reverse back --yes", &standby), "link promote back"]);
+    assert_eq!(main.ask_with_input(&["produce", "orders"], b"new\n").code, Some(0));
+    let refused = main.ask(&words(&linking("reverse again --yes", &standby)));
+    assert!(refused.code == Some(1) && refused.out.contains("has its newest records"), "{refused:?}");
+    all_done(&standby, &[&linking("reverse again --yes", &main), "link promote again"]);
+    assert_eq!((count(&main, "orders"), count(&standby, "orders")), (11, 11));
+}
+
+#[test]
+fn the_advice_to_exclude_a_topic_keeps_the_earlier_exclusions() {
+    let (_old, new) = linked(&["orders", "payments"]);
+    all_done(
+        &new,
+        &["link alter old -c topics.exclude=pii.*", "link promote old payments", "topic delete payments"],
+    );
+    let refused = new.ask(&words("link promote old"));
+    assert!(refused.out.contains("link alter old -c 'topics.exclude=pii.*,payments'"), "{refused:?}");
+}
+
+#[test]
 fn a_setting_that_the_source_removes_leaves_the_mirror() {
     let (old, new) = (Node::start(), Node::start());
     let key = "unclean.leader.election.enable";

@@ -39,6 +39,21 @@ fn a_consumer_that_moves_first_keeps_its_commits_without_joining_its_group() {
 }
 
 #[test]
+fn a_group_that_the_source_deletes_and_starts_again_skips_no_records() {
+    let (old, new) = (Node::start(), Node::start());
+    fill(&old, &["orders"]);
+    commit(&old, "job", "orders", 7);
+    new.done(&words(&linking("create old", &old)));
+    await_offsets(&new, "job", &[7]);
+    old.done(&words("group delete job"));
+    // This completes a sync without the group.
+    new.done(&words("link promote old --dry-run"));
+    commit(&old, "job", "orders", 2);
+    new.done(&words("link promote old"));
+    assert_eq!(offsets(&new, "job"), [2]);
+}
+
+#[test]
 fn a_group_that_is_used_in_both_clusters_is_a_problem_that_outlives_source_and_coordinator() {
     let data = tempfile::tempdir().expect("a temporary directory");
     let (old, new) = (Node::start(), Node::start_on(data.path()));

@@ -125,6 +125,6 @@ impl Links {
         });
         let described =
             DescribedLink { mirrors: mirrors.collect(), ..describe::of_metadata(&self.image(), record) };
-        Ok(describe::with_synced(described, &round.found))
+        Ok(describe::with_synced(described, record, &round.found))
     }
 }

@@ -70,7 +70,7 @@ fn stored_findings(record: &LinkRecord) -> impl Iterator<Item = LinkFinding> {
 }
 
 /// Adds what a sync has found.
-pub(crate) fn with_synced(mut link: DescribedLink, synced: &Synced) -> DescribedLink {
+pub(crate) fn with_synced(mut link: DescribedLink, record: &LinkRecord, synced: &Synced) -> DescribedLink {
     link.synced_ago_ms = synced.at.map_or(-1, |at| at.elapsed().as_millis() as i64);
     (link.groups, link.acls) = (synced.groups.clone(), synced.acls as i32);
     link.findings.extend(synced.findings.iter().cloned());
@@ -81,7 +81,7 @@ pub(crate) fn with_synced(mut link: DescribedLink, synced: &Synced) -> Described
         }
         if let late @ 1.. = late_records(mirror) {
             let text = format!("the source has {late} offsets beyond the stop point, which are not copied");
-            link.findings.push(late_writes(&link.name, &mirror.topic, text));
+            link.findings.push(late_writes(record, &mirror.topic, text));
         }
     }
     link
@@ -116,7 +116,7 @@ impl Links {
         link.add_schemas(record, &mut described);
         let synced = link.synced.lock();
         described.findings.extend(stored_findings(current).filter(|_| !synced.has_compared));
-        with_synced(described, &synced)
+        with_synced(described, current, &synced)
     }
 }
 

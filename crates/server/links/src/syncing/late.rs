@@ -35,7 +35,7 @@ impl Round<'_> {
         });
         let text =
             "the source has records in a new topic with this name or in new partitions, which are not copied";
-        let findings = Vec::from_iter(late.map(|((name, _), _)| late_writes(&self.record.name, name, text)));
+        let findings = Vec::from_iter(late.map(|((name, _), _)| late_writes(self.record, name, text)));
         self.found.findings.extend(findings);
     }
 }

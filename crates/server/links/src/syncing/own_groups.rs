@@ -8,7 +8,8 @@ use types::{SortedMap, SortedSet};
 
 use super::groups::Target;
 use super::{Purpose, Round};
-use crate::findings::{note, problem, some_of};
+use crate::findings::{exclusion, note, problem, some_of};
+use crate::link::Memory;
 use crate::source::{GroupOffsets, SourceGroup};
 
 /// Unchanged offsets are committed again this often within `offsets.retention.minutes`. The source keeps them as long as their group is
@@ -41,7 +42,7 @@ impl Round<'_> {
         let (group, is_renewed) = (target.group, self.is_renewal_due(target.group));
         let stored = self.owners.remove(&group.name).unwrap_or_default();
         let tracked = self.memory.offsets.entry(group.name.clone()).or_default();
-        tracked.retain(|name, _| target.source.contains_key(name));
+        tracked.retain(|name, _| target.source.contains_key(name) || present.contains_key(name));
         let (mut owners, mut copied) = (SortedMap::new(), GroupOffsets::new());
         for (name, (source, _)) in &target.source {
             let mut owner = stored.get(&*name.topic).copied().unwrap_or(Owner::Source);
@@ -77,21 +78,28 @@ impl Round<'_> {
         tracked.filter(|(name, _)| offsets.contains_key(*name)).for_each(|(_, it)| it.note_commit());
     }
 
-    /// The offsets of share groups do not expire.
-    fn is_renewal_due(&self, group: &SourceGroup) -> bool {
+    fn offsets_retention(&self) -> Duration {
         let set = self.links.broker.config().properties().get("offsets.retention.minutes");
         let minutes = set.and_then(|it| it.trim().parse().ok()).unwrap_or(RETENTION_MINUTES);
-        let interval = Duration::from_secs(minutes.saturating_mul(60)) / RENEWALS;
+        Duration::from_secs(minutes.saturating_mul(60))
+    }
+
+    /// The offsets of share groups do not expire.
+    fn is_renewal_due(&self, group: &SourceGroup) -> bool {
+        let interval = self.offsets_retention() / RENEWALS;
         let is_old = self.memory.renewed_at.get(&group.name).is_none_or(|at| at.elapsed() >= interval);
         !group.is_share && (is_old || matches!(self.purpose, Purpose::Last { .. }))
     }
 
-    /// `listed` are all chosen groups of the source.
+    /// `listed` are all chosen groups of the source. The copies of other groups are remembered until they expire: if such a group
+    /// starts again, they must not count as commits in this cluster.
     pub(super) fn forget_groups_but(&mut self, listed: &[SourceGroup]) {
         let names = SortedSet::from_iter(listed.iter().map(|it| it.name.as_str()));
         self.owners.retain(|name, _| names.contains(name.as_str()));
-        self.memory.offsets.retain(|name, _| names.contains(name.as_str()));
-        self.memory.renewed_at.retain(|name, _| names.contains(name.as_str()));
+        let retention = self.offsets_retention();
+        let Memory { offsets, renewed_at, .. } = &mut *self.memory;
+        renewed_at.retain(|name, at| names.contains(name.as_str()) || at.elapsed() < retention);
+        offsets.retain(|name, _| names.contains(name.as_str()) || renewed_at.contains_key(name));
     }
 
     /// Also reports the groups that could not be read in this round. A conflict holds up only the promotion of its topic.
@@ -119,10 +127,8 @@ impl Round<'_> {
                 "groups are used in both clusters, so their offsets are not copied: {}",
                 some_of(&groups)
             );
-            let remedy = format!(
-                "{follow}; to keep the offsets here, run milena link alter {} -c groups.exclude=GROUP",
-                self.record.name
-            );
+            let command = exclusion(self.record, "groups.exclude", "GROUP");
+            let remedy = format!("{follow}; to keep the offsets here, run {command}");
             self.found.findings.push(problem(topic, text, remedy));
         }
         self.found.groups.iter_mut().for_each(|it| it.is_synced &= !self.owners.contains_key(&it.name));

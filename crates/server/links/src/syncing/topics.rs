@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use types::{ErrorCode, SortedMap};
 
 use super::{Purpose, Round};
-use crate::findings::{note, problem, some_of};
+use crate::findings::{exclusion, note, problem, some_of};
 use crate::mirror::mirrors;
 use crate::refusal::Refusal;
 
@@ -81,8 +81,9 @@ impl Round<'_> {
                     name,
                     "it was promoted and then deleted here, so this cluster lacks the source's records",
                     format!(
-                        "milena link resume {0} {name} copies it again; milena link alter {0} -c topics.exclude={name} leaves it out",
-                        self.record.name
+                        "milena link resume {} {name} copies it again; {} leaves it out",
+                        self.record.name,
+                        exclusion(self.record, "topics.exclude", name)
                     ),
                 )),
                 _ if !selection.has_topic(name) => {

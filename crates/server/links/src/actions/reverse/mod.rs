@@ -102,6 +102,20 @@ impl Links {
             let names =
                 Vec::from_iter(own.partitions.keys().map(|index| TopicPartition::new(name.as_str(), *index)));
             let config = self.broker.config().topic(&image, name);
+            // After a failback, each cluster has a stop point for the other. Epochs and offsets grow with each takeover.
+            let has_taken_over = image.links.mirror(own.id).is_some_and(|here| {
+                let has_later_epoch = of_source.partitions.iter().all(|(_, epoch)| epoch.0 < here.own_epoch);
+                let mut stops = here.stops.iter().zip(&mirror.partitions);
+                let has_later_stop = stops.any(|(here, there)| here.copied_end > there.copied_end);
+                here.state == LinkState::Stopped.code()
+                    && here.source_topic_id == of_source.id
+                    && (has_later_epoch || has_later_stop && !config.cleanup_policy.compact)
+            });
+            if has_taken_over {
+                let text = "it was promoted here after it was promoted in the source, so this cluster has its newest records";
+                plan.findings.push(problem(name, text, "-b names the former source"));
+                continue;
+            }
             let obstacle = match () {
                 _ if config.remote_storage_enable => "it is in remote storage here",
                 _ if image.links.is_read_only(own.id) => "it is a mirror of another link",
