@@ -34,7 +34,7 @@ async fn find(admin: &Admin, names: &[String]) -> Result<Outages, ClientError> {
         return Ok(outages);
     }
     let topics = Vec::from_iter(admin.describe_topics(names).await?.into_values().flatten());
-    let is_degraded = |it: &PartitionDescription| !it.offline_replicas.is_empty();
+    let is_degraded = |it: &PartitionDescription| it.in_sync_replicas.len() < it.replicas.len();
     let degraded = topics.iter().filter(|topic| topic.partitions.iter().any(is_degraded));
     let resources = Vec::from_iter(degraded.map(|it| ConfigResource::new(ResourceType::Topic, &*it.name)));
     let configs = if resources.is_empty() { None } else { admin.describe_configs(&resources).await.ok() };
@@ -47,7 +47,7 @@ async fn find(admin: &Admin, names: &[String]) -> Result<Outages, ClientError> {
         let needed = in_sync_min(&topic.name).unwrap_or(1);
         for partition in &topic.partitions {
             let is_short = partition.in_sync_replicas.len() < needed.min(partition.replicas.len());
-            if partition.leader.is_none() || is_degraded(partition) && is_short {
+            if partition.leader.is_none() || is_short {
                 outages.add(&topic.name, partition.index.0 as usize);
             }
         }
