@@ -9,7 +9,6 @@ mod column;
 mod definition;
 mod foreign_keys;
 mod indexes;
-mod reader;
 mod statement;
 mod tokens;
 

@@ -1,9 +1,11 @@
 //! What a statement in the binlog means for tables.
 
+mod reader;
+
 use change_events::TableName;
 
+use self::reader::{CHANGES, Reader};
 use super::definition::Changes;
-use super::reader::{CHANGES, Reader};
 use super::tokens::{self, Tokens};
 
 /// The databases of the server and of Percona Toolkit. Managed servers and `pt-table-checksum` log statements for tables in them.

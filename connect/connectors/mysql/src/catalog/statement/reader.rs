@@ -2,11 +2,11 @@
 
 use change_events::TableName;
 
-use super::column;
-use super::definition::Changes;
-use super::indexes::{Addition, Index, Removal, Role};
-use super::statement::{Content, Kind};
-use super::tokens::{Token, Tokens};
+use super::{Content, Kind};
+use crate::catalog::column;
+use crate::catalog::definition::Changes;
+use crate::catalog::indexes::{Addition, Index, Removal, Role};
+use crate::catalog::tokens::{Token, Tokens};
 
 const MOVES: [&str; 7] = [
     "truncate partition",
